@@ -185,6 +185,7 @@ main() {
       have openssl || missing+=(openssl)
       have age || missing+=(age)
       have apt-get || continue
+      have softhsm2-util || missing+=(softhsm2)
       have systemd-analyze || missing+=(systemd)
       have docker-compose || missing+=(docker-compose)
       have promtool || unpack /usr/bin/promtool promtool prometheus

@@ -119,8 +119,9 @@ class Backups:
         assert self.files() == before and self.metric() == recorded
         self.override(self.service, *settings)
         self.start()
-        older, newest = self.files()
-        assert older == before[-1] and newest not in before
+        # All of these backups are of one day, unless the test runs at midnight.
+        *older, newest = self.files()
+        assert newest not in before and len({it.name.split("T")[0] for it in self.files()}) == len(older) + 1
         self.check_reported()
 
     def check_overrides(self) -> None:

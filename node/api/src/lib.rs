@@ -33,6 +33,7 @@ pub mod codes;
 mod error;
 mod event_source;
 mod feed;
+mod file_key;
 mod http;
 mod idempotency;
 mod json_file;
@@ -59,6 +60,7 @@ pub use access::{
     audit,
     sso::{Sso, SsoError, SsoSettings},
 };
+pub use file_key::FileKey;
 pub use http::{
     channels::{Channels, FurtherChannels, Siblings},
     limits,

@@ -108,7 +108,13 @@ codes! {
         "Check the links, or copy the module that the log names into `code` from another member";
     Vault, "vault", Critical,
         "Own records are missing, a record or file is damaged, or erased keys cannot be wiped",
-        "Run `precinto exchange status`. Then stop the node, and run `precinto fsck`";
+        "Keep the earlier backups, and check that the vault's disk is mounted. Run `precinto exchange status`. Then stop the node, and run `precinto fsck`";
+    Webhook, "webhook", Critical,
+        "A webhook is disabled, or its receiver has failed for three minutes, so that system misses changes",
+        "Repair the receiver. `precinto webhook list` has the details";
+    SingleSignOn, "single-sign-on", Critical,
+        "The identity provider was unreachable or refused this node, and no login has succeeded since",
+        "Check the provider, and the client id and secret. A new secret needs a restart";
     RecoveryPending, "recovery-pending", Critical,
         "A recovery has begun, and the channel refuses all writes until its statement is ordered",
         "Apply the recovery statement at the other surviving nodes, and start them";
@@ -121,12 +127,18 @@ codes! {
     ChannelDiffers, "channel-differs", Warning,
         "An additional channel lacks a change of keys or of governance that `main` has",
         "Run the listed commands";
+    ChannelWeaker, "channel-weaker", Warning,
+        "An additional channel has weaker settings than its node",
+        "Remove those settings from the channel's `node.toml`, and restart the node";
+    PlaintextKey, "plaintext-key", Warning,
+        "A secret in the node's directory is not encrypted, although `key_source` is set",
+        "Run `precinto node protect-keys`; the node may keep running";
     UpgradeUnfinished, "upgrade-unfinished", Warning,
         "The channel lacks the governance, the protocol version or the contract rules of this release",
         "Once every node is upgraded, follow \"Upgrading the ledger's rules\" in UPGRADING.md";
     BackupOverdue, "backup-overdue", Warning,
         "The last good backup is older than `backup.max_age_hours`",
-        "Check `systemctl status 'precinto-backup@*'`, or run `precinto node backup`";
+        "Check `systemctl status 'precinto-backup@*'`, or run `precinto node backup` with `--ledger` and `--check`";
     AuditRestarted, "audit-restarted", Warning,
         "Within the last day, the node found neither its audit trail nor `audit.head`, and began a new chain",
         "Find out who removed the trail, and secure its earlier files";

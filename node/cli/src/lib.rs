@@ -95,6 +95,9 @@ enum Command {
     /// Manage the members' keys
     #[command(subcommand)]
     Identity(identity::IdentityCommand),
+    /// Create a root or admin key in a file or a hardware token; needs no node
+    #[command(subcommand)]
+    Key(commands::key::KeyCommand),
     /// Look up and manage Authorized Economic Operators (AEOs)
     #[command(subcommand)]
     Aeo(aeo::AeoCommand),
@@ -193,6 +196,7 @@ impl Cli {
             Command::Node(command) => node::run(command, &target, json, log_format).await,
             Command::Contract(command) => contract::run(command, target, json).await,
             Command::Root(command) => root::run(command, &target, json).await,
+            Command::Key(command) => commands::key::run(command, json),
             Command::Fsck(args) => fsck::run(&args, json),
             Command::Verify(verify) => verify.run(&target, json),
             Command::Trust(args) => args.run(&target, json).await,

@@ -1,7 +1,12 @@
 //! Contract calls that the user signs with their own key, instead of the node signing on their behalf.
 
-use precinto_client::{Client, NewCall, Signer, types::TransactionAnswer};
-use precinto_protocol::keys::SigningKey;
+use precinto_admin::member_key::MemberKey;
+use precinto_client::{Client, types::TransactionAnswer};
+use precinto_protocol::{
+    identity::KeyId,
+    statement::{Call, Statement},
+    transaction::Transaction,
+};
 use precinto_server::keyfile;
 
 use super::WAIT;
@@ -16,14 +21,15 @@ const EXPIRES_AFTER_MS: u64 = 5 * 60 * 1000;
 /// If it was not accepted. That it was executed and refused is a status.
 pub async fn submit(
     client: &Client,
-    key: SigningKey,
+    key: &MemberKey,
     (contract, method): (&str, &str),
     args: Vec<u8>,
 ) -> anyhow::Result<Received<TransactionAnswer>> {
     let status = client.status().await?;
     let contracts = client.contracts().await?.contracts;
     let version = contracts.iter().find(|known| known.name == contract).map(|it| it.version);
-    let transaction = Signer::new(key, status.channel).sign(NewCall {
+    let call = Call {
+        channel: status.channel,
         contract: contract.to_owned(),
         // An unknown contract is refused by the node, which tells more.
         contract_version: version.unwrap_or(1),
@@ -31,6 +37,8 @@ pub async fn submit(
         args,
         nonce: keyfile::random(),
         expires_ms: status.as_of.time_ms + EXPIRES_AFTER_MS,
-    });
-    Ok(client.submit(&transaction, Some(WAIT)).received().await?)
+        on_behalf: None,
+    };
+    let statement = Statement::sign_with(call, KeyId::of(&key.public()), |it| key.sign(it))?;
+    Ok(client.submit(&Transaction::new(statement), Some(WAIT)).received().await?)
 }

@@ -9,7 +9,7 @@ use precinto_execution::{PreparedBlock, Registry, ViewError};
 use precinto_protocol::{
     block::{Block, BlockContent},
     cbor::{self, CborError},
-    checkpoint::{Checkpoint, SignedCheckpoint},
+    checkpoint::Checkpoint,
     genesis::Genesis,
     governance::{
         Configuration, NewNode, Objection, Recovery, RootAction, RootSignature, RootStatement,
@@ -17,7 +17,7 @@ use precinto_protocol::{
     },
     hash::Hash,
     identity::MemberId,
-    keys::{SigningKey, verify_signature},
+    keys::verify_signature,
     log::{Frontier, root_of},
     membership::Membership,
     outcome::OutcomeRecord,
@@ -93,8 +93,8 @@ impl StatementFile {
     ///
     /// # Errors
     /// The key is no member's root key, or the file's parts do not belong together.
-    pub fn sign(&mut self, key: &SigningKey) -> Result<MemberId, Objection> {
-        let public = key.public().to_bytes();
+    pub fn sign(&mut self, key: &impl crate::root_seal::RootKey) -> Result<MemberId, Objection> {
+        let public = key.public_key();
         let member = self
             .configuration
             .members
@@ -115,13 +115,12 @@ impl StatementFile {
         if let (Some(seal), Some(checkpoint), Some(root)) =
             (&mut self.signed.seal, checkpoint, root)
         {
-            let cosigned =
-                SignedCheckpoint::sign(checkpoint, root.node, seal.head.block.time_ms / 1000, key);
+            let cosigned = key.cosign(checkpoint, root.node, seal.head.block.time_ms / 1000)?;
             seal.head.cosignatures.retain(|it| it.node != root.node);
             seal.head.cosignatures.push((&cosigned).into());
             seal.head.cosignatures.sort_by_key(|it| it.node);
         }
-        let signature = key.sign(self.signed.statement.digest().as_bytes());
+        let signature = key.signature(self.signed.statement.digest().as_bytes())?;
         self.signed.signatures.retain(|it| it.member != member);
         self.signed.signatures.push(RootSignature { member: member.clone(), signature });
         self.signed.signatures.sort_by(|a, b| a.member.cmp(&b.member));

@@ -7,8 +7,8 @@ use precinto_execution::Registry;
 use precinto_protocol::{
     checkpoint::{Checkpoint, SignedCheckpoint},
     governance::{Objection, code},
-    identity::MemberId,
-    keys::{SigningKey, verify_signature},
+    identity::{MemberId, NodeId},
+    keys::{Signature, SigningKey, verify_signature},
     proof::{ProofError, Seal},
     registry::{FIRST_ROOT_SIGNER, SignerSet},
 };
@@ -67,8 +67,8 @@ impl SealFile {
     ///
     /// # Errors
     /// The key is not in the signer set, or the file's parts do not belong together.
-    pub fn sign(&mut self, key: &SigningKey) -> Result<MemberId, Objection> {
-        let (checkpoint, public) = (self.checkpoint()?, key.public().to_bytes());
+    pub fn sign(&mut self, key: &impl RootKey) -> Result<MemberId, Objection> {
+        let (checkpoint, public) = (self.checkpoint()?, key.public_key());
         let root =
             self.signers.signers.iter().find(|it| it.node >= FIRST_ROOT_SIGNER && it.key == public);
         let root = root.ok_or_else(|| Objection {
@@ -77,11 +77,46 @@ impl SealFile {
         })?;
         if !self.signed().contains(&root.member) {
             let head = &mut self.seal.head;
-            let cosigned =
-                SignedCheckpoint::sign(checkpoint, root.node, head.block.time_ms / 1000, key);
+            let cosigned = key.cosign(checkpoint, root.node, head.block.time_ms / 1000)?;
             head.cosignatures.push((&cosigned).into());
             head.cosignatures.sort_by_key(|it| it.node);
         }
         Ok(root.member.clone())
+    }
+}
+
+/// A root key, in memory or in a device that can fail.
+pub trait RootKey {
+    /// Returns the public key.
+    fn public_key(&self) -> [u8; 32];
+
+    /// Signs a message.
+    ///
+    /// # Errors
+    /// The device did not sign.
+    fn signature(&self, message: &[u8]) -> Result<Signature, Objection>;
+
+    /// Cosigns a checkpoint as the signer `node`.
+    ///
+    /// # Errors
+    /// The device did not sign.
+    fn cosign(
+        &self,
+        checkpoint: Checkpoint,
+        node: NodeId,
+        time_s: u64,
+    ) -> Result<SignedCheckpoint, Objection> {
+        let signature = self.signature(checkpoint.cosigned_message(time_s).as_bytes())?;
+        Ok(SignedCheckpoint { checkpoint, node, time_s, signature })
+    }
+}
+
+impl RootKey for SigningKey {
+    fn public_key(&self) -> [u8; 32] {
+        self.public().to_bytes()
+    }
+
+    fn signature(&self, message: &[u8]) -> Result<Signature, Objection> {
+        Ok(self.sign(message))
     }
 }

@@ -36,6 +36,12 @@ pub fn read_small_text(path: &Path) -> io::Result<String> {
         .map_err(|it| io::Error::new(io::ErrorKind::InvalidData, it))
 }
 
+/// Returns the bytes that the disk of a directory has free.
+pub fn free_in(directory: &Path) -> io::Result<u64> {
+    let found = rustix::fs::statvfs(directory)?;
+    Ok(found.f_bavail.saturating_mul(found.f_frsize))
+}
+
 /// Gives a finished file, or a directory with all that is in it, its final name.
 pub fn publish(unfinished: &Path, place: &Path) -> io::Result<()> {
     sync(unfinished)?;

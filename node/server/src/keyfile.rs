@@ -39,31 +39,28 @@ pub fn write_new(path: &Path, secret: &str) -> anyhow::Result<()> {
 
 /// Reads a secret file; refuses one that others may read.
 pub fn read(path: &Path) -> anyhow::Result<Zeroizing<[u8; 32]>> {
+    parse(&read_text(path)?).with_context(|| format!("invalid key file {}", path.display()))
+}
+
+/// Reads the text of a secret file; refuses one that others may read.
+pub fn read_text(path: &Path) -> anyhow::Result<Zeroizing<String>> {
     let name = path.display();
     let metadata =
         fs::metadata(path).with_context(|| format!("cannot read the key file {name}"))?;
     if metadata.permissions().mode() & 0o077 != 0 {
         bail!("the key file {name} is accessible to other users: run `chmod 600 {name}`");
     }
-    let text = Zeroizing::new(
-        crate::files::read_small_text(path)
-            .with_context(|| format!("cannot read the key file {name}"))?,
-    );
-    parse(&text).with_context(|| format!("invalid key file {name}"))
-}
-
-/// Reads a secret file, after creating it atomically with a random secret if it does not exist.
-pub fn read_or_create(path: &Path) -> anyhow::Result<Zeroizing<[u8; 32]>> {
-    if !path.try_exists()? {
-        let unfinished = crate::temporary::Temporary::at(path.with_added_extension("unfinished"))?;
-        create(unfinished.path(), &Zeroizing::new(random()))?;
-        unfinished.publish(path)?;
-    }
-    read(path)
+    let text = crate::files::read_small_text(path);
+    Ok(Zeroizing::new(text.with_context(|| format!("cannot read the key file {name}"))?))
 }
 
 /// Reads a secret that is written as a secret file has it.
 pub fn parse(text: &str) -> anyhow::Result<Zeroizing<[u8; 32]>> {
+    if precinto_api::FileKey::is_encrypted(text) {
+        bail!(
+            "its node has encrypted the key; `precinto node lookup-key` writes a readable lookup key"
+        );
+    }
     let mut secret = Zeroizing::new([0; 32]);
     if hex::decode_to_slice(text.trim(), secret.as_mut_slice()).is_err() {
         bail!("a key must be 64 hexadecimal characters");
@@ -87,7 +84,6 @@ mod tests {
         create(&path, &[7; 32]).unwrap();
         assert_eq!(*read(&path).unwrap(), [7; 32]);
         assert!(create(&path, &[8; 32]).is_err());
-        assert_eq!(*read_or_create(&path).unwrap(), [7; 32]);
     }
 
     #[test]

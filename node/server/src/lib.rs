@@ -3,7 +3,7 @@
 //! # Mental model
 //! [`node`] connects the other crates to threads, clocks, disks and sockets: it runs consensus and execution
 //! on their own threads, serves peers and the HTTP API, and exchanges private records. The other modules read
-//! a node's files: [`node_config`] and [`settings`], [`genesis`], [`keyfile`] and [`vault_key`].
+//! a node's files: [`node_config`] and [`settings`], [`genesis`], [`keyfile`], [`secrets`] and [`vault_key`].
 //!
 //! Rules that all nodes must apply identically belong in `precinto-consensus`, `precinto-execution` or a
 //! contract. This crate makes only local decisions, such as rate limits, approvals and when to stop.
@@ -17,6 +17,7 @@ mod evaluating;
 pub mod fields;
 pub mod files;
 pub mod genesis;
+pub mod key_source;
 pub mod keyfile;
 pub mod last_backup;
 pub mod logging;
@@ -24,6 +25,7 @@ pub mod manifest;
 pub mod network_config;
 pub mod node;
 pub mod node_config;
+pub mod secrets;
 pub mod settings;
 mod table_cache;
 pub mod temporary;

@@ -1,6 +1,7 @@
 //! Configuration of one node: `node.toml` in the node's directory.
 
 mod access;
+mod channel;
 
 use std::{
     collections::BTreeSet,
@@ -11,17 +12,20 @@ use std::{
 
 use precinto_api::{SessionLimits, SsoSettings, TlsFiles};
 use precinto_consensus::Timing;
-use precinto_protocol::{genesis::is_member_id, identity::NodeId};
+use precinto_protocol::{genesis::is_member_id, identity::NodeId, keys::SigningKey};
 use precinto_records::{FILED, RecordType};
 use toml::Table;
+use zeroize::Zeroizing;
 
 use crate::{
     fields::{Fields, Problems},
+    key_source::KeySource,
     logging::{LogFormat, LogLevel},
     node::{Quota, WitnessAddress, endorse::Rules},
-    settings::Layered,
-    vault_key::{KeySource, VaultKey},
+    secrets::Secrets,
+    vault_key::VaultKey,
 };
+pub use channel::{layered, node_of};
 
 /// Name of the configuration file in a node's directory.
 pub const NODE_FILE: &str = "node.toml";
@@ -87,6 +91,8 @@ pub struct NodeConfig {
     pub code: PathBuf,
     /// Directory of secret files: `identity.key`, `network.key`, `attestation.key`, `lookup.key`.
     pub keys: PathBuf,
+    /// The encryption of the secret files (`key_source`).
+    pub secrets: Secrets,
     /// The nodes that one which joins was told of, beside the file; need not exist.
     pub contacts: PathBuf,
     /// Where peers connect.
@@ -145,7 +151,21 @@ pub struct NodeConfig {
     pub endorsement: Rules,
     /// Types of records whose changes a second person of the member must approve.
     pub approval: BTreeSet<RecordType>,
+    /// For an additional channel, its settings that are weaker than its node's.
+    pub weaker: Vec<&'static str>,
 }
+
+/// The files that the directory `keys` can have.
+const KEY_FILES: [&str; 8] = [
+    "identity.key",
+    "network.key",
+    "attestation.key",
+    "lookup.key",
+    "vault.key",
+    "vault.key.before",
+    "vault.key.next",
+    "record-ids.key",
+];
 
 /// Bytes in the unit of `disk.reserve_mib`.
 const MIB: u64 = 1024 * 1024;
@@ -159,33 +179,50 @@ impl NodeConfig {
     /// # Errors
     /// Every problem of the file at once.
     pub fn read(file: &Path) -> Result<NodeConfig, Problems> {
-        let text =
-            crate::files::read_small_text(file).map_err(|e| Problems::one(file, e.to_string()))?;
         let base = file.parent().unwrap_or(Path::new("."));
-        Self::parse(&text, base).map_err(|problems| match Problems::check(file, problems) {
-            Err(problems) => problems,
-            Ok(()) => unreachable!("a refused file has problems"),
+        let node = node_of(base).map(|it| NodeConfig::read(&it.join(NODE_FILE))).transpose()?;
+        let config = Self::of_settings(layered(file)?.table, base).map_err(|problems| {
+            Problems::check(file, problems).expect_err("a refused file has problems")
+        })?;
+        Ok(match node {
+            Some(node) => config.beside(&node),
+            None => config,
         })
     }
 
-    /// The configuration of a further channel at `node`, whose clients and contract modules serve all its channels.
-    pub fn beside(self, node: &NodeConfig) -> NodeConfig {
-        NodeConfig {
-            api: node.api,
-            public_url: node.public_url.clone(),
-            tls: node.tls.clone(),
-            outbound_ca: node.outbound_ca.clone(),
-            sso: node.sso.clone(),
-            timing: node.timing,
-            cut_off_max_age: node.cut_off_max_age,
-            // The node's backup includes its channels.
-            backup_max_age: None,
-            audit: node.audit.clone(),
-            code: node.code.clone(),
-            trusted_proxy: node.trusted_proxy,
-            metrics_open_on_loopback: node.metrics_open_on_loopback,
-            ..self
-        }
+    /// Reads a key in the directory `keys`.
+    ///
+    /// # Errors
+    /// If the file is unusable, or `key_source` does not supply its key.
+    pub fn key(&self, name: &str) -> anyhow::Result<Zeroizing<[u8; 32]>> {
+        self.secrets.read(&self.keys.join(name))
+    }
+
+    /// Reads a signing key there.
+    ///
+    /// # Errors
+    /// As [`NodeConfig::key`].
+    pub fn signing_key(&self, name: &str) -> anyhow::Result<SigningKey> {
+        Ok(SigningKey::from_seed(&*self.key(name)?))
+    }
+
+    /// Returns the existing files with this channel's secrets. The key of TLS and the client secret of single sign-on count
+    /// only within the node's directory, because other programs may share a file elsewhere.
+    pub fn secret_files(&self) -> Vec<PathBuf> {
+        let keys = KEY_FILES.iter().map(|it| self.keys.join(it));
+        let others = [self.webhooks.clone(), self.users.with_file_name(SSO_KEY_FILE)];
+        let dir = self.users.with_file_name(".").canonicalize();
+        let is_own = |file: &PathBuf| match (&dir, file.canonicalize()) {
+            (Ok(dir), Ok(real)) => real.starts_with(dir) && !file.is_symlink(),
+            _ => false,
+        };
+        let tls = self
+            .tls
+            .iter()
+            .map(|it| it.key.clone())
+            .filter(|key| self.tls.as_ref().is_some_and(|it| it.certificate != *key));
+        let sso = self.sso.iter().filter_map(|it| it.client_secret_file.clone());
+        keys.chain(others).filter(|it| it.exists()).chain(tls.chain(sso).filter(is_own)).collect()
     }
 
     /// Returns the address at which a client on this machine reaches the API. A certificate is valid for the public name.
@@ -197,15 +234,15 @@ impl NodeConfig {
         }
     }
 
-    fn parse(text: &str, base: &Path) -> Result<NodeConfig, Vec<String>> {
-        let table: Table = text.parse().map_err(|e: toml::de::Error| vec![e.to_string()])?;
+    fn of_settings(settings: Table, base: &Path) -> Result<NodeConfig, Vec<String>> {
         let mut problems = Vec::new();
-        let mut fields = Fields::new(Layered::new(table).table, "", &mut problems);
+        let mut fields = Fields::new(settings, "", &mut problems);
         let node = fields.number("node", 1);
         let mut path = |name| fields.text(name).map(|text| base.join(text));
         let (genesis, data, code, keys) =
             (path("genesis"), path("data"), path("code"), path("keys"));
         let (p2p, api) = (fields.parsed("p2p"), fields.parsed("api"));
+        let secrets = fields.parsed("key_source").map(Secrets::new);
         let sections = [
             "sessions",
             "endorsement",
@@ -260,7 +297,12 @@ impl NodeConfig {
                 genesis: genesis?,
                 data: data?,
                 code: code?,
-                vault_key: VaultKey { keys: keys.clone()?, ..vault_key? },
+                vault_key: VaultKey {
+                    keys: keys.clone()?,
+                    secrets: secrets.clone()?,
+                    ..vault_key?
+                },
+                secrets: secrets?,
                 keys: keys?,
                 quota: quota?,
                 contacts: base.join(CONTACTS_FILE),
@@ -291,6 +333,7 @@ impl NodeConfig {
                 witnessed: base.join(WITNESSED_FILE),
                 endorsement,
                 approval,
+                weaker: Vec::new(),
             })
         })();
         config.filter(|_| problems.is_empty()).ok_or(problems)
@@ -303,10 +346,7 @@ impl NodeConfig {
 /// As [`NodeConfig::read`].
 pub fn explain(file: &Path) -> Result<String, Problems> {
     NodeConfig::read(file)?;
-    let problem = |error: &dyn std::fmt::Display| Problems::one(file, error.to_string());
-    let text = crate::files::read_small_text(file).map_err(|error| problem(&error))?;
-    let table: Table = text.parse().map_err(|error: toml::de::Error| problem(&error))?;
-    Ok(Layered::new(table).explain(NODE_FILE))
+    Ok(layered(file)?.explain(NODE_FILE))
 }
 
 fn session_limits(mut fields: Fields<'_>) -> Option<SessionLimits> {
@@ -340,7 +380,7 @@ fn approval(mut fields: Fields<'_>) -> BTreeSet<RecordType> {
     types.into_iter().collect()
 }
 
-/// Without the directory of the keys.
+/// Without the directory of the keys, and their encryption.
 fn vault_key(mut fields: Fields<'_>) -> Option<VaultKey> {
     let source = fields.parsed("key");
     // An empty text stands for none.
@@ -355,7 +395,7 @@ fn vault_key(mut fields: Fields<'_>) -> Option<VaultKey> {
         },
     };
     fields.finish();
-    Some(VaultKey { source: source?, before, keys: PathBuf::new() })
+    Some(VaultKey { source: source?, before, keys: PathBuf::new(), secrets: Secrets::default() })
 }
 
 fn quota(mut fields: Fields<'_>) -> Option<Quota> {
@@ -385,7 +425,14 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::fields::damage::harmed;
+    use crate::{fields::damage::harmed, settings::Layered};
+
+    impl NodeConfig {
+        pub(super) fn parse(text: &str, base: &Path) -> Result<NodeConfig, Vec<String>> {
+            let table = text.parse().map_err(|it: toml::de::Error| vec![it.to_string()])?;
+            NodeConfig::of_settings(Layered::new(table, None).table, base)
+        }
+    }
 
     pub(super) const GOOD: &str = r#"
         node = 1

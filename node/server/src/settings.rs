@@ -1,7 +1,7 @@
 //! The table of all settings of `node.toml`, each with its name, purpose and default. The parser's defaults, the file
 //! that `precinto network init` writes, `precinto node config` and docs/operating/CONFIGURATION.md all come from it.
 //!
-//! A value in the file overrides the default. All errors are reported together ([`crate::fields`]).
+//! A value in the file overrides the default; an additional channel's defaults are its node's values. All errors are reported together ([`crate::fields`]).
 
 use std::{collections::BTreeMap, fmt::Write};
 
@@ -36,6 +36,7 @@ pub const SETTINGS: &[Setting] = &[
     required("keys", "Directory of identity.key, network.key, attestation.key and lookup.key, mode 0600."),
     required("p2p", "Address and port on which to listen for peers."),
     required("api", "Address and port of the API and the explorer. Without [tls], use loopback or an address behind a TLS proxy."),
+    with_default("key_source", "\"file\"", "Source of the key that encrypts all keys of the node and its channels: \"variable NAME\", or \"program PATH ARGUMENT...\",\nwhich prints 64 hexadecimal characters. With \"file\", they are plaintext. Change it with `precinto node protect-keys`."),
     with_default("public_url", "\"\"", "Address at which users reach the node, such as \"https://ledger.customs.example:8701\".\nSingle sign-on requires it, and with [tls] the option --at connects to it."),
     with_default("trusted_proxy", "\"\"", "Address of the reverse proxy whose X-Forwarded-For header is trusted; empty for none."),
     with_default("tls.certificate", "\"\"", "PEM file with the API's certificate, followed by any intermediate certificates; empty for plain HTTP.\nThe node reloads this file and the key when they change."),
@@ -70,11 +71,33 @@ pub const SETTINGS: &[Setting] = &[
     with_default("metrics.open_on_loopback", "true", "Whether clients on this machine may read /metrics without a token.\nA request with X-Forwarded-For, Forwarded or X-Real-IP always needs a token. Set to false behind a\nlocal proxy that adds none of these headers."),
 ];
 
+/// The settings that an additional channel never takes from its node: its identity and paths, and those that publish its log.
+const OF_EACH_CHANNEL: [&str; 7] =
+    ["node", "genesis", "data", "keys", "p2p", "tlog.open", "tlog.witnesses"];
+
+/// The settings and tables of the node's process, which an additional channel cannot override.
+pub const OF_THE_PROCESS: [&str; 12] = [
+    "api",
+    "code",
+    "key_source",
+    "public_url",
+    "trusted_proxy",
+    "tls",
+    "outbound",
+    "sso",
+    "sessions",
+    "log",
+    "backup",
+    "metrics",
+];
+
 /// Where a value comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Origin {
     /// The file.
     File,
+    /// The file of the node, for an additional channel.
+    Node,
     /// [`Setting::default`].
     Default,
 }
@@ -88,21 +111,39 @@ pub struct Layered {
 }
 
 impl Layered {
-    /// Puts the defaults beneath `file`. What is not a table where one must be stays for the parser
-    /// to refuse.
-    pub fn new(file: Table) -> Layered {
+    /// Puts the defaults beneath `file`, and for an additional channel the file of its `node` between them. What is not a
+    /// table where one must be stays for the parser to refuse.
+    pub fn new(mut file: Table, node: Option<&Table>) -> Layered {
+        file.retain(|name, _| node.is_none() || !OF_THE_PROCESS.contains(&name));
         let mut layered = Layered { table: file, origins: BTreeMap::new() };
-        for setting in SETTINGS {
-            if get(&layered.table, setting.name).is_some() {
-                layered.origins.insert(setting.name, Origin::File);
-            } else if let Some(default) = setting.default {
-                layered.put_default(setting.name, default);
+        for &Setting { name, default, .. } in SETTINGS {
+            let inherited =
+                node.filter(|_| !OF_EACH_CHANNEL.contains(&name)).and_then(|it| get(it, name));
+            if get(&layered.table, name).is_some() {
+                layered.origins.insert(name, Origin::File);
+            } else if let Some(value) = inherited {
+                layered.put(name, value.clone(), Origin::Node);
+            } else if let Some(default) = default {
+                layered.put(name, parse(default), Origin::Default);
             }
         }
         layered
     }
 
-    fn put_default(&mut self, name: &'static str, default: &str) {
+    /// Returns a setting to its default, if it has the node's value.
+    pub fn disinherit(&mut self, name: &'static str) {
+        let default = SETTINGS.iter().find(|it| it.name == name).and_then(|it| it.default);
+        if let Some(default) = default.filter(|_| self.origins.get(name) == Some(&Origin::Node)) {
+            self.put(name, parse(default), Origin::Default);
+        }
+    }
+
+    /// Returns a setting's value, if that is a text.
+    pub fn text(&self, name: &'static str) -> Option<&str> {
+        get(&self.table, name)?.as_str()
+    }
+
+    fn put(&mut self, name: &'static str, value: Value, origin: Origin) {
         let (section, key) = split(name);
         let table = match section {
             None => &mut self.table,
@@ -112,8 +153,8 @@ impl Layered {
                 table
             }
         };
-        table.insert(key.to_owned(), parse(default));
-        self.origins.insert(name, Origin::Default);
+        table.insert(key.to_owned(), value);
+        self.origins.insert(name, origin);
     }
 
     /// The effective configuration as a file with every setting, its comment and its origin.
@@ -122,6 +163,7 @@ impl Layered {
             let value = get(&self.table, setting.name)?;
             let from = match self.origins.get(setting.name)? {
                 Origin::File => file,
+                Origin::Node => "the node's file",
                 Origin::Default => "default",
             };
             Some(format!("{} = {value}  # {from}\n", split(setting.name).1))
@@ -168,6 +210,8 @@ pub fn reference() -> String {
          A node reads `node.toml` in its directory. Relative paths are relative to that file, and omitted settings\n\
          have their defaults. The node reports all errors together, and suggests the closest name for an unknown\n\
          setting. `precinto node config <dir>` prints each effective value and its origin.\n\n\
+         An additional channel has its node's settings, except `tlog`. The channel's own `node.toml` can override `tlog`, `raft`,\n\
+         `endorsement`, `records`, `vault`, `exchange`, `cut_off` and `disk`.\n\n\
          | Setting | Default | Meaning |\n|---|---|---|\n",
     );
     for Setting { name, default, about } in SETTINGS {
@@ -226,7 +270,7 @@ mod tests {
     #[test]
     fn what_is_in_force_is_told_with_its_origin() {
         let file = "node = 7\n[log]\nlevel = \"debug\"\n";
-        let layered = Layered::new(file.parse().unwrap());
+        let layered = Layered::new(file.parse().unwrap(), None);
         let text = layered.explain("node.toml");
         assert!(text.contains("node = 7  # node.toml\n"), "{text}");
         assert!(text.contains("level = \"debug\"  # node.toml\n"), "{text}");

@@ -146,13 +146,17 @@ pub struct Frozen {
     _locks: Vec<File>,
 }
 
-impl Frozen {
-    /// Locks the vault of the node in `dir`, or waits for the running node's copy.
+/// The right to request the copies of one channel, which keeps other backups out.
+pub struct Turn {
+    _lock: File,
+}
+
+impl Turn {
+    /// Takes the turn for the channel in `dir`.
     ///
     /// # Errors
-    /// If another backup is running, or the node does not deliver a copy.
-    pub fn new(dir: &Path, vault: &Path) -> anyhow::Result<Frozen> {
-        let name = vault.display();
+    /// If another backup is running.
+    pub fn take(dir: &Path) -> anyhow::Result<Turn> {
         let turn = File::open(dir).with_context(|| format!("cannot open {}", dir.display()))?;
         match turn.try_lock() {
             Err(TryLockError::WouldBlock) => {
@@ -160,19 +164,26 @@ impl Frozen {
             }
             locked => locked.with_context(|| format!("cannot lock {}", dir.display()))?,
         }
+        Ok(Turn { _lock: turn })
+    }
+
+    /// Locks the vault, or waits for the running node's copy.
+    ///
+    /// # Errors
+    /// If the node does not deliver a copy.
+    pub fn vault(&self, vault: &Path) -> anyhow::Result<Frozen> {
+        let name = vault.display();
         let is_empty = match fs::read_dir(vault) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => true,
             listed => listed.with_context(|| format!("cannot read {name}"))?.next().is_none(),
         };
         if is_empty {
-            return Ok(Frozen { directory: None, _request: None, _locks: vec![turn] });
+            return Ok(Frozen { directory: None, _request: None, _locks: Vec::new() });
         }
-        let mut frozen = Frozen::wait(vault, vault, VAULT, || Ok(vault.to_owned()))?;
-        frozen._locks.push(turn);
-        Ok(frozen)
+        Frozen::wait(vault, vault, VAULT, || Ok(vault.to_owned()))
     }
 
-    /// Does the same for the ledger in `data`, while this value keeps other backups out.
+    /// Does the same for the ledger in `data`.
     ///
     /// # Errors
     /// If there is no ledger, or the node does not deliver a copy.
@@ -183,7 +194,9 @@ impl Frozen {
             if directory.exists() { directory.raft_path() } else { directory.ledger_path()? };
         Frozen::wait(&locked, &directory.snapshots(), LEDGER, || Ok(directory.ledger_path()?))
     }
+}
 
+impl Frozen {
     /// Returns `original` once the database `locked` can be locked, or the node's copy of `kind` in `place`.
     fn wait(
         locked: &Path,
@@ -259,7 +272,7 @@ mod tests {
     #[test]
     fn a_second_backup_is_refused() {
         let node = tempfile::tempdir().unwrap();
-        let freeze = || Frozen::new(node.path(), &node.path().join("vault"));
+        let freeze = || Turn::take(node.path());
         let _first = freeze().unwrap();
         assert!(freeze().map(drop).unwrap_err().to_string().contains("another backup"));
     }

@@ -1,23 +1,18 @@
 //! The key that encrypts the vault: its sources, and its rotation.
 
 use std::{
-    fmt, fs,
-    io::{self, Read},
+    fs, io,
     path::{Path, PathBuf},
-    process::{Command, Stdio},
-    str::FromStr,
-    thread::sleep,
-    time::{Duration, Instant},
 };
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, ensure};
 use precinto_exchange::{Vault, VaultError};
 use zeroize::Zeroizing;
 
-use crate::keyfile;
+use crate::{key_source::KeySource, keyfile, secrets::Secrets};
 
 /// The key's file among the node's keys.
-const FILE: &str = "vault.key";
+pub const FILE: &str = "vault.key";
 
 /// The copy of the member's id keys, among the node's keys.
 pub const ID_KEYS_FILE: &str = "record-ids.key";
@@ -28,48 +23,8 @@ const FILE_BEFORE: &str = "vault.key.before";
 /// The same, of the key after, until it is written.
 const FILE_NEXT: &str = "vault.key.next";
 
-/// How long a program may take to print a key.
-const PRINTED_WITHIN: Duration = Duration::from_secs(30);
-
-/// Where a key comes from.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum KeySource {
-    /// A file among the node's keys, which the node makes itself.
-    File,
-    /// A variable of the node's environment.
-    Variable(String),
-    /// What a program prints, such as the client of a key management service: its name and arguments.
-    Program(Vec<String>),
-}
-
-impl FromStr for KeySource {
-    type Err = &'static str;
-
-    fn from_str(text: &str) -> Result<KeySource, Self::Err> {
-        let words: Vec<&str> = text.split_whitespace().collect();
-        match words[..] {
-            ["file"] => Ok(KeySource::File),
-            ["variable", name] => Ok(KeySource::Variable(name.into())),
-            ["program", _, ..] => {
-                Ok(KeySource::Program(words[1..].iter().map(|it| (*it).into()).collect()))
-            }
-            _ => Err("expected \"file\", \"variable NAME\" or \"program PATH ARGUMENT...\""),
-        }
-    }
-}
-
-impl fmt::Display for KeySource {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            KeySource::File => write!(f, "the file {FILE}"),
-            KeySource::Variable(name) => write!(f, "the variable {name}"),
-            KeySource::Program(words) => write!(f, "the program {}", words[0]),
-        }
-    }
-}
-
 /// Where the key of one vault comes from.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, Debug)]
 pub struct VaultKey {
     /// The key.
     pub source: KeySource,
@@ -77,6 +32,8 @@ pub struct VaultKey {
     pub before: Option<KeySource>,
     /// Directory of the node's keys.
     pub keys: PathBuf,
+    /// The encryption of the files in that directory.
+    pub secrets: Secrets,
 }
 
 impl VaultKey {
@@ -88,7 +45,7 @@ impl VaultKey {
         let key = self.present(directory)?;
         let vault = match Vault::open(directory, &key) {
             Err(VaultError::WrongKey) => {
-                let before = self.key_before()?.ok_or(VaultError::WrongKey);
+                let before = self.key_before(directory)?.ok_or(VaultError::WrongKey);
                 let before =
                     before.with_context(|| format!("the key comes from {}", self.source))?;
                 let vault = Vault::open(directory, &before)?;
@@ -111,9 +68,11 @@ impl VaultKey {
             return Ok(None);
         }
         let open = |key: Zeroizing<[u8; 32]>| anyhow::Ok(Vault::open_read_only(directory, &key)?);
-        self.read(&self.source, FILE).and_then(open).or_else(|error| match self.key_before()? {
-            Some(before) => open(before),
-            None => Err(error),
+        self.read(&self.source, FILE).and_then(open).or_else(|error| {
+            match self.key_before(directory)? {
+                Some(before) => open(before),
+                None => Err(error),
+            }
         })
     }
 
@@ -122,7 +81,7 @@ impl VaultKey {
     /// # Errors
     /// If that source supplies none.
     pub fn external(&self) -> anyhow::Result<Option<Zeroizing<[u8; 32]>>> {
-        (self.source != KeySource::File).then(|| self.read(&self.source, FILE)).transpose()
+        self.source.fetch().context("the vault key is not available")
     }
 
     /// Returns the key file that opens the vault in `directory`, which nothing may be writing. Returns `None` if the key
@@ -136,7 +95,7 @@ impl VaultKey {
         }
         let files = [FILE, FILE_BEFORE].map(|name| self.keys.join(name));
         for file in files.iter().filter(|it| it.exists()) {
-            let key = keyfile::read(file)?;
+            let key = self.secrets.read(file)?;
             match Vault::open_read_only(directory, &key) {
                 Ok(_) => return Ok(Some(key)),
                 Err(VaultError::WrongKey) => {}
@@ -163,7 +122,7 @@ impl VaultKey {
         ensure!(!before.exists(), "{FILE_BEFORE} may still be needed: restart the node first");
         remove(&next)?;
         let key = Zeroizing::new(keyfile::random());
-        keyfile::create(&next, &key)?;
+        self.secrets.create(&next, &key)?;
         // Whenever the node stops: a key that opens the vault is in one of the two places where the next start looks.
         fs::rename(&file, &before)?;
         fs::rename(&next, &file)?;
@@ -202,26 +161,28 @@ impl VaultKey {
                     file.display(),
                     vault.display()
                 );
-                keyfile::create(&file, &keyfile::random())?;
+                self.secrets.create(&file, &keyfile::random())?;
             }
         }
         self.read(&self.source, FILE)
     }
 
-    fn key_before(&self) -> anyhow::Result<Option<Zeroizing<[u8; 32]>>> {
+    /// Returns the earlier key that opens the vault: that of a file that is left, or that of the setting.
+    fn key_before(&self, vault: &Path) -> anyhow::Result<Option<Zeroizing<[u8; 32]>>> {
         let left = self.keys.join(FILE_BEFORE).exists().then_some(&KeySource::File);
-        self.before.as_ref().or(left).map(|source| self.read(source, FILE_BEFORE)).transpose()
+        for source in left.into_iter().chain(&self.before) {
+            let key = self.read(source, FILE_BEFORE)?;
+            if !matches!(Vault::open_read_only(vault, &key), Err(VaultError::WrongKey)) {
+                return Ok(Some(key));
+            }
+        }
+        Ok(None)
     }
 
     /// The key of a source; `file` is its name if it is a file.
     fn read(&self, source: &KeySource, file: &str) -> anyhow::Result<Zeroizing<[u8; 32]>> {
-        let text = match source {
-            KeySource::File => return keyfile::read(&self.keys.join(file)),
-            KeySource::Variable(name) => std::env::var(name).map_err(Into::into),
-            KeySource::Program(words) => printed(words),
-        };
-        let key = text.and_then(|text| keyfile::parse(&Zeroizing::new(text)));
-        key.with_context(|| format!("cannot get the vault key from {source}"))
+        let external = source.fetch().context("the vault key is not available")?;
+        external.map_or_else(|| self.secrets.read(&self.keys.join(file)), Ok)
     }
 
     /// What was sealed under the key before is not any more.
@@ -242,29 +203,6 @@ fn remove(file: &Path) -> anyhow::Result<()> {
     }
 }
 
-/// What a program prints.
-fn printed(words: &[String]) -> anyhow::Result<String> {
-    let mut program = Command::new(&words[0]);
-    program.args(&words[1..]).stdin(Stdio::null()).stdout(Stdio::piped());
-    let mut running = program.spawn()?;
-    let until = Instant::now() + PRINTED_WITHIN;
-    let status = loop {
-        if let Some(status) = running.try_wait()? {
-            break status;
-        }
-        if Instant::now() > until {
-            running.kill()?;
-            running.wait()?;
-            bail!("the program did not finish within {} seconds", PRINTED_WITHIN.as_secs());
-        }
-        sleep(Duration::from_millis(10));
-    };
-    ensure!(status.success(), "the program failed with {status}");
-    let mut text = String::new();
-    running.stdout.take().context("cannot read the program's output")?.read_to_string(&mut text)?;
-    Ok(text)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -274,7 +212,12 @@ mod tests {
         let node = tempfile::tempdir().unwrap();
         let (keys, vault) = (node.path().join("keys"), node.path().join("vault"));
         fs::create_dir(&keys).unwrap();
-        let key = VaultKey { source: source.parse().unwrap(), before: None, keys };
+        let key = VaultKey {
+            source: source.parse().unwrap(),
+            before: None,
+            keys,
+            secrets: Secrets::default(),
+        };
         (node, key, vault)
     }
 

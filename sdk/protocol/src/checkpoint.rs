@@ -114,7 +114,8 @@ impl Checkpoint {
     }
 
     /// Returns the message that a cosignature signs (C2SP tlog-cosignature, `cosignature/v1`).
-    fn cosigned_message(&self, time_s: u64) -> String {
+    #[doc(hidden)]
+    pub fn cosigned_message(&self, time_s: u64) -> String {
         format!("cosignature/v1\ntime {time_s}\n{}", self.body())
     }
 }

@@ -95,11 +95,22 @@ impl Statement {
     /// Signs `call` as its author.
     #[cfg(feature = "signatures")]
     pub fn sign(call: Call, key: &crate::keys::SigningKey) -> Statement {
+        let sign = |message: &[u8]| Ok::<_, core::convert::Infallible>(key.sign(message));
+        let Ok(statement) = Statement::sign_with(call, key.key_id(), sign);
+        statement
+    }
+
+    /// Signs `call` with a key that is held elsewhere.
+    #[doc(hidden)]
+    pub fn sign_with<E>(
+        call: Call,
+        key_id: KeyId,
+        sign: impl FnOnce(&[u8]) -> Result<[u8; 64], E>,
+    ) -> Result<Statement, E> {
         let payload = cbor::encode(&call);
-        let key_id = key.key_id();
         let protected = protected_header(key_id, &call);
-        let signature = key.sign(&sig_structure(&protected, &payload));
-        Statement { call, protected, payload, key_id, signature }
+        let signature = sign(&sig_structure(&protected, &payload))?;
+        Ok(Statement { call, protected, payload, key_id, signature })
     }
 
     /// Whether the author's `key` signed the statement.

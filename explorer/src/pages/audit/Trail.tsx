@@ -3,7 +3,8 @@ import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useState } from "react";
 import { api, ok, type Schemas } from "../../api/client";
 import { startOf } from "../../shared/ledger";
-import { DAY_MS, useText } from "../../text";
+import { DAY_MS, useFormat, useText } from "../../text";
+import { Note } from "../../ui/feedback";
 import { DayInput, Select, TextFilter } from "../../ui/fields";
 import { FilterBar } from "../../ui/layout";
 import { Hash, Status, Time, useMembers } from "../../ui/marks";
@@ -57,10 +58,13 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
   const filters = useFilters("account", "subject", "from", "until");
   const [head, setHead] = useState<{ seq: number; hash: string }>();
   const accounts = useQuery({ queryKey: ["trail-accounts"], queryFn: () => ok(api.GET("/v1/pseudonyms")) }).data;
+  const [gaps, setGaps] = useState<Schemas["AuditGap"][]>([]);
+  const format = useFormat();
   const { from, until, ...others } = filters.value;
   const lastDay = startOf(until);
   const query = { ...others, from_ms: startOf(from), to_ms: lastDay === undefined ? undefined : lastDay + DAY_MS };
   function action({ route, asked }: Entry): string {
+    if (route === "restore") return t("restored");
     // A single sign-on can also create the account or change its roles.
     if (route.endsWith("/sso/finish") && asked.change)
       return t(asked.change === "created" ? "act.newAccount" : "act.roles");
@@ -82,6 +86,16 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
         <DayInput label={l("until")} {...filters.bind("until")} />
       </FilterBar>
       {others.subject && <small>{t("subjectHint")}</small>}
+      {gaps.map((it) => (
+        <Note key={it.seq} tone="suspended">
+          {t("gap", {
+            old: it.old_node,
+            node: it.node,
+            from: it.from_ms ? format.time(it.from_ms) : t("gapStart"),
+            to: format.time(it.to_ms),
+          })}
+        </Note>
+      ))}
       <List<Entry>
         label={title}
         queryKey={["trail", kind, query]}
@@ -93,6 +107,7 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
           const params = { query: { ...query, after, limit, newest_first: order?.descending ?? true } };
           const page = await ok(api.GET(`/v1/audit/${kind}`, { params }));
           setHead({ seq: page.head_seq, hash: page.head_hash });
+          setGaps(page.gaps ?? []);
           return { rows: page.entries, next: page.next };
         }}
         columns={[
@@ -102,7 +117,11 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
             text: (it) => new Date(it.time_ms).toISOString(),
             cell: (it) => <Time at={it.time_ms} />,
           },
-          { title: c("account"), sort: "account", text: (it) => it.account || t("unknownAccount") },
+          {
+            title: c("account"),
+            sort: "account",
+            text: (it) => it.account || (it.route === "restore" ? "" : t("unknownAccount")),
+          },
           {
             title: t(`what.${kind}`),
             sort: "action",

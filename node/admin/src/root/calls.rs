@@ -14,11 +14,9 @@ use precinto_protocol::{
     genesis::{Genesis, is_member_id},
     governance::{RootCall, RootChange, RootRequest},
     hash::Hash,
-    keys::SigningKey,
 };
 use precinto_server::{
     genesis::{GENESIS_FILE, read_genesis},
-    keyfile,
     node::ChannelFiles,
     node_config::{CHANNELS_DIRECTORY, is_channel_name},
 };
@@ -27,6 +25,7 @@ use super::{
     document::{Document, check_absent, write_new},
     draft::now_ms,
 };
+use crate::member_key::MemberKey;
 
 /// Time in which a root call must be submitted.
 const CALL_VALID_MS: u64 = 7 * DAY_MS;
@@ -35,24 +34,25 @@ const CALL_VALID_MS: u64 = 7 * DAY_MS;
 #[derive(Debug, clap::Args)]
 #[group(required = true, multiple = false)]
 pub struct NextKey {
-    /// Key file to create
+    /// Key file or PKCS#11 URI to create; a file gets a passphrase if the root key has one, or is in a token
     #[arg(long, value_name = "KEY")]
     pub new_key: Option<PathBuf>,
-    /// Existing key file to register instead, in a channel that missed the change
+    /// Existing key to register instead: one from `precinto key create`, or in a channel that missed the change
     #[arg(long, value_name = "KEY")]
     pub key: Option<PathBuf>,
 }
 
 impl NextKey {
     /// Reads the existing key, or generates one for [`NextKey::store`].
-    pub(super) fn obtain(&self) -> anyhow::Result<SigningKey> {
-        self.new_key.as_deref().map(check_absent).transpose()?;
-        let generate = || Ok(SigningKey::from_seed(&keyfile::random()));
-        self.key.as_deref().map_or_else(generate, keyfile::read_signing_key)
+    pub(super) fn obtain(&self) -> anyhow::Result<MemberKey> {
+        match &self.new_key {
+            Some(name) => MemberKey::generate(name),
+            None => MemberKey::open(self.key.as_deref().context("--new-key or --key is required")?),
+        }
     }
 
-    pub(super) fn store(&self, key: &SigningKey) -> anyhow::Result<()> {
-        self.new_key.iter().try_for_each(|file| keyfile::create(file, &key.seed()))
+    pub(super) fn store(&self, key: &MemberKey, with_passphrase: bool) -> anyhow::Result<()> {
+        self.new_key.iter().try_for_each(|file| key.store(file, with_passphrase))
     }
 }
 
@@ -115,28 +115,33 @@ pub fn call(
     files: &[(Hash, PathBuf)],
     member: &str,
     change: RootChange,
-    root_key: &SigningKey,
+    root_key: &MemberKey,
     next: &NextKey,
 ) -> anyhow::Result<Vec<RootCall>> {
     ensure!(is_member_id(member), "{member:?} is not a valid member id");
-    let new = next.obtain()?;
     files.iter().try_for_each(|(_, file)| check_absent(file))?;
-    let (key, expires_ms) = (new.public().to_bytes(), now_ms()? + CALL_VALID_MS);
+    let new = next.obtain()?;
+    let (key, expires_ms) = (new.public(), now_ms()? + CALL_VALID_MS);
     // The key is stored first and removed last: a call without its key would lock the member out.
-    next.store(&new)?;
+    next.store(&new, root_key.is_protected())?;
     let mut calls = Vec::new();
     for (channel, file) in files {
         let request =
             RootRequest { channel: *channel, member: member.to_owned(), change, key, expires_ms };
-        let [signature, possession] =
-            [root_key, &new].map(|it| it.sign(request.digest().as_bytes()));
-        let call = RootCall { request, signature, possession };
-        if let Err(error) = write_new(file, &cbor::encode(&call)) {
-            let written = files[..=calls.len()].iter().map(|it| &it.1).chain(&next.new_key);
-            written.filter(|it| it.exists()).try_for_each(fs::remove_file)?;
-            return Err(error);
+        let write = || {
+            let digest = request.digest();
+            let signature = root_key.sign(digest.as_bytes())?;
+            let call = RootCall { request, signature, possession: new.sign(digest.as_bytes())? };
+            write_new(file, &cbor::encode(&call)).map(|()| call)
+        };
+        match write() {
+            Ok(call) => calls.push(call),
+            Err(error) => {
+                let written = files[..=calls.len()].iter().map(|it| &it.1).chain(&next.new_key);
+                written.filter(|it| it.exists()).try_for_each(fs::remove_file)?;
+                return Err(error);
+            }
         }
-        calls.push(call);
     }
     Ok(calls)
 }

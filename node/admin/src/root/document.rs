@@ -91,7 +91,7 @@ mod tests {
     fn a_root_call_is_read_back_and_overwrites_nothing() {
         let dir = tempfile::tempdir().unwrap();
         let [key, file, other] = ["new.key", "call.cbor", "other"].map(|it| dir.path().join(it));
-        let root = SigningKey::from_seed(&[1; 32]);
+        let root = SigningKey::from_seed(&[1; 32]).into();
         let make = |key: &Path, to: &Path| {
             let next = NextKey { new_key: Some(key.into()), key: None };
             call(&[(Hash::ZERO, to.into())], "uy", RootChange::RotateRoot, &root, &next)

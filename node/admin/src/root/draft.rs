@@ -17,7 +17,7 @@ use precinto_protocol::{
         SignedStatement,
     },
     identity::MemberId,
-    keys::{SigningKey, verify_signature},
+    keys::verify_signature,
     membership::Membership,
     registry::NodeRole,
 };
@@ -75,11 +75,11 @@ pub fn replace_root(
         .member(&member)
         .ok_or_else(|| unfit(format!("{member} is not a member")))?
         .root_key;
-    let (key, expires_ms) = (new.public().to_bytes(), now_ms()? + REPAIR_VALID_MS);
+    let (key, expires_ms) = (new.public(), now_ms()? + REPAIR_VALID_MS);
     let action = RootAction::ReplaceRoot { member, lost, key, expires_ms };
     let mut file = unsigned(configuration, RootStatement { checkpoint, action })?;
     file.sign(&new)?;
-    next.store(&new)?;
+    next.store(&new, false)?;
     Ok(file)
 }
 
@@ -155,7 +155,7 @@ fn successor(
 /// unless the signer accepts it `unverified`. Returns the member and the decision.
 pub fn sign(
     file: &Path,
-    key: &SigningKey,
+    key: &crate::member_key::MemberKey,
     against: Option<&Path>,
     unverified: bool,
 ) -> anyhow::Result<(MemberId, Decision)> {

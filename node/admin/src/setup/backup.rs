@@ -4,9 +4,12 @@
 //! has the Raft log or the node's signing keys: a restored node is a new node, and only reads blocks from a backup's `ledger`.
 
 mod archive;
+mod completeness;
 pub(crate) mod contents;
 mod first;
 mod ledger;
+mod retention;
+mod room;
 mod routine;
 #[cfg(test)]
 mod tests;
@@ -27,7 +30,7 @@ use precinto_server::{
     node::ChannelFiles,
     node_config::{CHANNELS_DIRECTORY, MAIN_CHANNEL},
     temporary::{Temporary, uninterrupted},
-    vault_copy::Frozen,
+    vault_copy::Turn,
 };
 use serde::{Deserialize, Serialize};
 
@@ -59,6 +62,9 @@ pub struct Description {
     pub channels: Vec<SavedChannel>,
     /// SHA-256 of the token in each file of `tokens/`, by file name.
     pub tokens: BTreeMap<String, String>,
+    /// The source of the key that encrypts the backup's keys, in words; absent if they are plaintext.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key_source: Option<String>,
 }
 
 /// One channel of a backup.
@@ -77,6 +83,23 @@ pub struct SavedChannel {
     /// The ledger, if the backup has it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ledger: Option<SavedLedger>,
+    /// Number of the member's own records that the ledger lists and the vault lacks; absent if they were not compared.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub missing_records: Option<u64>,
+    /// Digest of those records; known only while the backup is created.
+    #[serde(skip)]
+    missing_digest: [u8; 32],
+}
+
+impl SavedChannel {
+    /// Describes the own records that the backup lacks, if it lacks any.
+    pub fn shortfall(&self) -> Option<String> {
+        let count = self.missing_records.filter(|it| *it > 0)?;
+        Some(format!(
+            "the backup LACKS own records that the ledger of channel {} lists: {count}",
+            self.name
+        ))
+    }
 }
 
 /// Writes a backup of the node in `dir`, running or not, to the new file `to`. Returns the description and warnings.
@@ -107,15 +130,25 @@ pub fn create(
         let failed = format!("failed to back up channel {name}");
         let mut add = || {
             let files = ChannelFiles::read(&place)?;
-            let frozen = Frozen::new(&place, &files.config.vault)?;
+            let turn = Turn::take(&place)?;
+            // Before the vault, which then has every record that this ledger lists.
+            let earlier = turn.ledger(&files.config.data);
+            let frozen = turn.vault(&files.config.vault)?;
             contents.configuration(&place, &files, &prefix)?;
             let mut saved = contents.vault(&name, &files, &frozen, &prefix)?;
+            match earlier.and_then(|it| completeness::missing(&files, &it, &frozen)) {
+                Ok((count, digest)) => (saved.missing_records, saved.missing_digest) = (Some(count), digest),
+                Err(error) => contents.warnings.push(format!(
+                    "the backup may lack own records of channel {name}, so it replaces no earlier one: cannot compare the \
+                     vault with the ledger: {error:#}"
+                )),
+            }
             // After the vault, so that the ledger has the commitment of every notarized record.
-            let ledger = with_ledger.then(|| frozen.ledger(&files.config.data)).transpose()?;
+            let ledger = with_ledger.then(|| turn.ledger(&files.config.data)).transpose()?;
             if let Some(directory) = ledger.as_ref().and_then(|it| it.directory.as_ref()) {
                 saved.ledger = Some(contents.ledger(&name, &files, directory, &prefix)?);
             }
-            anyhow::Ok((saved, (ledger, frozen)))
+            anyhow::Ok((saved, (ledger, frozen, turn)))
         };
         let (saved, frozen) = add().context(failed)?;
         channels.push(saved);
@@ -126,7 +159,11 @@ pub fn create(
     let tokens = contents::token_digests(dir)?;
     let registered = main.configuration()?.nodes.into_iter().find(|it| it.id == node);
     let member = registered.map(|it| it.member).or(main.member().cloned());
-    let description = Description { format: FORMAT, node, member, created_ms, channels, tokens };
+    let secrets = &main.config.secrets;
+    let key_source = secrets.encrypts().then(|| secrets.source().to_string());
+    let description =
+        Description { format: FORMAT, node, member, created_ms, channels, tokens, key_source };
+    room::check(&main.config, scratch.path(), contents.bytes()?)?;
     let unfinished = scratch.path().join("backup");
     let file = new_private(&unfinished)?;
     let written = archive::write(&file, &description, &contents.items, recipients)

@@ -43,12 +43,13 @@ use zeroize::Zeroizing;
 
 use super::{
     backup::private_directory,
-    directory::{node_file, now_ms, write_lookup_key},
+    directory::{now_ms, write_lookup_key},
     envelope::{Recipient, SealedKey, fingerprint},
     handover,
     keys::{NodeKeys, check_addresses},
     plan::{identity, newest_version, node_identity, sorted},
 };
+use crate::member_key::Named;
 
 const KIND: &str = "channel draft";
 
@@ -96,9 +97,9 @@ pub struct Joining {
     /// Address at which peers reach the node (host:port), if different from the listen address; may be repeated
     #[arg(long, value_name = "HOST:PORT")]
     pub address: Vec<String>,
-    /// Key file of the member's admin, required when the node first joins the draft; this key also enrols the member's
-    /// keys in the new channel
-    #[arg(long, value_name = "FILE")]
+    /// Key of the member's admin, or its public file; required when the node first joins the draft. This key also enrols the
+    /// member's keys in the new channel
+    #[arg(long, value_name = "KEY")]
     pub admin_key: Option<PathBuf>,
 }
 
@@ -253,7 +254,7 @@ impl Draft {
                 self.lacking().contains(&member),
                 "the draft already has all nodes of {member}, and node {node} is not one of them"
             );
-            self.add((dir, &files.config, &main), member, joining, &unfinished)?;
+            self.add((&files.config, &main), member, joining, &unfinished)?;
             self.check_genesis()?;
             self.write(file)?;
         }
@@ -317,7 +318,7 @@ impl Draft {
     /// Makes the node's keys and configuration in the directory `to`, and adds it to the draft.
     fn add(
         &mut self,
-        (dir, config, main): (&Path, &NodeConfig, &Configuration),
+        (config, main): (&NodeConfig, &Configuration),
         member: MemberId,
         joining: &Joining,
         to: &Path,
@@ -330,8 +331,8 @@ impl Draft {
             .admin_key
             .as_ref()
             .context("--admin-key is required: the member's admin key")?;
-        let admin = keyfile::read_signing_key(admin)?;
-        check_admin(config, &admin.public().to_bytes(), "pass the current key with --admin-key")?;
+        let admin = Named::open(admin)?.public();
+        check_admin(config, &admin, "pass the current key with --admin-key")?;
         let addresses = match joining.address.is_empty() {
             true => vec![p2p.to_string()],
             false => joining.address.clone(),
@@ -344,28 +345,33 @@ impl Draft {
         let (id, role, api) = (config.node, NodeRole::Voter, config.api);
         let entry = NodeEntry { id, member, role, addresses, p2p, api };
         private_directory(&to.join("keys"))?;
-        let keys = NodeKeys::at(&to.join("keys"))?;
+        let settings = format!(
+            "# Node {id} of {} in channel {}. The settings of ../../node.toml apply, unless this file overrides them.
+\
+             # `precinto node config` shows the effective values.
+\
+             node = {id}
+genesis = \"{GENESIS_FILE}\"
+data = \"data\"
+keys = \"keys\"
+p2p = \"{p2p}\"
+",
+            entry.member, self.genesis.name
+        );
+        fs::write(to.join(NODE_FILE), settings)?;
+        let own = NodeConfig::read(&to.join(NODE_FILE))?;
+        let keys = NodeKeys::at(&own)?;
         let node = keys.node(&entry);
         if let Some(lookup_key) = &self.plaintext {
             // An earlier release expects the key here when it completes the join.
-            write_lookup_key(&to.join("keys"), lookup_key)?;
+            write_lookup_key(&own, lookup_key)?;
         }
-        let about = format!(
-            "Node {} of {} in channel {}. The settings api, code, trusted_proxy, sessions, log and metrics are\n\
-             # ignored here: the values in ../../node.toml apply.",
-            entry.id, entry.member, self.genesis.name
-        );
-        let code = match config.code.strip_prefix(dir) {
-            Ok(below) => Path::new("../..").join(below),
-            Err(_) => config.code.clone(),
-        };
-        fs::write(to.join(NODE_FILE), node_file(&entry, &about, Path::new(GENESIS_FILE), &code))?;
 
         let genesis = &mut self.genesis;
         let from_ms = genesis.created_ms;
         genesis.identities.push(node_identity(&node, from_ms));
         genesis.nodes.push(node);
-        let admin = identity(admin.public().to_bytes(), &entry.member, Role::Admin, from_ms);
+        let admin = identity(admin, &entry.member, Role::Admin, from_ms);
         if !genesis.identities.contains(&admin) {
             genesis.identities.push(admin);
         }
@@ -391,14 +397,14 @@ impl Draft {
             "the draft lists this node, but the node's keys for the channel are missing",
         )?;
         let node = genesis.nodes.iter().find(|it| it.id == id).expect("it was added");
-        let keys = NodeKeys::of(node, &config.keys)?;
+        let keys = NodeKeys::of(node, &config)?;
         if !self.is_secret() {
             let sealed = self.sealed.as_ref().context("the draft has no lookup key")?;
             let senders = genesis.nodes.iter().map(|it| it.identity_key);
             let lookup_key = sealed.open(&keys.identity, senders, &genesis.hash())?;
-            write_lookup_key(&config.keys, &lookup_key)?;
+            write_lookup_key(&config, &lookup_key)?;
         }
-        let lookup_key = keyfile::read(&config.keys.join("lookup.key"))?;
+        let lookup_key = config.key("lookup.key")?;
         if config.data.exists() {
             // Left by an attempt that was interrupted. No node has used it: it is opened under its final name alone.
             fs::remove_dir_all(&config.data)?;

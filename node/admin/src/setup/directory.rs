@@ -5,7 +5,7 @@
 //! the same identity would forget its votes.
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     fs,
     net::SocketAddr,
     path::{Path, PathBuf},
@@ -25,10 +25,12 @@ use precinto_protocol::{
 use precinto_server::{
     files,
     genesis::GENESIS_FILE,
+    key_source::KeySource,
     keyfile,
     network_config::NodeEntry,
     node::boot::{self, CodeDirectory},
     node_config::{CONTACTS_FILE, EPOCH_FILE, NODE_FILE, NodeConfig, USERS_FILE},
+    secrets::Secrets,
     settings,
     temporary::Temporary,
 };
@@ -43,7 +45,7 @@ use super::{
 /// The configuration of a pending node.
 pub(super) const PENDING_FILE: &str = "node.toml.pending";
 
-/// Accounts that every node gets: name and role, a token and no password. Each administration adds
+/// The initial accounts of a node: name and role, a token and no password. Each administration adds
 /// its own people.
 const ACCOUNTS: [(&str, Role); 7] = [
     ("admin", Role::Admin),
@@ -54,6 +56,9 @@ const ACCOUNTS: [(&str, Role); 7] = [
     ("inspector", Role::Inspector),
     ("annotator", Role::Annotator),
 ];
+
+/// File in the directory of a pending node that is to get only the account `admin`.
+const ADMIN_ONLY_FILE: &str = "admin-only.pending";
 
 /// Name of the token in the file `tokens/<account>`.
 const FIRST_TOKEN: &str = "first";
@@ -126,8 +131,42 @@ pub fn write_contacts(place: &Path, nodes: &[Node], epoch: u32) -> anyhow::Resul
     write_public(&place.join(CONTACTS_FILE), &cbor::encode(&nodes))
 }
 
-/// Creates a pending node, or rewrites its configuration and keeps its keys.
-pub(super) fn prepare_node(dir: &Path, entry: &NodeEntry) -> anyhow::Result<NodeKeys> {
+/// Reads the configuration of a complete or a pending node.
+pub(super) fn config_of(dir: &Path, node: NodeId) -> anyhow::Result<NodeConfig> {
+    let [file, pending] = [NODE_FILE, PENDING_FILE].map(|it| node_dir(dir, node).join(it));
+    Ok(NodeConfig::read(if pending.exists() && !file.exists() { &pending } else { &file })?)
+}
+
+/// Refuses a source that is not the one with which a node's keys were created.
+pub(super) fn check_source(config: &NodeConfig, source: Option<&KeySource>) -> anyhow::Result<()> {
+    ensure!(
+        source.is_none_or(|it| it == config.secrets.source()),
+        "the keys of node {} already exist, with another key_source: omit --key-source, and run \
+         `precinto node protect-keys` once the node is complete",
+        config.node
+    );
+    Ok(())
+}
+
+/// Lets a pending node start with only the account `admin`.
+pub(super) fn set_admin_only(dir: &Path, node: NodeId) -> anyhow::Result<()> {
+    let place = node_dir(dir, node);
+    if !place.join(NODE_FILE).exists() {
+        return write_public(&place.join(ADMIN_ONLY_FILE), b"");
+    }
+    ensure!(
+        !token_file(dir, node, "officer").exists(),
+        "--admin-only: node {node} already has all initial accounts; disable them with `precinto user disable`"
+    );
+    Ok(())
+}
+
+/// Creates a pending node, or rewrites its configuration and keeps its keys with their source.
+pub(super) fn prepare_node(
+    dir: &Path,
+    entry: &NodeEntry,
+    source: Option<&KeySource>,
+) -> anyhow::Result<NodeKeys> {
     let place = node_dir(dir, entry.id);
     let is_used = place.join("data").exists() && !place.join(PENDING_FILE).exists();
     ensure!(
@@ -135,15 +174,33 @@ pub(super) fn prepare_node(dir: &Path, entry: &NodeEntry) -> anyhow::Result<Node
         "{} already contains a node",
         place.display()
     );
-    let keys = NodeKeys::at(&place.join("keys"))?;
+    let secrets = if place.join(PENDING_FILE).exists() {
+        let config = config_of(dir, entry.id)?;
+        check_source(&config, source)?;
+        config.secrets
+    } else {
+        Secrets::checked(source.unwrap_or(&KeySource::File))?
+    };
     let about = format!(
         "Node {} of {}. Paths are relative to this file. `precinto node config` shows the effective values.",
         entry.id, entry.member
     );
-    let genesis = Path::new("../..").join(GENESIS_FILE);
-    let text = node_file(entry, &about, &genesis, Path::new("../../code"));
+    let quoted = |text: &dyn std::fmt::Display| format!("\"{text}\"");
+    let mut values = BTreeMap::from([
+        ("node", entry.id.to_string()),
+        ("genesis", quoted(&format!("../../{GENESIS_FILE}"))),
+        ("data", quoted(&"data")),
+        ("code", quoted(&"../../code")),
+        ("keys", quoted(&"keys")),
+        ("p2p", quoted(&entry.p2p)),
+        ("api", quoted(&entry.api)),
+    ]);
+    values
+        .extend(secrets.encrypts().then(|| ("key_source", secrets.source().setting().to_string())));
+    fs::create_dir_all(&place)?;
+    let text = format!("# {about}\n\n{}", settings::template(&values));
     write_public(&place.join(PENDING_FILE), text.as_bytes())?;
-    Ok(keys)
+    NodeKeys::at(&config_of(dir, entry.id)?)
 }
 
 /// Changes the listen addresses of a pending node. For a complete node, they must be those that it has.
@@ -153,13 +210,12 @@ pub(super) fn set_sockets(
     p2p: Option<SocketAddr>,
     api: Option<SocketAddr>,
 ) -> anyhow::Result<()> {
-    let place = node_dir(dir, entry.id);
-    let (file, pending) = (place.join(NODE_FILE), place.join(PENDING_FILE));
-    let config = NodeConfig::read(if file.exists() { &file } else { &pending })?;
+    let file = node_dir(dir, entry.id).join(NODE_FILE);
+    let config = config_of(dir, entry.id)?;
     let (p2p, api) = (p2p.unwrap_or(config.p2p), api.unwrap_or(config.api));
     if (p2p, api) != (config.p2p, config.api) {
         ensure!(!file.exists(), "the node exists: change its addresses in {}", file.display());
-        prepare_node(dir, &NodeEntry { p2p, api, ..entry })?;
+        prepare_node(dir, &NodeEntry { p2p, api, ..entry }, None)?;
     }
     Ok(())
 }
@@ -172,54 +228,41 @@ pub(super) fn complete_node(
     lookup_key: &[u8; 32],
 ) -> anyhow::Result<()> {
     let place = node_dir(dir, node.id);
-    let (pending, lookup) = (place.join(PENDING_FILE), place.join("keys/lookup.key"));
-    NodeKeys::of(node, &place.join("keys"))?;
+    let config = config_of(dir, node.id)?;
+    NodeKeys::of(node, &config)?;
     if place.join(NODE_FILE).exists() {
-        let is_same = *keyfile::read(&lookup)? == *lookup_key;
+        let is_same = *config.key("lookup.key")? == *lookup_key;
         ensure!(is_same, "node {} already has another lookup key", node.id);
         return Ok(());
     }
-    ensure!(pending.exists(), "{} is missing", place.join(NODE_FILE).display());
     for leftover in ["data", "tokens"].map(|name| place.join(name)) {
         if leftover.exists() {
             fs::remove_dir_all(&leftover)?;
         }
     }
     let _ = fs::remove_file(place.join(USERS_FILE));
-    write_lookup_key(&place.join("keys"), lookup_key)?;
-    write_accounts(dir, node.id)?;
+    write_lookup_key(&config, lookup_key)?;
+    let admin_only = place.join(ADMIN_ONLY_FILE);
+    write_accounts(dir, node.id, if admin_only.exists() { &ACCOUNTS[..1] } else { &ACCOUNTS })?;
     let identity = StorageIdentity { storage_id: node.storage_id, node: node.id, genesis };
     boot::create_storage(&place.join("data"), identity)?;
-    Ok(files::publish(&pending, &place.join(NODE_FILE))?)
+    files::publish(&place.join(PENDING_FILE), &place.join(NODE_FILE))?;
+    let _ = fs::remove_file(admin_only);
+    Ok(())
 }
 
-/// Creates or replaces the lookup key in the directory `keys`.
-pub(super) fn write_lookup_key(keys: &Path, lookup_key: &[u8; 32]) -> anyhow::Result<()> {
+/// Creates or replaces the lookup key of a node.
+pub(super) fn write_lookup_key(config: &NodeConfig, lookup_key: &[u8; 32]) -> anyhow::Result<()> {
     let text = zeroize::Zeroizing::new(hex::encode(lookup_key) + "\n");
-    replace(&keys.join("lookup.key"), text.as_bytes())
+    replace(&config.keys.join("lookup.key"), config.secrets.encode(&text)?.as_bytes())
 }
 
-/// The configuration of a node, with a comment about it and the places of genesis and contract modules.
-pub(super) fn node_file(entry: &NodeEntry, about: &str, genesis: &Path, code: &Path) -> String {
-    let quoted = |text: &dyn std::fmt::Display| format!("\"{text}\"");
-    let values = [
-        ("node", entry.id.to_string()),
-        ("genesis", quoted(&genesis.display())),
-        ("data", quoted(&"data")),
-        ("code", quoted(&code.display())),
-        ("keys", quoted(&"keys")),
-        ("p2p", quoted(&entry.p2p)),
-        ("api", quoted(&entry.api)),
-    ];
-    format!("# {about}\n\n{}", settings::template(&values.into()))
-}
-
-/// Writes the accounts that every node gets, and their tokens.
-fn write_accounts(dir: &Path, node: NodeId) -> anyhow::Result<()> {
+/// Writes a node's initial accounts, and their tokens.
+fn write_accounts(dir: &Path, node: NodeId, initial: &[(&str, Role)]) -> anyhow::Result<()> {
     let now_ms = now_ms()?;
     fs::create_dir_all(node_dir(dir, node).join("tokens"))?;
     let mut accounts = Vec::new();
-    for (name, role) in ACCOUNTS {
+    for &(name, role) in initial {
         let mut account = Account::new(name, BTreeSet::from([role]))?;
         let (text, token) = ApiToken::new(FIRST_TOKEN, BTreeSet::from([role]), now_ms, None);
         account.add_token(token)?;

@@ -18,6 +18,8 @@ use sha2::Sha256;
 use x25519_dalek::{X25519_BASEPOINT_BYTES, x25519};
 use zeroize::Zeroizing;
 
+use crate::member_key::MemberKey;
+
 /// Returns the value by which members compare a lookup key without revealing it.
 pub(super) fn fingerprint(lookup_key: &[u8; 32]) -> Hash {
     tagged("precinto/lookup-key-fingerprint", &[lookup_key.as_slice()])
@@ -39,8 +41,24 @@ pub(super) struct Recipient {
 impl Recipient {
     /// Returns the encryption key of `owner`, signed for use in `context`.
     pub(super) fn new(owner: &SigningKey, context: &Hash) -> Recipient {
-        let key = x25519(*private_key(owner), X25519_BASEPOINT_BYTES);
+        let key = Recipient::unsigned(owner).key;
         Recipient { key, signature: owner.sign(Self::digest(&key, context).as_bytes()) }
+    }
+
+    /// Returns the encryption key of `owner`, for which another key is to vouch.
+    pub(super) fn unsigned(owner: &SigningKey) -> Recipient {
+        Recipient { key: x25519(*private_key(owner), X25519_BASEPOINT_BYTES), signature: [0; 64] }
+    }
+
+    /// Signs the encryption key for use in `context`.
+    pub(super) fn sign(&mut self, signer: &MemberKey, context: &Hash) -> anyhow::Result<()> {
+        self.signature = signer.sign(Self::digest(&self.key, context).as_bytes())?;
+        Ok(())
+    }
+
+    /// Whether both have the same encryption key.
+    pub(super) fn has_key_of(&self, other: &Recipient) -> bool {
+        self.key == other.key
     }
 
     /// Whether the public key `owner` signed this encryption key for `context`.

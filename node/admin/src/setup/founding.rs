@@ -4,6 +4,9 @@
 //! last member generates the lookup key and encrypts it to all members. Each member records the terms and the entries
 //! that it has seen in `founding.cbor`, and refuses a draft that contradicts them. A member cannot authenticate an entry
 //! that it sees for the first time, so the members finally compare the genesis hash over another medium.
+//!
+//! If a member's root and admin keys are on another machine, its entry first goes there unsigned. Its first node then takes
+//! the part of those keys in the distribution of the lookup key.
 
 use std::{fs, net::SocketAddr, path::Path};
 
@@ -13,8 +16,8 @@ use precinto_protocol::{
     cbor,
     genesis::Genesis,
     hash::{Hash, tagged},
-    identity::{MemberId, NodeId},
-    keys::verify_signature,
+    identity::{KeyId, MemberId, NodeId},
+    keys::{SigningKey, verify_signature},
     registry::Member,
 };
 use precinto_server::{fields::Problems, keyfile};
@@ -25,8 +28,10 @@ use super::{
     envelope::{Recipient, SealedKey, fingerprint},
     handover,
     init::node_dir,
+    offline::{Given, KeyOptions, check_keys},
     plan::{Founder, Plan},
 };
+use crate::member_key::MemberKey;
 
 const KIND: &str = "network draft";
 const RECORD_KIND: &str = "founding record";
@@ -44,11 +49,19 @@ pub struct Joining {
     /// Address on which your node listens for clients, instead of the draft's default
     #[arg(long, value_name = "IP:PORT")]
     pub api: Option<SocketAddr>,
+    #[command(flatten)]
+    #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+    pub keys: KeyOptions,
+    /// Create only the account admin, instead of one account for each role
+    #[arg(long)]
+    pub admin_only: bool,
 }
 
 /// The result of a join.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Joined {
+    /// The member's entry needs the signatures of keys that are on another machine.
+    Unsigned,
     /// These members have not joined yet.
     Awaiting(Vec<MemberId>),
     /// The member's nodes can start.
@@ -78,13 +91,16 @@ pub struct Draft {
     /// Present once all members have joined.
     #[n(2)]
     sealed: Option<SealedKey>,
+    /// An entry that awaits its member's signatures.
+    #[n(3)]
+    unsigned: Option<Entry>,
 }
 
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 struct Entry {
     #[n(0)]
     founder: Founder,
-    /// The encryption key of the member's admin.
+    /// The member's encryption key, signed by its admin key.
     #[n(1)]
     recipient: Recipient,
     /// The root key's signature over [`Entry::digest`].
@@ -101,6 +117,36 @@ impl Entry {
         let content = cbor::encode(&(&self.founder, &self.recipient));
         tagged("precinto/founder", &[terms.as_bytes(), content.as_slice()])
     }
+
+    fn member_keys(&self) -> [[u8; 32]; 2] {
+        [self.founder.member.root_key, self.founder.admin_key]
+    }
+
+    fn is_signed(&self) -> bool {
+        self.signature != [0; 64]
+    }
+
+    fn has_keys_of(&self, other: &Entry) -> bool {
+        self.founder == other.founder && self.recipient.has_key_of(&other.recipient)
+    }
+
+    fn sign(&mut self, [root, admin]: [&MemberKey; 2], terms: &Hash) -> anyhow::Result<()> {
+        check_keys([root.public(), admin.public()], self.member_keys())?;
+        self.recipient.sign(admin, terms)?;
+        self.signature = root.sign(self.digest(terms).as_bytes())?;
+        Ok(())
+    }
+
+    /// Returns the key in `dir` that takes the part of the member's `root` or `admin` key for the lookup key.
+    fn local_key(&self, purpose: &str, dir: &Path) -> anyhow::Result<SigningKey> {
+        if let Some(node) = self.founder.nodes.first() {
+            let identity = directory::config_of(dir, node.id)?.signing_key("identity.key")?;
+            if self.recipient.has_key_of(&Recipient::unsigned(&identity)) {
+                return Ok(identity);
+            }
+        }
+        keyfile::read_signing_key(&member_key(dir, self.id(), purpose))
+    }
 }
 
 /// What a member has joined.
@@ -114,6 +160,15 @@ struct Record {
     seen: Vec<Entry>,
 }
 
+impl Record {
+    fn note(&mut self, entries: &[Entry], own: &Entry) {
+        for entry in entries.iter().chain([own]) {
+            self.seen.retain(|it| it.id() != entry.id());
+            self.seen.push(entry.clone());
+        }
+    }
+}
+
 fn entry_of<'a>(entries: &'a [Entry], member: &str) -> Option<&'a Entry> {
     entries.iter().find(|entry| entry.id() == member)
 }
@@ -122,8 +177,8 @@ impl Draft {
     /// Creates the new draft `file` from a network file and the built contracts.
     pub fn create(config: &Path, contracts: &Path, file: &Path) -> anyhow::Result<Draft> {
         ensure!(!file.exists(), "{} already exists", file.display());
-        let draft =
-            Draft { plan: Plan::read(config, contracts)?, entries: Vec::new(), sealed: None };
+        let plan = Plan::read(config, contracts)?;
+        let draft = Draft { plan, entries: Vec::new(), sealed: None, unsigned: None };
         handover::write(file, KIND, &draft)?;
         Ok(draft)
     }
@@ -149,6 +204,33 @@ impl Draft {
         Ok(draft)
     }
 
+    /// Whether a file is a draft.
+    pub fn is_in(file: &Path) -> anyhow::Result<bool> {
+        Ok(handover::Handover::read(file, "network draft or request")?.kind == KIND)
+    }
+
+    /// Returns the member whose entry awaits its signatures, and the id of each of its nodes' identity keys.
+    pub fn unsigned(&self) -> anyhow::Result<(&str, Vec<(NodeId, KeyId)>)> {
+        let entry = self.unsigned.as_ref().context(
+            "the draft has nothing to sign: it is signed already, or `precinto network join` has not added your public keys",
+        )?;
+        ensure!(
+            self.plan.admits(&entry.founder) && entry_of(&self.entries, entry.id()).is_none(),
+            "the unsigned entry does not match the draft's terms: do not sign"
+        );
+        let nodes = entry.founder.nodes.iter().map(|it| (it.id, KeyId::of(&it.identity_key)));
+        Ok((entry.id(), nodes.collect()))
+    }
+
+    /// Signs that entry with the root key and the admin key, and writes the draft to `file`.
+    pub fn sign(&mut self, file: &Path, keys: [&MemberKey; 2]) -> anyhow::Result<()> {
+        self.unsigned()?;
+        let mut entry = self.unsigned.take().expect("it was checked");
+        entry.sign(keys, &self.plan.terms())?;
+        self.entries.push(entry);
+        handover::write(file, KIND, &*self)
+    }
+
     /// Returns the terms as a genesis whose keys are placeholders.
     pub fn outline(&self) -> &Genesis {
         &self.plan.outline
@@ -171,44 +253,52 @@ impl Draft {
             "--listen and --api apply to one node, but {id} has {}: edit each node.toml after the founding",
             slots.len()
         );
+        if let Some(other) = self.unsigned.as_ref().filter(|it| it.id() != id) {
+            bail!(
+                "the draft awaits the signatures of {}, which must run `precinto network sign` first",
+                other.id()
+            );
+        }
         let mut record = self.record(id, dir)?;
-        let own = match entry_of(&record.seen, id) {
-            Some(own) => own.clone(),
-            None => {
-                // The record comes first: it marks the directory as belonging to this draft.
-                fs::create_dir_all(dir)?;
-                handover::write(&dir.join(RECORD_FILE), RECORD_KIND, &record)?;
-                self.create_entry(&member, dir)?
-            }
-        };
+        let own = self.own_entry(&member, &joining.keys, &record, dir)?;
+        for node in own.founder.nodes.iter().filter(|_| joining.admin_only) {
+            directory::set_admin_only(dir, node.id)?;
+        }
         if let Some(slot) = slots.pop().filter(|_| has_sockets) {
             directory::set_sockets(dir, slot, joining.listen, joining.api)?;
         }
-        let is_new = entry_of(&self.entries, id).is_none();
-        if is_new {
+        let mut is_changed = entry_of(&self.entries, id).is_none();
+        if !own.is_signed() {
+            record.note(&self.entries, &own);
+            handover::write(&dir.join(RECORD_FILE), RECORD_KIND, &record)?;
+            self.unsigned = Some(own);
+            return handover::write(file, KIND, &*self).map(|()| Joined::Unsigned);
+        }
+        if is_changed {
             self.entries.push(own.clone());
+            self.unsigned = None;
         }
         let awaiting = self.awaiting();
         let genesis = self.plan.genesis(self.entries.iter().map(|entry| &entry.founder));
         let mut lookup_key = None;
         if awaiting.is_empty() {
             Problems::check(file, genesis.founding_problems())?;
-            if is_new {
+            let last = self.entries.last().map_or(id, Entry::id).to_owned();
+            if is_changed || (self.sealed.is_none() && last == id) {
                 self.sealed = Some(self.seal(&own, &genesis.hash(), dir)?);
+                is_changed = true;
             }
-            let sealed = self.sealed.as_ref();
-            let sealed = sealed.context("the draft has no lookup key: the file was modified")?;
-            let admin = keyfile::read_signing_key(&member_key(dir, id, "admin"))?;
-            let senders = genesis.members.iter().map(|it| it.root_key);
-            lookup_key = Some(sealed.open(&admin, senders, &genesis.hash())?);
+            let sealed = self.sealed.as_ref().with_context(|| {
+                format!("the draft has no lookup key: {last}, which signed last, must run `precinto network join` again")
+            })?;
+            let roots = genesis.members.iter().map(|it| it.root_key);
+            let senders = roots.chain(genesis.nodes.iter().map(|it| it.identity_key));
+            lookup_key =
+                Some(sealed.open(&own.local_key("admin", dir)?, senders, &genesis.hash())?);
         }
-        for entry in &self.entries {
-            if !record.seen.contains(entry) {
-                record.seen.push(entry.clone());
-            }
-        }
+        record.note(&self.entries, &own);
         handover::write(&dir.join(RECORD_FILE), RECORD_KIND, &record)?;
-        if is_new {
+        if is_changed {
             handover::write(file, KIND, &*self)?;
         }
         let Some(lookup_key) = lookup_key else { return Ok(Joined::Awaiting(awaiting)) };
@@ -258,7 +348,7 @@ impl Draft {
             let id = entry.id();
             match entry_of(&record.seen, id) {
                 Some(seen) => ensure!(
-                    seen == entry,
+                    seen.has_keys_of(entry),
                     "the entry of member {id} was replaced since your last join: do not use this draft"
                 ),
                 None => ensure!(
@@ -271,25 +361,81 @@ impl Draft {
         Ok(record)
     }
 
-    fn create_entry(&self, member: &Member, dir: &Path) -> anyhow::Result<Entry> {
-        let (founder, terms) = (self.plan.create_founder(member, dir)?, self.plan.terms());
+    /// Returns the member's entry, with its signatures if the draft has them or the keys are at hand.
+    fn own_entry(
+        &self,
+        member: &Member,
+        keys: &KeyOptions,
+        record: &Record,
+        dir: &Path,
+    ) -> anyhow::Result<Entry> {
+        let given = keys.given()?;
+        let known = entry_of(&self.entries, &member.id).or(entry_of(&record.seen, &member.id));
+        let mut own = match known {
+            Some(own) => own.clone(),
+            None => {
+                // The record comes first: it marks the directory as belonging to this draft.
+                fs::create_dir_all(dir)?;
+                handover::write(&dir.join(RECORD_FILE), RECORD_KIND, record)?;
+                self.create_entry(member, given.as_ref(), keys, dir)?
+            }
+        };
+        for node in &own.founder.nodes {
+            directory::check_source(
+                &directory::config_of(dir, node.id)?,
+                keys.key_source.as_ref(),
+            )?;
+        }
+        if let Some(given) = &given {
+            check_keys(given.public(), own.member_keys())?;
+            if let Some(keys) = given.secret().filter(|_| !own.is_signed()) {
+                own.sign(keys, &record.terms)?;
+            }
+        }
+        Ok(own)
+    }
+
+    fn create_entry(
+        &self,
+        member: &Member,
+        given: Option<&Given>,
+        keys: &KeyOptions,
+        dir: &Path,
+    ) -> anyhow::Result<Entry> {
+        let founder = self.plan.create_founder(
+            member,
+            given.map(Given::public),
+            keys.key_source.as_ref(),
+            dir,
+        )?;
+        if given.is_some() {
+            let node =
+                founder.nodes.first().context("--root-key needs a member that has a node")?;
+            let identity = directory::config_of(dir, node.id)?.signing_key("identity.key")?;
+            return Ok(Entry {
+                founder,
+                recipient: Recipient::unsigned(&identity),
+                signature: [0; 64],
+            });
+        }
         let key = |purpose: &str| keyfile::read_signing_key(&member_key(dir, &member.id, purpose));
-        let recipient = Recipient::new(&key("admin")?, &terms);
-        let mut entry = Entry { founder, recipient, signature: [0; 64] };
-        entry.signature = key("root")?.sign(entry.digest(&terms).as_bytes());
+        let admin = key("admin")?;
+        let mut entry =
+            Entry { founder, recipient: Recipient::unsigned(&admin), signature: [0; 64] };
+        entry.sign([&key("root")?.into(), &admin.into()], &self.plan.terms())?;
         Ok(entry)
     }
 
     /// Generates the lookup key and encrypts it to all members. A member that completes a second copy of the draft
     /// uses the key that its nodes already have.
     fn seal(&self, own: &Entry, channel: &Hash, dir: &Path) -> anyhow::Result<SealedKey> {
-        let nodes = own.founder.nodes.iter();
-        let mut files = nodes.map(|node| node_dir(dir, node.id).join("keys/lookup.key"));
-        let lookup_key = match files.find(|file| file.exists()) {
-            Some(file) => keyfile::read(&file)?,
-            None => Zeroizing::new(keyfile::random::<32>()),
-        };
-        let root = keyfile::read_signing_key(&member_key(dir, own.id(), "root"))?;
+        let mut nodes = own.founder.nodes.iter();
+        let lookup_key =
+            match nodes.find(|it| node_dir(dir, it.id).join("keys/lookup.key").exists()) {
+                Some(node) => directory::config_of(dir, node.id)?.key("lookup.key")?,
+                None => Zeroizing::new(keyfile::random::<32>()),
+            };
+        let root = own.local_key("root", dir)?;
         SealedKey::new(&lookup_key, self.entries.iter().map(|it| &it.recipient), &root, channel)
     }
 }

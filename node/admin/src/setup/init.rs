@@ -99,7 +99,8 @@ pub fn init(config_file: &Path, contracts: &Path, dir: &Path) -> anyhow::Result<
 }
 
 fn write_network(plan: &Plan, dir: &Path) -> anyhow::Result<Genesis> {
-    let founders = plan.outline.members.iter().map(|member| plan.create_founder(member, dir));
+    let founders =
+        plan.outline.members.iter().map(|member| plan.create_founder(member, None, None, dir));
     let founders = founders.collect::<anyhow::Result<Vec<_>>>()?;
     let (genesis, lookup_key) = (plan.genesis(founders.iter()), keyfile::random());
     directory::write_genesis(dir, &genesis)?;

@@ -1,6 +1,6 @@
 //! The key files of a new member or node, and the addresses that a new node registers.
 
-use std::{collections::BTreeSet, fs, path::Path};
+use std::{collections::BTreeSet, path::Path};
 
 use anyhow::{bail, ensure};
 use precinto_protocol::{
@@ -10,19 +10,13 @@ use precinto_protocol::{
     keys::SigningKey,
     registry::{NO_END_MS, Node},
 };
-use precinto_server::{keyfile, network_config::NodeEntry, temporary::Temporary};
+use precinto_server::{network_config::NodeEntry, node_config::NodeConfig, secrets::Secrets};
 
 const NODE_KEYS: [&str; 3] = ["identity.key", "network.key", "attestation.key"];
 
-/// Reads a key file, and creates it first if it is missing. An interrupted command thus resumes with the same keys.
+/// Reads a member's plaintext key file, and creates it first if it is missing.
 pub(super) fn key_at(file: &Path) -> anyhow::Result<SigningKey> {
-    if !file.exists() {
-        fs::create_dir_all(file.parent().expect("a key file is in a directory"))?;
-        let unfinished = Temporary::at(file.with_extension("unfinished"))?;
-        keyfile::create(unfinished.path(), &keyfile::random())?;
-        unfinished.publish(file)?;
-    }
-    keyfile::read_signing_key(file)
+    Ok(SigningKey::from_seed(&*Secrets::default().read_or_create(file)?))
 }
 
 /// The three signing keys of a node.
@@ -33,25 +27,30 @@ pub(super) struct NodeKeys {
 }
 
 impl NodeKeys {
-    /// Reads the keys in `dir`, and creates those that are missing.
-    pub(super) fn at(dir: &Path) -> anyhow::Result<NodeKeys> {
-        let [identity, network, attestation] = NODE_KEYS.map(|name| key_at(&dir.join(name)));
+    /// Reads the keys of a node, and creates those that are missing.
+    pub(super) fn at(config: &NodeConfig) -> anyhow::Result<NodeKeys> {
+        let [identity, network, attestation] = NODE_KEYS.map(|name| {
+            config
+                .secrets
+                .read_or_create(&config.keys.join(name))
+                .map(|it| SigningKey::from_seed(&it))
+        });
         Ok(NodeKeys { identity: identity?, network: network?, attestation: attestation? })
     }
 
-    /// Reads the keys in `dir`, which must be those that `node` lists.
-    pub(super) fn of(node: &Node, dir: &Path) -> anyhow::Result<NodeKeys> {
+    /// Reads the keys of a node, which must be those that `node` lists.
+    pub(super) fn of(node: &Node, config: &NodeConfig) -> anyhow::Result<NodeKeys> {
         let listed = [node.identity_key, node.network_key, node.attestation_key];
         for (name, listed) in NODE_KEYS.into_iter().zip(listed) {
-            let file = dir.join(name);
+            let file = config.keys.join(name);
             ensure!(
-                keyfile::read_signing_key(&file)?.public().to_bytes() == listed,
+                config.signing_key(name)?.public().to_bytes() == listed,
                 "{} is not the key listed for node {}: the list was modified, or belongs to another attempt to join",
                 file.display(),
                 node.id
             );
         }
-        NodeKeys::at(dir)
+        NodeKeys::at(config)
     }
 
     /// Derived from a secret key: unique to the node, and the same when a command is repeated.

@@ -15,6 +15,7 @@ use precinto_protocol::{
 };
 use precinto_server::{
     fields::Problems,
+    key_source::KeySource,
     network_config::{NetworkConfig, NodeEntry},
 };
 
@@ -142,12 +143,24 @@ impl Plan {
     }
 
     /// Creates the keys of a member and of its nodes in the network directory `dir`; keeps those that exist.
-    pub(super) fn create_founder(&self, member: &Member, dir: &Path) -> anyhow::Result<Founder> {
-        let root_key = key_at(&member_key(dir, &member.id, "root"))?.public().to_bytes();
-        let admin_key = key_at(&member_key(dir, &member.id, "admin"))?.public().to_bytes();
+    /// `given` are the public root and admin keys of a member that has its own.
+    pub(super) fn create_founder(
+        &self,
+        member: &Member,
+        given: Option<[[u8; 32]; 2]>,
+        source: Option<&KeySource>,
+        dir: &Path,
+    ) -> anyhow::Result<Founder> {
+        let create = |purpose| {
+            key_at(&member_key(dir, &member.id, purpose)).map(|it| it.public().to_bytes())
+        };
+        let [root_key, admin_key] = match given {
+            Some(keys) => keys,
+            None => [create("root")?, create("admin")?],
+        };
         let mut nodes = Vec::new();
         for entry in self.nodes_of(&member.id)? {
-            nodes.push(directory::prepare_node(dir, &entry)?.node(&entry));
+            nodes.push(directory::prepare_node(dir, &entry, source)?.node(&entry));
         }
         Ok(Founder { member: Member { root_key, ..member.clone() }, admin_key, nodes })
     }

@@ -26,7 +26,9 @@ use super::{
     envelope::Recipient,
     handover,
     keys::{check_addresses, key_at},
+    offline::{Given, KeyOptions, check_keys},
 };
+use crate::member_key::{MemberKey, Named};
 
 const KIND: &str = "request to join";
 
@@ -61,6 +63,9 @@ pub struct Asking {
     /// Address on which the node listens for clients
     #[arg(long, value_name = "IP:PORT")]
     pub api: SocketAddr,
+    #[command(flatten)]
+    #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+    pub keys: KeyOptions,
 }
 
 fn role(text: &str) -> Result<NodeRole, &'static str> {
@@ -127,6 +132,11 @@ impl Request {
         ensure!(!file.exists(), "{} already exists", file.display());
         let genesis = read_genesis(&asking.genesis)?;
         let (channel, member) = (genesis.hash(), asking.check(&genesis)?);
+        let given = asking.keys.given()?;
+        ensure!(
+            member.is_some() || given.is_none(),
+            "--root-key and --admin-key apply only to a new member"
+        );
         if dir.join(GENESIS_FILE).exists() {
             ensure!(
                 read_genesis(&dir.join(GENESIS_FILE))?.hash() == channel,
@@ -146,10 +156,11 @@ impl Request {
             api: asking.api,
         };
         directory::write_genesis(dir, &genesis)?;
-        let keys = directory::prepare_node(dir, &entry)?;
+        let keys = directory::prepare_node(dir, &entry, asking.keys.key_source.as_ref())?;
         let request = keys.registration(entry.id, 0, entry.addresses, &channel);
         let node = NewNode { member: entry.member, role: entry.role, request };
-        let applicant = member.map(|member| applicant(member, &node, &channel, dir)).transpose()?;
+        let applicant =
+            member.map(|member| applicant(member, given, &node, &channel, dir)).transpose()?;
         let recipient = Recipient::new(&keys.identity, &channel);
         let request = Request { channel, node, recipient, applicant };
         handover::write(file, KIND, &request)?;
@@ -159,7 +170,44 @@ impl Request {
     /// Reads a request and verifies its signatures.
     pub fn read(file: &Path) -> anyhow::Result<Request> {
         let request: Request = handover::read(file, KIND)?;
-        let Request { channel, node, recipient, applicant } = &request;
+        ensure!(
+            !request.is_unsigned(),
+            "{} is not signed yet: its member must run `precinto network sign`",
+            file.display()
+        );
+        request.verify(file)?;
+        Ok(request)
+    }
+
+    /// Reads a request that awaits the signatures of its member's root and admin keys.
+    pub fn read_unsigned(file: &Path) -> anyhow::Result<Request> {
+        let request: Request = handover::read(file, KIND)?;
+        ensure!(
+            request.is_unsigned(),
+            "{} is signed already, or needs no signature",
+            file.display()
+        );
+        Ok(request)
+    }
+
+    /// Whether the request awaits those signatures.
+    pub fn is_unsigned(&self) -> bool {
+        self.applicant.as_ref().is_some_and(|it| it.root_signature == [0; 64])
+    }
+
+    /// Signs the request with the root key and the admin key, and writes it to `file`.
+    pub fn sign(&mut self, file: &Path, keys: [&MemberKey; 2]) -> anyhow::Result<()> {
+        sign(
+            self.applicant.as_mut().context("the request needs no signature")?,
+            keys,
+            &self.channel,
+        )?;
+        self.verify(file)?;
+        handover::write(file, KIND, &*self)
+    }
+
+    fn verify(&self, file: &Path) -> anyhow::Result<()> {
+        let Request { channel, node, recipient, applicant } = self;
         let invalid = || format!("{} is not a valid request", file.display());
         node.verify(channel, &verify_signature).with_context(invalid)?;
         if let Some(applicant) = applicant {
@@ -172,7 +220,7 @@ impl Request {
             "{}: the node did not sign the encryption key",
             invalid()
         );
-        Ok(request)
+        Ok(())
     }
 
     /// Returns the genesis hash of the network that the request is for.
@@ -191,21 +239,39 @@ impl Request {
 
 fn applicant(
     member: Member,
+    given: Option<Given>,
     node: &NewNode,
     channel: &Hash,
     dir: &Path,
 ) -> anyhow::Result<Applicant> {
-    let root = key_at(&member_key(dir, &member.id, "root"))?;
-    let admin = key_at(&member_key(dir, &member.id, "admin"))?;
+    let create =
+        |purpose| key_at(&member_key(dir, &member.id, purpose)).map(|it| Named::Secret(it.into()));
+    let keys = match given {
+        Some(given) => given,
+        None => Given([create("root")?, create("admin")?]),
+    };
+    let [root_key, admin_key] = keys.public();
     let mut applicant = Applicant {
-        member: Member { root_key: root.public().to_bytes(), ..member },
-        admin_key: admin.public().to_bytes(),
+        member: Member { root_key, ..member },
+        admin_key,
         nodes: vec![node.clone()],
         root_signature: [0; 64],
         admin_signature: [0; 64],
     };
-    let digest = applicant.digest(channel);
-    applicant.root_signature = root.sign(digest.as_bytes());
-    applicant.admin_signature = admin.sign(digest.as_bytes());
+    if let Some(keys) = keys.secret() {
+        sign(&mut applicant, keys, channel)?;
+    }
     Ok(applicant)
+}
+
+fn sign(
+    applicant: &mut Applicant,
+    [root, admin]: [&MemberKey; 2],
+    channel: &Hash,
+) -> anyhow::Result<()> {
+    check_keys([root.public(), admin.public()], [applicant.member.root_key, applicant.admin_key])?;
+    let digest = applicant.digest(channel);
+    applicant.root_signature = root.sign(digest.as_bytes())?;
+    applicant.admin_signature = admin.sign(digest.as_bytes())?;
+    Ok(())
 }

@@ -19,16 +19,19 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use precinto_api::restore_accounts;
+use precinto_api::{audit::Succession, restore_accounts};
 use precinto_protocol::{cbor, hash::Hash, identity::NodeId};
 use precinto_server::{
     files,
     genesis::{GENESIS_FILE, read_genesis},
+    key_source::KeySource,
     keyfile,
     node::{ChannelFiles, boot},
-    node_config::{CHANNELS_DIRECTORY, NODE_FILE, NodeConfig, USERS_FILE},
+    node_config::{
+        AUDIT_DIRECTORY, CHANNELS_DIRECTORY, NODE_FILE, NodeConfig, USERS_FILE, layered, node_of,
+    },
+    secrets::Secrets,
     temporary::Temporary,
-    vault_key::KeySource,
 };
 use precinto_storage::StorageIdentity;
 use toml::{Table, Value};
@@ -40,13 +43,14 @@ use super::{
         private_directory,
     },
     keys::{NodeKeys, check_addresses},
+    protection::reencrypt,
 };
 
 /// The registration of a new node, in its directory: CBOR of [`precinto_protocol::governance::ReplaceNode`].
 pub const REQUEST_FILE: &str = "replace-node.cbor";
 
 /// A node to be made.
-#[derive(Debug, clap::Args)]
+#[derive(Clone, Debug, clap::Args)]
 pub struct NewNode {
     /// Number of the new node; must be higher than every node number that the channel has ever had
     #[arg(long)]
@@ -61,6 +65,9 @@ pub struct NewNode {
     /// of `restore` without --p2p: the old node's registered addresses
     #[arg(long, value_name = "HOST:PORT")]
     pub address: Vec<String>,
+    /// Source of the key that encrypts the new node's keys; default: the old node's key_source
+    #[arg(long, value_name = "SOURCE")]
+    pub key_source: Option<KeySource>,
 }
 
 /// A node that was created and awaits its registration.
@@ -104,19 +111,26 @@ pub fn restore(
             (true, None, Some(main)) => main.addresses.clone(),
             _ => new.address.clone(),
         };
-        let config = succeed(place, saved.node, &NewNode { address: addresses, ..*new }, "code")?;
+        let settings = layered(&place.join(NODE_FILE))?;
+        let source =
+            settings.text("key_source").unwrap_or_default().parse().map_err(anyhow::Error::msg)?;
+        let old = Old { node: saved.node, secrets: Secrets::new(source) };
+        let config = succeed(place, &old, &NewNode { address: addresses, ..new.clone() }, "code")?;
+        // A backup of format 1 has no trail.
+        Succession { old_node: saved.node, node: new.node, backup_ms: saved.created_ms }
+            .note(&config.audit)?;
         let mut sources = vec![config.vault_key.source];
         drop_keys(place)?;
         for channel in saved.channels.iter().skip(1) {
             let below = Path::new(CHANNELS_DIRECTORY).join(&channel.name);
-            let config =
-                succeed_in_channel(&place.join(&below), saved.node, new, &channel.addresses)
-                    .with_context(|| format!("failed to restore channel {}", channel.name))?;
+            let config = succeed_in_channel(&place.join(&below), &old, new, &channel.addresses)
+                .with_context(|| format!("failed to restore channel {}", channel.name))?;
             sources.push(config.vault_key.source);
             drop_keys(&place.join(&below))?;
             successor.channels.push((channel.name.clone(), dir.join(below)));
         }
         for (channel, source) in saved.channels.iter().zip(sources) {
+            successor.warnings.extend(channel.shortfall());
             if source != KeySource::File {
                 successor.warnings.push(format!(
                     "the vault key of channel {} is not in the backup: {source} must supply the key of the backup's time",
@@ -160,7 +174,18 @@ pub fn prepare(from: &Path, new: &NewNode, dir: &Path) -> anyhow::Result<Success
     let channels = contents.channels(&old.config)?;
     let mut successor = build(dir, |place| {
         contents.copy_to(place)?;
-        succeed(place, old.config.node, new, "code")?;
+        let before = Old { node: old.config.node, secrets: old.config.secrets.clone() };
+        // The file of an additional channel lacks these settings, and the new directory may have no node above it yet.
+        let api = new.api.or(Some(old.config.api));
+        let key_source = new
+            .key_source
+            .clone()
+            .or(before.secrets.encrypts().then(|| before.secrets.source().clone()));
+        succeed(place, &before, &NewNode { api, key_source, ..new.clone() }, "code")?;
+        if node_of(from).is_none() {
+            let succession = Succession { old_node: before.node, node: new.node, backup_ms: None };
+            succession.note(&place.join(AUDIT_DIRECTORY))?;
+        }
         Ok(Successor::new(old.config.node, dir))
     })?;
     successor.warnings = contents.warnings;
@@ -212,8 +237,14 @@ pub(crate) fn build<T>(
     built
 }
 
+/// The node that is replaced.
+struct Old {
+    node: NodeId,
+    secrets: Secrets,
+}
+
 /// Turns the old node's files in `place` into the new node: configuration, keys, empty storage and registration.
-fn succeed(place: &Path, old: NodeId, new: &NewNode, code: &str) -> anyhow::Result<NodeConfig> {
+fn succeed(place: &Path, old: &Old, new: &NewNode, code: &str) -> anyhow::Result<NodeConfig> {
     let file = place.join(NODE_FILE);
     let text = files::read_small_text(&file).context("cannot read the old node.toml")?;
     let mut table: Table = text.parse().context("the old node.toml is invalid")?;
@@ -229,8 +260,14 @@ fn succeed(place: &Path, old: NodeId, new: &NewNode, code: &str) -> anyhow::Resu
             table.insert(name.into(), Value::String(address.to_string()));
         }
     }
+    if let Some(source) = new.key_source.as_ref().filter(|_| node_of(place).is_none()) {
+        Secrets::checked(source)?;
+        table.insert("key_source".into(), source.setting());
+    }
     fs::write(&file, table.to_string())?;
     let config = NodeConfig::read(&file)?;
+    reencrypt(config.secret_files(), &old.secrets, &config.secrets)
+        .context("the new node needs the key that encrypted the old node's keys: --key-source can name another source of it")?;
     let addresses = match new.address.is_empty() {
         true => vec![config.p2p.to_string()],
         false => new.address.clone(),
@@ -238,7 +275,7 @@ fn succeed(place: &Path, old: NodeId, new: &NewNode, code: &str) -> anyhow::Resu
     // The current nodes are unknown here; `node replace` compares the addresses with theirs.
     check_addresses(&addresses, [])?;
     let genesis = read_genesis(&config.genesis)?.hash();
-    let request = NodeKeys::at(&config.keys)?.registration(new.node, old, addresses, &genesis);
+    let request = NodeKeys::at(&config)?.registration(new.node, old.node, addresses, &genesis);
     let storage_id = request.successor.storage_id;
     boot::create_storage(&config.data, StorageIdentity { storage_id, node: new.node, genesis })?;
     fs::write(place.join(REQUEST_FILE), cbor::encode(&request))?;
@@ -248,7 +285,7 @@ fn succeed(place: &Path, old: NodeId, new: &NewNode, code: &str) -> anyhow::Resu
 /// Does the same for an additional channel, which follows the node to other hosts and keeps its own ports.
 fn succeed_in_channel(
     place: &Path,
-    old: NodeId,
+    old: &Old,
     new: &NewNode,
     registered: &[String],
 ) -> anyhow::Result<NodeConfig> {
@@ -262,7 +299,7 @@ fn succeed_in_channel(
             new.address.iter().filter_map(|it| Some(it.rsplit_once(':')?.0)).collect();
         hosts.iter().map(|host| format!("{host}:{}", port.unwrap_or(listened))).collect()
     };
-    succeed(place, old, &NewNode { p2p, address, ..*new }, "../../code")
+    succeed(place, old, &NewNode { p2p, address, ..new.clone() }, "../../code")
 }
 
 /// Disables accounts and issues the files of `tokens/` again.

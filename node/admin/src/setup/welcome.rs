@@ -13,7 +13,6 @@ use precinto_protocol::{
 use precinto_server::{
     files,
     genesis::{GENESIS_FILE, read_genesis},
-    keyfile,
     node::{ChannelFiles, boot::CodeDirectory},
     node_config::NODE_FILE,
 };
@@ -21,7 +20,7 @@ use precinto_server::{
 use super::{
     directory,
     envelope::{SealedKey, fingerprint},
-    founding::Ready,
+    founding::{Joining, Ready},
     handover::{self, Handover},
     init::node_dir,
     keys::NodeKeys,
@@ -86,7 +85,8 @@ pub fn create(
     );
     ensure!(registered.is_active(), "node {node} is retired");
 
-    let (code, mut hashes, mut modules) = (CodeDirectory(config.code), Vec::new(), Vec::new());
+    let (code, mut hashes, mut modules) =
+        (CodeDirectory(config.code.clone()), Vec::new(), Vec::new());
     for contract in genesis.contracts.iter().chain(&registry.contracts) {
         if hashes.contains(&contract.code_hash) {
             continue;
@@ -98,8 +98,8 @@ pub fn create(
         hashes.push(contract.code_hash);
         modules.push(ByteVec::from(module));
     }
-    let lookup_key = keyfile::read(&config.keys.join("lookup.key"))?;
-    let sender = keyfile::read_signing_key(&config.keys.join("identity.key"))?;
+    let lookup_key = config.key("lookup.key")?;
+    let sender = config.signing_key("identity.key")?;
     let signed = context(&channel, &registry);
     let sealed = SealedKey::new(&lookup_key, once(&request.recipient), &sender, &signed)?;
     handover::write(file, KIND, &Welcome { channel, node, registry, modules, sealed })?;
@@ -113,7 +113,8 @@ pub fn is_welcome(file: &Path) -> anyhow::Result<bool> {
 }
 
 /// Completes the node that `network request` prepared in `dir`. A complete node stays as it is.
-pub fn join(file: &Path, member: Option<&str>, dir: &Path) -> anyhow::Result<Ready> {
+pub fn join(file: &Path, joining: &Joining, dir: &Path) -> anyhow::Result<Ready> {
+    let member = joining.member.as_deref();
     let Welcome { channel, node: id, registry, modules, sealed } = handover::read(file, KIND)?;
     let place = node_dir(dir, id);
     ensure!(
@@ -126,7 +127,9 @@ pub fn join(file: &Path, member: Option<&str>, dir: &Path) -> anyhow::Result<Rea
     let active = || registry.nodes.iter().filter(|it| it.is_active());
     let node = active().find(|it| it.id == id).context("the welcome does not list its node")?;
     ensure!(member.is_none_or(|it| it == node.member), "the welcome is for member {}", node.member);
-    let keys = NodeKeys::of(node, &place.join("keys"))?;
+    let config = directory::config_of(dir, id)?;
+    directory::check_source(&config, joining.keys.key_source.as_ref())?;
+    let keys = NodeKeys::of(node, &config)?;
     let senders = active().map(|it| it.identity_key);
     let lookup_key = sealed.open(&keys.identity, senders, &context(&channel, &registry))?;
     directory::check_modules(&genesis.contracts, &modules)?;
@@ -134,6 +137,9 @@ pub fn join(file: &Path, member: Option<&str>, dir: &Path) -> anyhow::Result<Rea
     if !place.join(NODE_FILE).exists() {
         directory::write_modules(dir, &modules)?;
         directory::write_contacts(&place, &registry.nodes, registry.epoch)?;
+    }
+    if joining.admin_only {
+        directory::set_admin_only(dir, id)?;
     }
     directory::complete_node(dir, node, channel, &lookup_key)?;
     let fingerprint = fingerprint(&lookup_key);
@@ -147,7 +153,9 @@ mod tests {
     use precinto_protocol::{governance::Action, keys::SigningKey, registry::NodeRole};
 
     use super::*;
+    use crate::member_key::{MemberKey, public_text};
     use crate::setup::{
+        KeyOptions,
         envelope::Recipient,
         init::{
             local_nodes,
@@ -165,6 +173,13 @@ mod tests {
         for (node, member, dir) in [(4, "d", "d"), (5, "a", "network"), (6, "a", "second")] {
             let (dir, is_new) = (root.path().join(dir), member == "d");
             let [asked, answer] = ["request", "welcome"].map(|it| dir.with_extension(it));
+            // The new member's root and admin keys are on another machine.
+            let keys = [1, 2].map(|seed| MemberKey::from(SigningKey::from_seed(&[seed; 32])));
+            let [root_key, admin_key] = [0, 1].map(|at| {
+                let file = root.path().join(format!("{at}.pub"));
+                fs::write(&file, public_text(&keys[at].public())).unwrap();
+                is_new.then_some(file)
+            });
             let asking = Asking {
                 genesis: network.join(GENESIS_FILE),
                 member: member.into(),
@@ -175,8 +190,14 @@ mod tests {
                 address: vec![format!("localhost:770{node}")],
                 listen: None,
                 api: ([127, 0, 0, 1], 8700).into(),
+                keys: KeyOptions { root_key, admin_key, key_source: None },
             };
             Request::create(&asking, &dir, &asked).unwrap();
+            if is_new {
+                assert!(Request::read(&asked).err().unwrap().to_string().contains("network sign"));
+                Request::read_unsigned(&asked).unwrap().sign(&asked, keys.each_ref()).unwrap();
+                assert!(!dir.join("members").exists());
+            }
             let mut request = Request::read(&asked).unwrap();
             assert_eq!(matches!(request.action(), Action::AddMember(_)), is_new);
             let is_local = || local_nodes(&dir).unwrap().iter().any(|it| it.id == node);
@@ -191,8 +212,9 @@ mod tests {
             assert!(early.to_string().contains("not registered"));
             let registered = registry(Some(request.node.node()));
             let sent = create(&request, &sponsor, registered, &answer).unwrap();
-            assert_eq!(join(&answer, None, &dir).unwrap(), sent);
-            assert_eq!(join(&answer, Some(member), &dir).unwrap(), sent);
+            assert_eq!(join(&answer, &Joining::default(), &dir).unwrap(), sent);
+            let joining = Joining { member: Some(member.into()), ..Joining::default() };
+            assert_eq!(join(&answer, &joining, &dir).unwrap(), sent);
             assert!(is_local());
             assert_eq!(fs::read_to_string(node_dir(&dir, node).join("epoch")).unwrap(), "2\n");
 

@@ -16,7 +16,8 @@ use precinto_protocol::{hash::Hash, identity::Role, statement::OnBehalf};
 use crate::{
     access::{
         accounts::{Credential, Login},
-        cookie, restore_scope,
+        cookie,
+        scope::{self, Scope},
     },
     codes,
     error::ApiError,
@@ -83,9 +84,10 @@ impl Caller {
         &self.0.roles
     }
 
-    /// Whether the request has a restore token: the only valid token without roles.
-    pub(crate) fn has_restore_token(&self) -> bool {
-        self.0.roles.is_empty() && matches!(self.0.by, Credential::Token(_))
+    /// Returns the task to which the request's token is limited.
+    pub(crate) fn scope(&self) -> Option<Scope> {
+        let Credential::Token(digest) = &self.0.by else { return None };
+        self.0.account.scope_of(digest)
     }
 
     /// The account in use.
@@ -112,12 +114,12 @@ impl<S: Send + Sync> FromRequestParts<S> for Caller {
 /// Adds the [`Caller`] to a request whose token is an account's, and refuses any other request.
 pub(crate) fn require_account(state: &AppState, request: &mut Request) -> Result<(), ApiError> {
     let caller = log_in(state, request)?;
-    restore_scope::check_route(&caller, request)?;
+    scope::check_route(&caller, request)?;
     request.extensions_mut().insert(caller);
     Ok(())
 }
 
-/// Admits a request for `/metrics` from an auditor, or from this machine if the node's configuration allows that. A
+/// Admits a request for `/metrics` from a monitoring token or an auditor, or from this machine if the node's configuration allows that. A
 /// request that a proxy on this machine forwarded is not local.
 pub(crate) async fn require_metrics_access(
     State(state): State<AppState>,
@@ -127,7 +129,10 @@ pub(crate) async fn require_metrics_access(
     let local = peer(request.extensions()).is_some_and(|address| address.is_loopback());
     let proxied = PROXY_HEADERS.iter().any(|name| request.headers().contains_key(*name));
     if proxied || !(local && state.metrics_open_on_loopback) {
-        log_in(&state, &request)?.require(Role::Auditor)?;
+        let caller = log_in(&state, &request)?;
+        if caller.scope() != Some(Scope::Monitoring) {
+            caller.require(Role::Auditor)?;
+        }
     }
     Ok(next.run(request).await)
 }

@@ -5,5 +5,5 @@ pub mod audit;
 pub(crate) mod auth;
 pub(crate) mod cookie;
 pub(crate) mod reading;
-pub(crate) mod restore_scope;
+pub(crate) mod scope;
 pub(crate) mod sso;

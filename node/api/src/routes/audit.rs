@@ -9,7 +9,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::{common::fields::read_limit, filters::check_member};
 use crate::{
     access::{
-        audit::{Entry, Kind, Search},
+        audit::{Entry, Gap, Kind, Search},
         auth::Caller,
         reading::Reading,
     },
@@ -56,6 +56,10 @@ pub(crate) struct AuditAnswer {
     next: Option<String>,
     /// Sequence number of the oldest entry that the node still has. Earlier files were moved away, and were not searched.
     first_seq: u64,
+    /// The periods between `from_ms` and `to_ms` whose entries a restore has lost.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    gaps: Vec<Gap>,
     /// Sequence number of the newest entry; 0 if there is none.
     head_seq: u64,
     /// Hash of the newest entry. Store the hash elsewhere to prove later that no earlier entry was
@@ -125,6 +129,8 @@ async fn search(
         let error = ApiError::parameter("to_ms", "must be after `from_ms`");
         return Err(error.because(Cause::EndsBeforeStart));
     }
+    let mut gaps = state.trail.gaps().to_vec();
+    gaps.retain(|it| it.from_ms < search.to_ms && search.from_ms <= it.to_ms);
     let unknown = search.account.clone().filter(|it| !state.accounts.exists(it));
     let directory = state.trail.directory().to_owned();
     let newest_first = params.newest_first;
@@ -154,6 +160,7 @@ async fn search(
         entries: found.entries,
         next: found.next.map(|position| position.to_string()),
         first_seq: state.trail.first_seq(),
+        gaps,
         head_seq: head.seq,
         head_hash: head.hash.to_hex(),
     }))

@@ -98,7 +98,7 @@ pub(crate) async fn ready(State(app): State<AppState>) -> (StatusCode, Json<Read
 
 /// Returns metrics in the Prometheus text format.
 ///
-/// Requires the role `auditor`. A client on the node's machine needs no role if the node's
+/// Requires a monitoring token or the role `auditor`. A client on the node's machine needs neither if the node's
 /// configuration allows this.
 #[utoipa::path(
     get, path = "/metrics", tag = "operation", security(("token" = []), ()),

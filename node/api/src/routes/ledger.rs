@@ -9,7 +9,7 @@ use serde_json::json;
 use utoipa::ToSchema;
 
 use crate::{
-    access::{auth::Caller, reading::Reading, restore_scope},
+    access::{auth::Caller, reading::Reading, scope},
     error::ApiError,
     http::{extract::ApiJson, limits::MAX_PAGE},
     model::{AsOf, ConsistencyParam},
@@ -58,7 +58,7 @@ pub(crate) async fn query(
 ) -> Result<Json<QueryResult>, ApiError> {
     let args = hex::decode(&form.args).map_err(|error| ApiError::field("args", error))?;
     let call = QueryCall { contract: form.contract, method: form.method, args };
-    restore_scope::check_query(&caller, &call)?;
+    scope::check_query(&caller, &call)?;
     let asked =
         json!({ "contract": call.contract, "method": call.method, "hashes": hashes(&call.args) });
     let answer = node.query(call, form.consistency.into()).await?;

@@ -137,6 +137,9 @@ pub(super) fn at_hand(channel: &Shared) -> BTreeMap<Code, String> {
         accused.len() > usize::from(health.convicted),
         format!("misconduct is proven for {}", accused.join(", ")),
     );
+    if let Some(detail) = channel.webhooks.problem() {
+        add(Code::Webhook, true, detail);
+    }
     if let Some(seal) = channel.governance.pending_seal() {
         add(
             Code::Seal,
@@ -156,6 +159,9 @@ pub(super) async fn all(app: &AppState) -> Vec<NodeProblem> {
     if app.trail.has_restarted() {
         let detail = "the audit trail began again at line 1".into();
         found.push(NodeProblem::new(Code::AuditRestarted, None, detail, Vec::new()));
+    }
+    if let Some(detail) = app.sso.as_ref().and_then(|it| it.problem()) {
+        found.push(NodeProblem::new(Code::SingleSignOn, None, detail, Vec::new()));
     }
     if let Err(error) = add_from_ledgers(app, &mut found).await {
         found.push(NodeProblem::new(

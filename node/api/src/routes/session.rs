@@ -140,6 +140,7 @@ pub(super) fn record_login(
         }
         return Err(unavailable.into());
     }
+    state.accounts.note_use(session.login.account.name());
     Ok(session)
 }
 

@@ -20,7 +20,7 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{
-    access::{auth::Caller, reading::Reading, restore_scope},
+    access::{auth::Caller, reading::Reading, scope},
     codes,
     error::{ApiError, Problem},
     http::{
@@ -262,7 +262,7 @@ async fn submit_and_settle(
     transactions: Vec<Vec<u8>>,
     params: &SubmitParams,
 ) -> Result<Answers, ApiError> {
-    transactions.iter().try_for_each(|it| restore_scope::check_transaction(caller, it))?;
+    transactions.iter().try_for_each(|it| scope::check_transaction(caller, it))?;
     let limit = params.limit()?;
     let count = transactions.len();
     let accepted = match params.endorse {

@@ -67,5 +67,5 @@ pub(crate) async fn import(
     let (name, tokens) = (account.name().to_owned(), account.tokens().iter().map(|it| &it.name));
     let asked = json!({ "user": name, "roles": role_list(account.roles()), "tokens": Vec::from_iter(tokens) });
     audited(&state, &parts, &caller, asked, state.accounts.import(account)).await?;
-    Ok(Json(UserAnswer::from(&*state.accounts.get(&name)?)))
+    super::users::answer(&state, &name)
 }

@@ -46,6 +46,10 @@ pub(crate) struct UserAnswer {
     sso: bool,
     /// The account's API tokens.
     tokens: Vec<TokenAnswer>,
+    /// Time of the account's last login or request at this node, Unix time in milliseconds; absent if none is recorded.
+    /// After a restart, the time can be up to an hour early.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    last_used_ms: Option<u64>,
 }
 
 /// An API token: a bearer token for an application.
@@ -53,13 +57,18 @@ pub(crate) struct UserAnswer {
 pub(crate) struct TokenAnswer {
     /// Name of the token, unique within the account.
     name: String,
-    /// Roles of the token. A role applies only while the account also has that role. Empty for a restore token.
+    /// Roles of the token. A role applies only while the account also has that role. Empty for a restore token
+    /// and a monitoring token.
     roles: Vec<String>,
     /// Creation time, Unix time in milliseconds.
     created_ms: u64,
     /// Expiry time, Unix time in milliseconds; absent if the token does not expire.
     #[serde(skip_serializing_if = "Option::is_none")]
     expires_ms: Option<u64>,
+    /// Whether this is a monitoring token.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    monitoring: bool,
 }
 
 impl From<&ApiToken> for TokenAnswer {
@@ -69,12 +78,13 @@ impl From<&ApiToken> for TokenAnswer {
             roles: role_list(&token.roles),
             created_ms: token.created_ms,
             expires_ms: token.expires_ms,
+            monitoring: token.monitoring,
         }
     }
 }
 
-impl From<&Account> for UserAnswer {
-    fn from(account: &Account) -> UserAnswer {
+impl UserAnswer {
+    fn of(account: &Account, state: &AppState) -> UserAnswer {
         UserAnswer {
             name: account.name().to_owned(),
             roles: role_list(account.roles()),
@@ -82,6 +92,7 @@ impl From<&Account> for UserAnswer {
             has_password: account.has_password(),
             sso: account.uses_sso(),
             tokens: account.tokens().iter().map(TokenAnswer::from).collect(),
+            last_used_ms: state.accounts.last_used_ms(account.name()),
         }
     }
 }
@@ -118,8 +129,8 @@ pub(super) async fn audited<T>(
 
 type Answer = Result<Json<UserAnswer>, ApiError>;
 
-fn answer(state: &AppState, name: &str) -> Answer {
-    Ok(Json(UserAnswer::from(&*state.accounts.get(name)?)))
+pub(super) fn answer(state: &AppState, name: &str) -> Answer {
+    Ok(Json(UserAnswer::of(&*state.accounts.get(name)?, state)))
 }
 
 /// Lists the accounts of this node.
@@ -134,7 +145,8 @@ pub(crate) async fn list(
     caller: Caller,
 ) -> Result<Json<UsersAnswer>, ApiError> {
     caller.require(Role::Admin)?;
-    let users = state.accounts.list().iter().map(|account| UserAnswer::from(&**account)).collect();
+    let users =
+        state.accounts.list().iter().map(|account| UserAnswer::of(account, &state)).collect();
     Ok(Json(UsersAnswer { users }))
 }
 
@@ -292,7 +304,7 @@ pub(crate) struct NewTokenForm {
     /// Name of the token: 1 to 64 letters, digits, dots, hyphens and underscores.
     #[schema(example = "risk-engine")]
     name: String,
-    /// Roles of the token: a subset of the account's roles. Empty with `restore`.
+    /// Roles of the token: a subset of the account's roles. Empty with `restore` or `monitoring`.
     #[schema(example = json!(["officer"]))]
     roles: Vec<String>,
     /// Lifetime in days, 1 to 3650. If absent, the token does not expire.
@@ -302,6 +314,9 @@ pub(crate) struct NewTokenForm {
     /// node. The token has no access to data. Requires `days`.
     #[serde(default)]
     restore: bool,
+    /// `true`: create a monitoring token, which reads only this node's metrics, status and problems.
+    #[serde(default)]
+    monitoring: bool,
 }
 
 /// A new token.
@@ -336,15 +351,21 @@ pub(crate) async fn add_token(
             "a restore token requires `days`, and has no roles",
         ));
     }
-    if !form.restore && roles.is_empty() {
+    if form.monitoring && (form.restore || !roles.is_empty()) {
+        return Err(ApiError::field(
+            "monitoring",
+            "a monitoring token has no roles, and cannot restore",
+        ));
+    }
+    if !form.restore && !form.monitoring && roles.is_empty() {
         return Err(ApiError::field("roles", "at least one role is required"));
     }
     if form.days.is_some_and(|days| !(1..=MAX_TOKEN_DAYS).contains(&days)) {
         return Err(ApiError::field("days", format!("must be between 1 and {MAX_TOKEN_DAYS}")));
     }
     let lives = form.days.map(|days| Duration::from_secs(u64::from(days) * 24 * 60 * 60));
-    let asked = json!({ "user": name, "token": form.name, "roles": form.roles, "days": form.days });
-    let work = state.accounts.add_token(&name, &form.name, roles, lives);
+    let asked = json!({ "user": name, "token": form.name, "roles": form.roles, "days": form.days, "monitoring": form.monitoring });
+    let work = state.accounts.add_token(&name, &form.name, roles, form.monitoring, lives);
     let (token, kept) = audited(&state, &parts, &caller, asked, work).await?;
     Ok(Json(NewTokenAnswer { token, kept: TokenAnswer::from(&kept) }))
 }

@@ -123,7 +123,7 @@ mod tests {
         let refusal = |token| delegation.log_in(token).err().map(|it| it.problem().code);
         assert_eq!(*delegation.log_in("job").unwrap().roles(), delegation.roles);
         let (own, _) =
-            accounts.add_token("ana", "own", [Role::Analyst].into(), None).await.unwrap();
+            accounts.add_token("ana", "own", [Role::Analyst].into(), false, None).await.unwrap();
         assert_eq!([refusal(""), refusal(&own)].map(Option::unwrap), ["unauthorized"; 2]);
 
         accounts.set_disabled("ana", true).await.unwrap();

@@ -53,6 +53,8 @@ pub(crate) struct DeliveryState {
     pub(crate) failures: u32,
     /// The last failure since then.
     pub(crate) problem: Option<String>,
+    /// The receiver's first failure since then.
+    pub(super) refused_since: Option<Instant>,
 }
 
 /// The state of deliveries, as the task leaves it for others.
@@ -64,7 +66,7 @@ impl Progress {
         self.lock().clone()
     }
 
-    fn arrived(&self) {
+    pub(super) fn arrived(&self) {
         *self.lock() = DeliveryState { delivered_ms: Some(now_ms()), ..DeliveryState::default() };
     }
 
@@ -72,6 +74,12 @@ impl Progress {
         let mut state = self.lock();
         state.failures = state.failures.saturating_add(1);
         state.problem = Some(problem);
+    }
+
+    /// Notes a failure of the receiver.
+    pub(super) fn refused(&self, problem: String) {
+        self.failed(problem);
+        self.lock().refused_since.get_or_insert_with(Instant::now);
     }
 
     fn lock(&self) -> MutexGuard<'_, DeliveryState> {
@@ -270,7 +278,7 @@ impl Delivery {
             };
             let (webhook, url) = (&self.webhook.id, &self.webhook.url);
             tracing::warn!(webhook, url, problem, "failed to deliver to a webhook; retrying");
-            self.progress.failed(problem);
+            self.progress.refused(problem);
             sleep(spread(pause).max(requested.unwrap_or_default())).await;
             pause = (pause * 2).min(LONGEST_PAUSE);
         }

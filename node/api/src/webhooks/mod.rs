@@ -18,11 +18,13 @@ use std::{
     collections::BTreeMap,
     path::Path,
     sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
+    time::Duration,
 };
 
-use tokio::task::AbortHandle;
+use tokio::{task::AbortHandle, time::Instant};
 
 use crate::{
+    FileKey,
     access::audit::Trail,
     clock::now_ms,
     codes,
@@ -43,6 +45,9 @@ use store::{Store, StoreError};
 /// Problem of a webhook whose receiver has asked for no more deliveries.
 const GONE: &str = "disabled, because the receiver returned 410 Gone; remove the webhook, \
                     or add it again from its next event";
+
+/// How long a receiver may fail, as for a restart, before the node lists a problem.
+const TOLERATED: Duration = Duration::from_secs(3 * 60);
 
 /// Webhooks cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -83,6 +88,18 @@ pub(crate) struct WebhookView {
     pub(crate) state: DeliveryState,
 }
 
+impl WebhookView {
+    fn problem(&self, now: Instant) -> Option<String> {
+        let WebhookView { webhook, state } = self;
+        let is_failing = state.refused_since.is_some_and(|it| now >= it + TOLERATED);
+        let cause = state.problem.as_ref().filter(|_| is_failing || webhook.gone_ms.is_some())?;
+        // Every account reads the problems, and the rest of the URL may hold a secret of the receiver.
+        let receiver =
+            reqwest::Url::parse(&webhook.url).map(|it| it.origin().ascii_serialization());
+        Some(format!("webhook {} to {}: {cause}", webhook.id, receiver.unwrap_or_default()))
+    }
+}
+
 impl Webhooks {
     /// Reads the webhooks of `file` (none if it does not exist) and goes on with their deliveries.
     ///
@@ -93,20 +110,21 @@ impl Webhooks {
         node: Arc<dyn NodePort>,
         records: Arc<dyn RecordsPort>,
     ) -> Result<Webhooks, WebhooksError> {
-        Self::open_with(file, node, records, Outbound::new()?)
+        Self::open_with(file, None, node, records, Outbound::new()?)
     }
 
-    /// Opens the webhooks as [`Webhooks::open`] does, and delivers with `client`.
+    /// Opens the webhooks as [`Webhooks::open`] does, encrypts their file with `key`, and delivers with `client`.
     ///
     /// # Errors
     /// If the file is damaged or may be read by others.
     pub fn open_with(
         file: &Path,
+        key: Option<FileKey>,
         node: Arc<dyn NodePort>,
         records: Arc<dyn RecordsPort>,
         client: Outbound,
     ) -> Result<Webhooks, WebhooksError> {
-        let (store, running) = (Arc::new(Store::open(file)?), Mutex::default());
+        let (store, running) = (Arc::new(Store::open(file, key)?), Mutex::default());
         let webhooks = Webhooks { node, records, client, store, running, state: OnceLock::new() };
         for mut webhook in webhooks.store.all().into_iter().filter(|it| it.feed.is_none()) {
             // A delivery whose end is not stored had a single event.
@@ -181,6 +199,13 @@ impl Webhooks {
         self.store.all().into_iter().map(view).collect()
     }
 
+    /// Describes the webhooks that are disabled, or whose receiver has failed for some minutes.
+    pub(crate) fn problem(&self) -> Option<String> {
+        let described =
+            Vec::from_iter(self.all().iter().filter_map(|it| it.problem(Instant::now())));
+        (!described.is_empty()).then(|| described.join(". "))
+    }
+
     fn start(&self, webhook: &Webhook) {
         if webhook.gone_ms.is_some() {
             return;
@@ -220,4 +245,45 @@ fn unknown(id: &str) -> ApiError {
 fn failed(error: StoreError) -> ApiError {
     tracing::error!(%error, "failed to store the webhooks");
     ApiError::new(codes::INTERNAL, "the node failed to store its webhooks")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn webhook() -> Webhook {
+        let stored = serde_json::json!({
+            "id": "1", "url": "https://risk.example/hook?token=secret", "topics": [],
+            "secret": signature::new_secret(), "created_ms": 0, "cursor": "1-0",
+        });
+        serde_json::from_value(stored).unwrap()
+    }
+
+    #[test]
+    fn a_failing_receiver_is_a_problem_after_minutes_and_until_a_delivery() {
+        let progress = Progress::default();
+        let problem =
+            |now| WebhookView { webhook: webhook(), state: progress.state() }.problem(now);
+        progress.refused("first".into());
+        let due = Instant::now() + TOLERATED;
+        progress.refused("the receiver returned 401".into());
+        assert_eq!(problem(Instant::now()), None);
+        assert_eq!(
+            problem(due).unwrap(),
+            "webhook 1 to https://risk.example: the receiver returned 401"
+        );
+        progress.arrived();
+        assert_eq!(problem(due), None);
+    }
+
+    #[test]
+    fn an_encrypted_file_shows_no_secret_and_needs_its_key() {
+        let directory = tempfile::tempdir().unwrap();
+        let (file, webhook) = (directory.path().join("webhooks.json"), webhook());
+        let open = |key: Option<u8>| Store::open(&file, key.map(|it| FileKey::new(&[it; 32])));
+        open(Some(1)).unwrap().add(&webhook, 1).unwrap();
+        assert!(!std::fs::read_to_string(&file).unwrap().contains(&webhook.secret));
+        assert_eq!(open(Some(1)).unwrap().secrets("1"), [webhook.secret]);
+        assert!(open(Some(2)).is_err() && open(None).is_err());
+    }
 }

@@ -11,7 +11,7 @@ use std::{
 use serde::{Deserialize, Serialize};
 
 use super::signature;
-use crate::{clock::now_ms, json_file, ports::port::Cursor};
+use crate::{FileKey, clock::now_ms, json_file, ports::port::Cursor};
 
 /// A webhook as it is stored.
 #[derive(Clone, Serialize, Deserialize)]
@@ -97,13 +97,15 @@ pub enum StoreError {
 
 pub(super) struct Store {
     path: PathBuf,
+    /// Present if the node encrypts its secret files.
+    key: Option<FileKey>,
     webhooks: Mutex<BTreeMap<String, Webhook>>,
 }
 
 impl Store {
-    pub(super) fn open(path: &Path) -> Result<Store, StoreError> {
-        let webhooks = Mutex::new(read(path)?);
-        Ok(Store { path: path.into(), webhooks })
+    pub(super) fn open(path: &Path, key: Option<FileKey>) -> Result<Store, StoreError> {
+        let webhooks = Mutex::new(read(path, key.as_ref())?);
+        Ok(Store { path: path.into(), key, webhooks })
     }
 
     pub(super) fn all(&self) -> Vec<Webhook> {
@@ -173,7 +175,10 @@ impl Store {
         for webhook in changed.values_mut() {
             webhook.previous.take_if(|it| it.until_ms <= now_ms());
         }
-        json_file::write(&self.path, &changed.values().collect::<Vec<_>>())
+        let text = serde_json::to_string_pretty(&Vec::from_iter(changed.values()))
+            .expect("plain fields have JSON");
+        let text = self.key.as_ref().map(|it| it.encrypt(&text)).unwrap_or(text);
+        json_file::write_text(&self.path, &text)
             .map_err(|error| StoreError::Io { path: self.path.clone(), error })?;
         *webhooks = changed;
         Ok(())
@@ -185,7 +190,7 @@ impl Store {
     }
 }
 
-fn read(path: &Path) -> Result<BTreeMap<String, Webhook>, StoreError> {
+fn read(path: &Path, key: Option<&FileKey>) -> Result<BTreeMap<String, Webhook>, StoreError> {
     let failed = |error| StoreError::Io { path: path.into(), error };
     let metadata = match fs::metadata(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(BTreeMap::new()),
@@ -195,7 +200,8 @@ fn read(path: &Path) -> Result<BTreeMap<String, Webhook>, StoreError> {
         return Err(StoreError::Open(path.into()));
     }
     let damaged = |problem: String| StoreError::Damaged { path: path.into(), problem };
-    let text = fs::read_to_string(path).map_err(failed)?;
+    let stored = fs::read_to_string(path).map_err(failed)?;
+    let text = FileKey::read(key, &stored).map_err(|it| damaged(it.into()))?;
     let webhooks: Vec<Webhook> = serde_json::from_str(&text).map_err(|e| damaged(e.to_string()))?;
     if let Some(bad) = webhooks.iter().find(|it| !it.secrets(0).all(|it| signature::is_secret(it)))
     {

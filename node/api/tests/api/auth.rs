@@ -182,6 +182,45 @@ async fn a_restore_token_relays_no_other_query_or_transaction() {
 }
 
 #[tokio::test]
+async fn a_monitoring_token_reads_only_metrics_status_and_problems() {
+    let (api, tokens) = (api(), "/v1/users/adam/tokens");
+    let with_role = json!({ "name": "scrape", "roles": ["admin"], "monitoring": true });
+    api.post_as(ADMIN, tokens, with_role).await.problem(400, "invalid-field");
+    // With an expiry, a token without roles would otherwise be a restore token.
+    let form = json!({ "name": "scrape", "roles": [], "days": 1, "monitoring": true });
+    let created = api.post_as(ADMIN, tokens, form).await.json();
+    let (api, token) = (again(api), created["token"].as_str().unwrap());
+    let mut permitted = Vec::new();
+    for (method, path) in operations() {
+        let status = api.call(method.clone(), token, &path, None).await.status;
+        let is_login = method == Method::POST && path.starts_with("/v1/session");
+        if status != StatusCode::FORBIDDEN && !OPEN.contains(&path.as_str()) && !is_login {
+            permitted.push(format!("{method} {path}"));
+        }
+    }
+    permitted.sort();
+    let expected = [
+        "/metrics",
+        "/v1/channels/differences",
+        "/v1/checkpoints",
+        "/v1/nodes",
+        "/v1/problems",
+        "/v1/status",
+    ];
+    assert_eq!(permitted, expected.map(|it| format!("GET {it}")));
+    assert_eq!(api.call(Method::GET, token, "/metrics", None).await.status, StatusCode::OK);
+}
+
+#[tokio::test]
+async fn the_list_of_accounts_has_the_last_use_also_after_a_restart() {
+    let api = api();
+    api.call(Method::GET, OFFICER, "/v1/status", None).await;
+    let listed = again(api).call(Method::GET, ADMIN, "/v1/users", None).await.json();
+    let used = listed["users"].as_array().unwrap().iter().filter(|it| it["last_used_ms"].is_u64());
+    assert_eq!(Vec::from_iter(used.map(|it| &it["name"])), ["adam", "olga"]);
+}
+
+#[tokio::test]
 async fn only_overseeing_roles_resolve_the_pseudonyms_of_colleagues() {
     let api = api();
     for (token, count) in [(ADMIN, 4), (SUPERVISOR, 4), (AUDITOR, 4), (OFFICER, 1)] {

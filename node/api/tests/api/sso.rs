@@ -48,7 +48,7 @@ fn node(provider: &Provider, confidential: bool) -> Api {
     write_secret(&file, 0o600);
     let client_secret_file = confidential.then_some(file);
     let settings = SsoSettings { client_secret_file, ..settings(provider) };
-    again_with(api, Some(Sso::new(settings, [7; 32], Outbound::new().unwrap()).unwrap()))
+    again_with(api, Some(Sso::new(settings, [7; 32], None, Outbound::new().unwrap()).unwrap()))
 }
 
 async fn setup() -> (Api, Provider) {
@@ -173,7 +173,11 @@ async fn a_login_does_not_depend_on_unused_parts_of_the_responses() {
         let answer = log_in(&api, &provider, claims).await.json();
         assert_eq!(answer["roles"], json!(["officer"]), "{answer}");
     }
+    let problems = async || api.get("/v1/problems").await.json()["problems"].to_string();
     log_in(&api, &provider, json!({ "groups": null })).await.problem(503, "sso-unavailable");
+    assert!(problems().await.contains("UserInfo request"), "{}", problems().await);
+    log_in(&api, &provider, json!({})).await.json();
+    assert!(!problems().await.contains("single-sign-on"));
     for claims in [
         json!({ "groups": null, "_claim_names": { "groups": "src1" } }),
         json!({ "groups": null, "hasgroups": true }),
@@ -187,7 +191,7 @@ async fn a_login_does_not_depend_on_unused_parts_of_the_responses() {
 async fn a_shared_desk_requests_and_verifies_a_new_authentication() {
     let (usual, provider) = setup().await;
     let settings = SsoSettings { reauthenticate: true, ..settings(&provider) };
-    let sso = Sso::new(settings, [7; 32], Outbound::new().unwrap()).unwrap();
+    let sso = Sso::new(settings, [7; 32], None, Outbound::new().unwrap()).unwrap();
     let api = again_with(unaudited_api(false), Some(sso));
     for (api, prompts) in [(&usual, false), (&api, true)] {
         let started = browse(api, START, "", Value::Null).await.json();
@@ -342,7 +346,7 @@ async fn missing_or_invalid_settings_are_reported() {
         (SsoSettings { roles: Default::default(), ..good.clone() }, "sso.roles"),
         (SsoSettings { client_secret_file: Some(file), ..good }, "chmod 600"),
     ] {
-        let Err(error) = Sso::new(settings, [7; 32], Outbound::new().unwrap()) else {
+        let Err(error) = Sso::new(settings, [7; 32], None, Outbound::new().unwrap()) else {
             panic!("accepted despite {cause}");
         };
         assert!(error.to_string().contains(cause), "{error}");

@@ -103,7 +103,8 @@ struct Server {
 
 impl Server {
     async fn start(files: Option<TlsFiles>) -> Server {
-        let (tls, registry) = (files.map(|it| Tls::open(it, PUBLIC_URL).unwrap()), Registry::new());
+        let (tls, registry) =
+            (files.map(|it| Tls::open(it, PUBLIC_URL, None).unwrap()), Registry::new());
         if let Some(tls) = &tls {
             tls.register(&registry).unwrap();
         }
@@ -223,7 +224,7 @@ fn an_unusable_pair_is_refused_with_its_file_and_cause() {
         ("server.pem", "locked.key", "locked.key: the key is encrypted"),
         ("server.pem", "ca.key", "ca.key: the key does not match"),
     ] {
-        let error = Tls::open(own.files(certificate, key), None).err().unwrap().to_string();
+        let error = Tls::open(own.files(certificate, key), None, None).err().unwrap().to_string();
         assert!(error.contains(expected), "{error}");
     }
 }
@@ -245,7 +246,7 @@ async fn a_certificate_that_clients_refuse_replaces_no_working_one_but_prevents_
         let server = Server::start(Some(own.files("server.pem", "server.key"))).await;
         let middle = own.intermediate();
         let files = own.install(&(own.issue(issuer, extensions, options) + &middle));
-        let problems = files.problems(PUBLIC_URL);
+        let problems = files.problems(PUBLIC_URL, None);
         assert!(problems.len() == 1 && problems[0].to_string().contains(cause), "{problems:?}");
         server.wait_for_reload_failed(1).await;
         own.request(&server.url).await.unwrap();
@@ -265,7 +266,7 @@ async fn a_chain_keeps_its_intermediate_certificate() {
     let own = Authority::new("own", 30);
     let (middle, leaf) = (own.intermediate(), own.issue("middle", NAME, "-days 9"));
     let files = own.install(&format!("\u{feff}{}{middle}", leaf.trim_end()));
-    assert_eq!(files.problems(PUBLIC_URL), []);
+    assert_eq!(files.problems(PUBLIC_URL, None), []);
     let server = Server::start(Some(files)).await;
     own.install(&leaf);
     server.wait_for_reload_failed(1).await;
@@ -282,5 +283,5 @@ async fn a_renewal_may_have_a_problem_if_the_pair_in_use_has_expired_or_has_it_t
         own.install(&own.issue("ca", NAME, &format!("-days {days}")));
         server.wait_until(|| server.days_to_expiry() == days).await;
     }
-    assert!(files.problems(PUBLIC_URL)[0].to_string().contains("chmod 600"));
+    assert!(files.problems(PUBLIC_URL, None)[0].to_string().contains("chmod 600"));
 }

@@ -380,6 +380,12 @@ async fn a_receiver_that_is_gone_disables_its_webhook_for_good() {
     };
     timeout(PATIENCE, disabled).await.expect("the list shows it");
     let api = again(api);
+    let problems = api.get("/v1/problems").await.json()["problems"].to_string();
+    let id = list(&api).await[0]["id"].as_str().unwrap().to_owned();
+    assert!(
+        problems.contains(&format!("webhook {id} to")) && problems.contains("410 Gone"),
+        "{problems}"
+    );
     assert_eq!(list(&api).await[0]["cursor"], format!("{}-0", HEIGHT + 1));
     add(&api, json!({ "url": format!("http://{}/hook", other.start().await) })).await;
     api.node.emit(HEIGHT + 2, 0, "aeo.suspended");

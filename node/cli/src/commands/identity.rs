@@ -6,6 +6,7 @@ mod rotate;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use precinto_admin::member_key::MemberKey;
 use precinto_client::{
     Client, Consistency,
     types::{NodeStatus, TransactionAnswer},
@@ -15,10 +16,8 @@ use precinto_protocol::{
     cbor,
     governance::{self, Enrol, IdentitiesQuery, IdentityPage},
     identity::{KeyId, Role},
-    keys::SigningKey,
     registry::{Identity, IdentityStatus, NO_END_MS},
 };
-use precinto_server::keyfile;
 use serde::Serialize;
 
 use super::{channel::reach, network::print_as_of, tx};
@@ -68,7 +67,7 @@ pub enum IdentityCommand {
     /// Prove possession of a key that was created elsewhere; prints the public key and the proof for `enrol` and
     /// `rotate`
     Prove {
-        /// Key file
+        /// Key file or PKCS#11 URI
         key: PathBuf,
     },
     /// Replace a key with a new key that has the same roles, in all channels of the node that accept the old key; both
@@ -114,10 +113,10 @@ const ENROLLED: [Role; 7] = [
 /// A key that is to sign.
 #[derive(Debug, Args)]
 pub struct NewKey {
-    /// Generate the new key and write it to this file
+    /// Generate the new key, in this file or under this PKCS#11 URI; an admin's file gets a passphrase if --admin-key is protected
     #[arg(long, value_name = "FILE", conflicts_with_all = ["public_key", "proof"])]
     new_key: Option<PathBuf>,
-    /// Use this existing key file, such as a key that another channel already has
+    /// Use this existing key file or PKCS#11 URI, such as a key that another channel already has
     #[arg(long, value_name = "FILE", conflicts_with_all = ["new_key", "public_key", "proof"])]
     key: Option<PathBuf>,
     /// Public key of a new key that was created elsewhere: 64 hexadecimal characters
@@ -132,7 +131,7 @@ pub struct NewKey {
 /// Who signs the change, and how long it lasts.
 #[derive(Debug, Args)]
 pub struct Admin {
-    /// Key file of an admin of the member; default: the admin key that `network init` created
+    /// Key file or PKCS#11 URI of an admin of the member; default: the admin key that `network init` created
     #[arg(long, value_name = "FILE")]
     admin_key: Option<PathBuf>,
     /// Number of days for which a new key is valid
@@ -168,7 +167,7 @@ pub async fn run(command: IdentityCommand, target: &Target, json: bool) -> anyho
         }
         IdentityCommand::Prove { key } => {
             let status = client.status().await?;
-            let proven = Proven::of(&keyfile::read_signing_key(&key)?, &status);
+            let proven = Proven::of(&MemberKey::open(&key)?, &status)?;
             prove(&proven, json);
             Ok(())
         }
@@ -190,18 +189,26 @@ async fn change(
             roles.sort_unstable();
             roles.dedup();
             let (valid_from_ms, valid_until_ms) = (now_ms, until_ms(admin.valid_days));
-            let Proven { public_key, possession } = key.source()?.proven(&status);
+            let admin = admin.key(target, &own)?;
+            let with_passphrase = admin.is_protected() && roles.contains(&Role::Admin);
+            let Proven { public_key, possession } = key.source(with_passphrase)?.proven(&status)?;
             let options: String = roles.iter().map(|it| format!(" --role {it}")).collect();
             let enrol = Enrol { public_key, roles, valid_from_ms, valid_until_ms, possession };
-            let (key, method) = (admin.key(target, &own)?, (governance::CONTRACT, "enrol"));
-            report(&statement::submit(client, key, method, cbor::encode(&enrol)).await?, json)?;
+            let method = (governance::CONTRACT, "enrol");
+            report(&statement::submit(client, &admin, method, cbor::encode(&enrol)).await?, json)?;
             reach::name_others(target, &format!("identity enrol --key FILE{options}")).await
         }
         IdentityCommand::Rotate { old, key, overlap_days, admin } => {
-            let old = KeyId::of(&find(client, &own, &old).await?.public_key);
+            let old = find(client, &own, &old).await?;
             let (valid_days, admin) = (admin.valid_days, admin.key(target, &own)?);
-            let rotation =
-                rotate::Rotation { old, new: key.source()?, overlap_days, valid_days, admin };
+            let new = key.source(admin.is_protected() && old.roles.contains(&Role::Admin))?;
+            let rotation = rotate::Rotation {
+                old: KeyId::of(&old.public_key),
+                new,
+                overlap_days,
+                valid_days,
+                admin,
+            };
             rotation.run(target, &own, json).await
         }
         IdentityCommand::Revoke { key, reason, admin } => {
@@ -234,36 +241,37 @@ struct Proven {
 
 impl Proven {
     /// `key`, for the member whose node has this status.
-    fn of(key: &SigningKey, status: &NodeStatus) -> Proven {
-        let public_key = key.public().to_bytes();
+    fn of(key: &MemberKey, status: &NodeStatus) -> anyhow::Result<Proven> {
+        let public_key = key.public();
         let said = governance::key_possession(&status.channel, &status.member, &public_key);
-        Proven { public_key, possession: key.sign(said.as_bytes()) }
+        Ok(Proven { public_key, possession: key.sign(said.as_bytes())? })
     }
 }
 
 /// A new key: one that can prove its possession in any channel, or one with a proof for the target channel.
 enum Source {
-    File(Box<SigningKey>),
+    Here(MemberKey),
     Elsewhere(Proven),
 }
 
 impl Source {
-    fn proven(&self, status: &NodeStatus) -> Proven {
+    fn proven(&self, status: &NodeStatus) -> anyhow::Result<Proven> {
         match self {
-            Source::File(key) => Proven::of(key, status),
-            Source::Elsewhere(proven) => *proven,
+            Source::Here(key) => Proven::of(key, status),
+            Source::Elsewhere(proven) => Ok(*proven),
         }
     }
 }
 
 impl NewKey {
     /// The key; made now, into its file, if that was asked for.
-    fn source(&self) -> anyhow::Result<Source> {
-        if let Some(file) = &self.new_key {
-            keyfile::create(file, &keyfile::random())?;
+    fn source(&self, with_passphrase: bool) -> anyhow::Result<Source> {
+        if let Some(name) = &self.new_key {
+            let key = MemberKey::generate(name)?;
+            return key.store(name, with_passphrase).map(|()| Source::Here(key));
         }
-        if let Some(file) = self.new_key.as_ref().or(self.key.as_ref()) {
-            return Ok(Source::File(Box::new(keyfile::read_signing_key(file)?)));
+        if let Some(name) = &self.key {
+            return MemberKey::open(name).map(Source::Here);
         }
         Ok(Source::Elsewhere(Proven {
             public_key: bytes(self.public_key.as_deref(), "public key")?,
@@ -292,9 +300,9 @@ fn prove(proven: &Proven, json: bool) {
 }
 
 impl Admin {
-    fn key(&self, target: &Target, member: &str) -> anyhow::Result<SigningKey> {
+    fn key(&self, target: &Target, member: &str) -> anyhow::Result<MemberKey> {
         match self.admin_key.clone().or_else(|| target.admin_key(member)) {
-            Some(file) => keyfile::read_signing_key(&file),
+            Some(file) => MemberKey::open(&file),
             None => {
                 let message = "this change must be signed with an admin key";
                 let hint = "specify the key file with --admin-key";

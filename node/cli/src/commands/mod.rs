@@ -13,6 +13,7 @@ pub mod evidence;
 pub mod exchange;
 pub mod fsck;
 pub mod identity;
+pub mod key;
 pub mod library;
 pub mod login;
 pub mod model;

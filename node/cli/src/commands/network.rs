@@ -64,6 +64,17 @@ pub enum NetworkCommand {
         #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
+    /// Sign your member's part of a draft or a request, on the machine with its root and admin keys
+    Sign {
+        /// Draft or request that was created with the public files of these keys; it is updated in place
+        file: PathBuf,
+        /// Your member's root key: a file or a PKCS#11 URI
+        #[arg(long, value_name = "KEY")]
+        root_key: PathBuf,
+        /// Your member's admin key: a file or a PKCS#11 URI
+        #[arg(long, value_name = "KEY")]
+        admin_key: PathBuf,
+    },
     /// Answer an enacted request with the encrypted lookup key, the list of nodes and the contract modules
     Welcome {
         /// Request file created by `network request`
@@ -105,6 +116,9 @@ pub async fn run(command: NetworkCommand, target: &TargetArgs, json: bool) -> an
         }
         NetworkCommand::Request { asking, to } => {
             founding::request(&asking, &target.dir, &to, json)
+        }
+        NetworkCommand::Sign { file, root_key, admin_key } => {
+            founding::sign(&file, [&root_key, &admin_key], json)
         }
         NetworkCommand::Welcome { request, to } => {
             founding::welcome(&request, &to, target, json).await

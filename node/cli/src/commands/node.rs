@@ -10,7 +10,10 @@ use std::{
 
 use anyhow::{Context, bail};
 use clap::Subcommand;
-use precinto_admin::setup::{directory::write_contacts, keys::check_addresses};
+use precinto_admin::{
+    member_key::MemberKey,
+    setup::{directory::write_contacts, keys::check_addresses, protection},
+};
 use precinto_client::{Client, ClientError, Consistency, types::Status};
 use precinto_protocol::{
     cbor,
@@ -20,6 +23,7 @@ use precinto_protocol::{
 };
 use precinto_server::{
     fields::Problems,
+    key_source::KeySource,
     keyfile,
     logging::LogFormat,
     node,
@@ -61,6 +65,23 @@ pub enum NodeCommand {
     Show,
     /// Rotate the key that encrypts the target node's private records, while the node runs
     RotateKey,
+    /// Encrypt all keys of a node and its channels with a key from outside the node, or change that key
+    ProtectKeys {
+        /// Node directory (contains node.toml)
+        node_dir: PathBuf,
+        /// New source of that key, for a stopped node: "variable NAME" or "program PATH ARGUMENT..."; "file" decrypts the
+        /// keys. Default: the node's key_source, which also works while the node runs
+        #[arg(long, value_name = "SOURCE")]
+        key_source: Option<KeySource>,
+    },
+    /// Write a readable copy of a channel's lookup key, for `precinto verify --lookup-key`
+    LookupKey {
+        /// Directory of the node, or of its additional channel
+        node_dir: PathBuf,
+        /// Key file to create
+        #[arg(long, short, value_name = "FILE")]
+        output: PathBuf,
+    },
     /// Back up a node, running or stopped: configuration, accounts, private records with their files, audit trail and
     /// additional channels. The backup contains secrets
     Backup(BackupArgs),
@@ -80,7 +101,7 @@ pub enum NodeCommand {
         /// The file replace-node.cbor in the new node's directory
         #[arg(long)]
         request: PathBuf,
-        /// Key file of the member's admin
+        /// Key of the member's admin: a file or a PKCS#11 URI
         #[arg(long)]
         admin_key: PathBuf,
         /// Replace the node although new proofs would stop until a seal is completed, no other node holds the whole history,
@@ -92,7 +113,7 @@ pub enum NodeCommand {
     Promote {
         /// Number of the node
         node: NodeId,
-        /// Key file of the member's admin
+        /// Key of the member's admin: a file or a PKCS#11 URI
         #[arg(long)]
         admin_key: PathBuf,
     },
@@ -103,7 +124,7 @@ pub enum NodeCommand {
         /// New address of the node; may be repeated
         #[arg(long, required = true, value_name = "HOST:PORT")]
         address: Vec<String>,
-        /// Key file of the member's admin
+        /// Key of the member's admin: a file or a PKCS#11 URI
         #[arg(long)]
         admin_key: PathBuf,
     },
@@ -122,8 +143,9 @@ pub async fn run(
             let file = node_dir.join(NODE_FILE);
             let explained = node_config::explain(&file)?;
             let config = node_config::NodeConfig::read(&file)?;
+            let key = config.secrets.key()?;
             let problems =
-                config.tls.iter().flat_map(|it| it.problems(config.public_url.as_deref()));
+                config.tls.iter().flat_map(|it| it.problems(config.public_url.as_deref(), key));
             let checked = Problems::check(file, problems.map(|it| it.to_string()).collect());
             // With --json, the output is one document: the settings or the error.
             if checked.is_ok() || !json {
@@ -143,6 +165,30 @@ pub async fn run(
                 ),
             );
             reach::name_others(&Target::from_args(target)?, "node rotate-key").await
+        }
+        NodeCommand::ProtectKeys { node_dir, key_source } => {
+            let changed = protection::protect(&node_dir, key_source.as_ref())?;
+            let files: String = changed.iter().map(|it| format!("\n  {}", it.display())).collect();
+            let verb = if key_source == Some(KeySource::File) { "decrypted" } else { "encrypted" };
+            let text = format_args!("Files that were {verb}: {}{files}", changed.len());
+            output::result(json, &json!({ "changed": changed }), text);
+            if !changed.is_empty() {
+                output::notice(format_args!(
+                    "note: earlier backups and the disk's free blocks keep these keys as they were. Root and admin keys, \
+                     and the files in tokens/, are unchanged"
+                ));
+            }
+            Ok(())
+        }
+        NodeCommand::LookupKey { node_dir, output: file } => {
+            let config = node_config::NodeConfig::read(&node_dir.join(NODE_FILE))?;
+            keyfile::create(&file, &*config.key("lookup.key")?)?;
+            let text = format_args!(
+                "Wrote {}. Its holder can test identifiers against the ledger",
+                file.display()
+            );
+            output::result(json, &json!({ "file": file }), text);
+            Ok(())
         }
         NodeCommand::Backup(args) => backup::backup(&args, json),
         NodeCommand::Archive(args) => backup::archive(&args, json),
@@ -277,8 +323,8 @@ async fn govern(
     args: Vec<u8>,
     admin_key: &Path,
 ) -> anyhow::Result<()> {
-    let key = keyfile::read_signing_key(admin_key)?;
-    let answer = statement::submit(client, key, (CONTRACT, method), args).await?.value;
+    let key = MemberKey::open(admin_key)?;
+    let answer = statement::submit(client, &key, (CONTRACT, method), args).await?.value;
     if answer.status == Status::Committed {
         return Ok(());
     }

@@ -95,11 +95,14 @@ pub enum TokenCommand {
         /// Name of the token
         name: String,
         /// Roles of the token, separated by commas; must be among the account's roles
-        #[arg(long, value_delimiter = ',', required_unless_present = "restore")]
+        #[arg(long, value_delimiter = ',', required_unless_present_any = ["restore", "monitoring"])]
         roles: Vec<String>,
         /// Create a token for a partner's `node replace` and `node promote`, without roles or access to data
         #[arg(long, conflicts_with = "roles")]
         restore: bool,
+        /// Create a token for a monitoring system, which reads only the node's metrics, status and problems
+        #[arg(long, conflicts_with_all = ["roles", "restore"])]
+        monitoring: bool,
         /// Number of days for which the token is valid; default: no expiry, or 1 with --restore
         #[arg(long)]
         days: Option<u32>,
@@ -178,10 +181,17 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
                 .with_context(|| format!("{} is not a copy of an account", file.display()))?;
             client.call(Request::Post(&copy), &["v1", "user-copies"], &()).received().await?
         }
-        UserCommand::Token(TokenCommand::Add { user, name, roles, restore, days }) => {
+        UserCommand::Token(TokenCommand::Add { user, name, roles, restore, monitoring, days }) => {
             let made = match restore {
                 true => {
                     client.add_restore_token(&user, &name, days.unwrap_or(1)).received().await?
+                }
+                false if monitoring => {
+                    let form = serde_json::json!({ "name": name, "roles": [], "days": days, "monitoring": true });
+                    client
+                        .call(Request::Post(&form), &["v1", "users", &user, "tokens"], &())
+                        .received()
+                        .await?
                 }
                 false => client.add_user_token(&user, &name, &roles, days).received().await?,
             };
@@ -220,7 +230,7 @@ fn show(users: &Received<Vec<User>>, json: bool) -> anyhow::Result<()> {
         output::json(users);
         return Ok(());
     }
-    let mut table = Table::new(["NAME", "ROLES", "STATUS", "PASSWORD", "TOKENS"]);
+    let mut table = Table::new(["NAME", "ROLES", "STATUS", "PASSWORD", "TOKENS", "LAST USE (UTC)"]);
     for (at, user) in users.iter().enumerate() {
         let tokens: Vec<_> = user.tokens.iter().map(|token| token.name.as_str()).collect();
         table.row([
@@ -234,6 +244,9 @@ fn show(users: &Received<Vec<User>>, json: bool) -> anyhow::Result<()> {
             }
             .to_owned(),
             tokens.join(", "),
+            users.json[at]["last_used_ms"]
+                .as_u64()
+                .map_or_else(|| "none recorded".into(), output::time),
         ]);
     }
     output::table(&table);

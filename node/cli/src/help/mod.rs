@@ -24,7 +24,7 @@ const GROUPS: [(&str, &[&str]); 6] = [
         "administrators",
         &[
             "status", "user", "node", "proposal", "identity", "channel", "network", "contract",
-            "root", "fsck",
+            "root", "key", "fsck",
         ],
     ),
     ("developers", &["webhook", "events", "tx", "block", "sample", "completions"]),

@@ -51,7 +51,6 @@ use super::{
 };
 use crate::{
     genesis::read_genesis,
-    keyfile,
     logging::{self, LogFormat, Whose},
     node_config::{
         CONFIGURATION_FILE, LEAVING_FILE, NODE_FILE, NodeConfig, SSO_KEY_FILE, is_channel_name,
@@ -166,8 +165,8 @@ impl Host {
     ) -> anyhow::Result<Host> {
         let outbound = Outbound::trusting(config.outbound_ca.as_deref())?;
         let sso = config.sso.clone().map(|settings| {
-            let key = keyfile::read_or_create(&dir.join(SSO_KEY_FILE))?;
-            anyhow::Ok(Sso::new(settings, *key, outbound.clone())?)
+            let key = config.secrets.read_or_create(&dir.join(SSO_KEY_FILE))?;
+            anyhow::Ok(Sso::new(settings, *key, config.secrets.key()?, outbound.clone())?)
         });
         let sso = sso.transpose()?;
         let code =
@@ -221,7 +220,12 @@ async fn run_node(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> an
     let (stop, stopping) = watch::channel(false);
     let cancelled = Arc::new(AtomicBool::new(false));
     let registry = prometheus::Registry::new();
-    let tls = node.tls.clone().map(|it| Tls::open(it, node.public_url.as_deref())).transpose()?;
+    let file_key = node.secrets.key()?;
+    let tls = node
+        .tls
+        .clone()
+        .map(|it| Tls::open(it, node.public_url.as_deref(), file_key))
+        .transpose()?;
     if let Some(tls) = &tls {
         tls.register(&registry)?;
     }

@@ -56,10 +56,7 @@ use super::{
     services::exchange::{Exchange, MainChannel},
     start::{Known, ledger_name, origin, replica_config, start_network, this_node},
 };
-use crate::{
-    keyfile,
-    node_config::{NodeConfig, RECOVERY_FILE},
-};
+use crate::node_config::{NodeConfig, RECOVERY_FILE};
 
 /// How often a leader that stops asks another voter to take over, each time the next one: the first may be unfit to
 /// lead, or not have answered lately.
@@ -111,7 +108,7 @@ impl Running {
         let ChannelFiles { config, genesis, contacts } = files;
         // A wrong one is told at once, not after all contracts were compiled.
         for key in ["identity.key", "network.key", "attestation.key", "lookup.key"] {
-            keyfile::read(&config.keys.join(key))?;
+            config.key(key)?;
         }
         let halt = Halt::open(&config.data)?;
         let metrics = Metrics::register(&registry)?;
@@ -413,12 +410,12 @@ impl Shared {
     }
 
     fn signer(&self, config: &NodeConfig) -> anyhow::Result<NodeSigner> {
-        let identity = keyfile::read_signing_key(&config.keys.join("identity.key"))?;
+        let identity = config.signing_key("identity.key")?;
         Ok(NodeSigner::new(self.origin.channel, identity))
     }
 
     fn endorser(&self, config: &NodeConfig) -> anyhow::Result<Endorser> {
-        let key = keyfile::read_signing_key(&config.keys.join("identity.key"))?;
+        let key = config.signing_key("identity.key")?;
         Ok(Endorser::new(
             self.present(),
             (key, config.endorsement.clone()),
@@ -492,7 +489,7 @@ impl Shared {
             node: self.node.id,
             member: self.node.member.clone(),
             origin: self.origin,
-            key: keyfile::read_signing_key(&config.keys.join("attestation.key"))?,
+            key: config.signing_key("attestation.key")?,
             ledger: self.ledger.clone(),
             provable: self.provable.clone(),
         };

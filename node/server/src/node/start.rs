@@ -66,7 +66,7 @@ pub(super) fn replica_config(
     executor: &Executor,
 ) -> anyhow::Result<Config> {
     let Known { node, nodes, contacts } = known;
-    let signing_key = keyfile::read_signing_key(&config.keys.join("identity.key"))?;
+    let signing_key = config.signing_key("identity.key")?;
     anyhow::ensure!(
         signing_key.public().to_bytes() == node.identity_key,
         "identity.key is not the key registered for node {}",
@@ -117,7 +117,7 @@ pub(super) async fn start_network(
     peers: Vec<Peer>,
 ) -> anyhow::Result<(NetworkHandle, Inbox)> {
     let network = NetworkConfig {
-        identity: keyfile::read_signing_key(&config.keys.join("network.key"))?,
+        identity: config.signing_key("network.key")?,
         listen: vec![config.p2p],
         hello,
     };

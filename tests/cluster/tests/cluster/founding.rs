@@ -36,10 +36,12 @@ pub(crate) fn shell(network: &Network) -> Shell<'_> {
 }
 
 impl Shell<'_> {
-    /// Runs a command with the network directory `dir`.
+    /// Runs a command with the network directory `dir`. `␣` stands for a space within an argument.
     pub(crate) fn run(self, dir: &str, command: &str) -> Output {
         let mut program = self.program.command(["--json", "--dir", dir]);
-        program.args(command.split_whitespace()).current_dir(self.root).output().unwrap()
+        program.args(command.split_whitespace().map(|it| it.replace('␣', " ")));
+        program.envs(crate::protection::environment(self.root));
+        program.current_dir(self.root).output().unwrap()
     }
 
     /// Runs a command that must succeed.
@@ -203,7 +205,7 @@ fn a_tampered_draft_is_refused(shell: Shell<'_>) {
     shell.refused(BR, &join, "the draft was modified");
 }
 
-fn ceremony(shell: Shell<'_>, api: Ipv4Addr, installed: &[&str]) {
+fn ceremony(shell: Shell<'_>, api: Ipv4Addr, installed: &[&str], is_protected: bool) {
     fs::write(shell.root.join("network.toml"), network_file(api, installed)).unwrap();
     std::os::unix::fs::symlink(contracts(), shell.root.join("contracts")).unwrap();
     shell.ok(UY, "network draft --config network.toml --contracts contracts --to network.draft");
@@ -212,6 +214,9 @@ fn ceremony(shell: Shell<'_>, api: Ipv4Addr, installed: &[&str]) {
     assert_eq!(join(UY)["awaiting"], serde_json::json!([BR, PE]));
 
     a_tampered_draft_is_refused(shell);
+    if is_protected {
+        crate::protection::join_as_brazil(shell, shell.root);
+    }
     assert_eq!(join(BR)["awaiting"], serde_json::json!([PE]));
     let joined = [PE, UY, BR].map(join);
     for field in ["channel", "lookup_key_fingerprint"] {
@@ -222,8 +227,13 @@ fn ceremony(shell: Shell<'_>, api: Ipv4Addr, installed: &[&str]) {
 
 /// Founds a network with these contracts. Its nodes are not running yet.
 pub(crate) async fn found(installed: &[&str]) -> Network {
+    found_with(installed, false).await
+}
+
+/// Does the same. If `is_protected`, Brazil has no key in a plaintext file.
+pub(crate) async fn found_with(installed: &[&str], is_protected: bool) -> Network {
     let mut network = Network::founded_by(|program, root, address| {
-        ceremony(Shell { program, root }, address, installed);
+        ceremony(Shell { program, root }, address, installed, is_protected);
         root.join(UY)
     })
     .await;
@@ -233,7 +243,7 @@ pub(crate) async fn found(installed: &[&str]) -> Network {
 }
 
 /// Returns the regular files under `directory`, without the reserved disk space of nodes.
-fn files(directory: &Path) -> Vec<PathBuf> {
+pub(crate) fn files(directory: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in fs::read_dir(directory).unwrap().map(Result::unwrap) {
         let kind = entry.file_type().unwrap();

@@ -168,6 +168,17 @@ async fn partners_return_what_they_hold_in_full_and_references_keep_their_ids() 
     }
     assert_eq!(owner.exchange_report().await.unwrap().lost_files.unwrap().records[0].id, scan);
 
+    // The backups of this vault say what they lack, and keep the predecessor's.
+    let place = network.root().join("backups");
+    fs::create_dir(&place).unwrap();
+    fs::write(place.join("node-4-20200101T000000Z.backup"), "").unwrap();
+    let backup =
+        format!("node backup {} --ledger --into {} --keep 1", new.display(), place.display());
+    let lacking = run(&network, &backup.split(' ').collect::<Vec<_>>());
+    let errors = String::from_utf8(lacking.stderr).unwrap();
+    assert!(!lacking.status.success() && errors.contains("channel main lists: 1"), "{errors}");
+    assert_eq!(fs::read_dir(&place).unwrap().count(), 2);
+
     // Without the vault and the id keys, the node recognizes the references of the records that return.
     let id_keys = fs::read(new.join("keys/record-ids.key")).unwrap();
     network.node(NEW).client("admin").rotate_vault_key().await.unwrap();
@@ -209,4 +220,7 @@ async fn partners_return_what_they_hold_in_full_and_references_keep_their_ids() 
     assert_eq!(file(&owner, finding("LOST", "Corrected.")).await, lost);
     let ended = async || partner.exchange_report().await.ok()?.lost.is_empty().then_some(());
     eventually("the end of the loss", PATIENCE, ended).await;
+    crate::absence::whole_history(&network, NEW).await;
+    precinto(&network, &backup);
+    assert_eq!(fs::read_dir(&place).unwrap().count(), 1, "a whole backup replaces the others");
 }

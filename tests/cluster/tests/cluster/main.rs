@@ -47,6 +47,7 @@ mod operation;
 mod outage;
 mod planning;
 mod proofs;
+mod protection;
 mod proxy;
 mod purposes;
 mod reading;

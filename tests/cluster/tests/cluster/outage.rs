@@ -175,7 +175,13 @@ async fn a_node_that_is_cut_off_keeps_answering_on_time_and_says_so() {
             "\"unchanged\": 1",
         );
     }
-    expect(&network, 3, "node backup ~/nodes/3 --into @ --check", 0, "read every record back");
+    expect(
+        &network,
+        3,
+        "node backup ~/nodes/3 --into @ --ledger --check",
+        0,
+        "read every record back",
+    );
     until(&network, 3, "status --check", 0, "No problems").await;
 }
 

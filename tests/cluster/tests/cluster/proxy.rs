@@ -64,7 +64,7 @@ async fn status(request: RequestBuilder) -> u16 {
 }
 
 #[tokio::test]
-async fn nginx_separates_clients_hides_metrics_and_passes_streams_and_imports() {
+async fn nginx_separates_clients_guards_metrics_and_passes_streams_and_imports() {
     let is_installed = |binary: &&str| Command::new(binary).arg("-v").output().is_ok();
     let Some(binary) = ["nginx", "/usr/sbin/nginx"].into_iter().find(is_installed) else {
         return skip("proxy::nginx", "nginx is not installed");
@@ -87,10 +87,10 @@ async fn nginx_separates_clients_hides_metrics_and_passes_streams_and_imports() 
         fs::read_to_string(node.directory().join("tokens").join(account)).unwrap().trim().to_owned()
     };
 
-    for path in ["/metrics", "//metrics", "/%6detrics", "/channels/a/metrics"] {
-        assert_eq!(status(ana.get(format!("{url}{path}"))).await, 403, "{path}");
-    }
-    // Behind a proxy without that rule, the node itself requires a token.
+    let scrape = || ana.get(format!("{url}/metrics"));
+    assert_eq!(status(scrape()).await, 401);
+    assert_eq!(status(scrape().bearer_auth(token("auditor"))).await, 200);
+    // The node requires the token because of the proxy's header.
     let direct = || client_at(1).get(format!("{}/metrics", node.url()));
     assert_eq!(status(direct()).await, 200);
     for header in ["x-forwarded-for", "forwarded", "x-real-ip"] {

@@ -4,19 +4,24 @@ use std::fs;
 
 use precinto_cluster_tests::{Author, Load, Network, PATIENCE, audit, eventually};
 
-use crate::founding::{BR, PE, UY, adopt, certify, found, shell, verify, voters};
+use crate::founding::{BR, PE, UY, adopt, certify, found_with, shell, verify, voters};
 use crate::governance::{enact, propose, write_next_aeo};
+use crate::protection;
 
 /// Brazil's directory at the time of the loss, which turns up later.
 const SAVED: &str = "saved";
 const SURVIVOR: &str = "uy-dna/nodes/1";
+
+fn root_key(member: &str) -> String {
+    if member == BR { protection::key("root") } else { format!("{member}.root") }
+}
 
 /// Leaves the backups and the root keys of Brazil and Peru, and a copy of Brazil's disk.
 fn destroy_two_voters(network: &mut Network) {
     network.kill(2);
     network.kill(3);
     let root = network.root().to_owned();
-    for member in [UY, BR, PE] {
+    for member in [UY, PE] {
         let key = root.join(format!("{member}/members/{member}/root.key"));
         fs::rename(key, root.join(format!("{member}.root"))).unwrap();
     }
@@ -29,7 +34,7 @@ fn destroy_two_voters(network: &mut Network) {
 fn a_foreign_history_is_refused(network: &Network) {
     let shell = shell(network);
     shell.ok(UY, &format!("root recover {SAVED}/nodes/2 --voter 1 --voter 2 --to foreign.root"));
-    let sign = |member: &str| format!("root sign foreign.root --root-key {member}.root");
+    let sign = |member: &str| format!("root sign foreign.root --root-key {}", root_key(member));
     let cause = "does not have the history";
     shell.refused(UY, &format!("{} --against {SURVIVOR}", sign(UY)), cause);
     for member in [UY, BR, PE] {
@@ -53,7 +58,10 @@ fn recover(network: &mut Network) {
     let sign = |member: &str| {
         shell.ok(
             UY,
-            &format!("root sign recovery.root --root-key {member}.root --against {SURVIVOR}"),
+            &format!(
+                "root sign recovery.root --root-key {} --against {SURVIVOR}",
+                root_key(member)
+            ),
         );
     };
     let apply = |directory: &str| format!("root apply recovery.root {directory}");
@@ -80,12 +88,17 @@ async fn the_old_epoch_stays_outside(network: &mut Network) {
 
 fn a_lost_admin_key_is_replaced(network: &Network) {
     let shell = shell(network);
-    let keys = format!("--root-key {BR}.root --new-key admin.new --revoke-others");
+    let keys = format!("--root-key {} --new-key admin.new --revoke-others", root_key(BR));
     let member = format!("--genesis {UY}/genesis.cbor --member {BR}");
     shell.ok(BR, &format!("root enrol-admin {member} {keys} --to admin.call"));
     shell.ok(UY, "--account admin root submit admin.call");
     let propose = "proposal new --reason test --set attest-members=3 --admin-key";
-    let old = format!("{propose} {SAVED}/members/{BR}/admin.key");
+    let new = fs::read(network.root().join("admin.new")).unwrap();
+    assert!(
+        new.starts_with(b"age-encryption.org/"),
+        "a protected root key gets no plaintext admin key"
+    );
+    let old = format!("{propose} {}", protection::key("admin"));
     shell.refused(UY, &old, "identity-revoked");
     assert_eq!(shell.json(UY, &format!("{propose} admin.new"))["proposer"], BR);
 }
@@ -113,7 +126,7 @@ async fn a_node_joins_the_new_epoch(network: &mut Network) {
 
 #[tokio::test]
 async fn a_network_is_recovered_from_one_of_three_voters() {
-    let mut network = found(&["governance", "aeo"]).await;
+    let mut network = found_with(&["governance", "aeo"], true).await;
     network.boot_all().await;
     shell(&network).certify_and_prove("BEFORE").await;
     for (member, node) in [(BR, 2), (PE, 3)] {
@@ -187,4 +200,12 @@ async fn a_network_is_recovered_from_one_of_three_voters() {
     network.kill(4);
     let checked = shell(&network).json(BR, &format!("fsck {BR}/nodes/4 --replay"));
     assert!(!checked.to_string().contains("not fetched"), "{checked}");
+    protection::assert_no_plaintext_key(network.root(), &[BR, SAVED]);
+
+    let trail = crate::founding::files(&network.root().join(BR).join("nodes/4/audit"));
+    let trail = trail.iter().filter(|it| it.metadata().unwrap().len() > 0);
+    let verified =
+        trail.map(|it| shell(&network).json(BR, &format!("audit verify {}", it.display())));
+    let gaps = Vec::from_iter(verified.flat_map(|it| it["gaps"].as_array().unwrap().clone()));
+    assert!(matches!(&gaps[..], [gap] if gap["old_node"] == 2 && gap["node"] == 4), "{gaps:?}");
 }

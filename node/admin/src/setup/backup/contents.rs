@@ -14,15 +14,16 @@ use precinto_protocol::cbor;
 use precinto_server::{
     files,
     genesis::GENESIS_FILE,
-    keyfile,
+    key_source::KeySource,
     node::ChannelFiles,
     node_config::{
         AUDIT_DIRECTORY, CHANNELS_DIRECTORY, CONTACTS_FILE, EPOCH_FILE, LEAVING_FILE, NODE_FILE,
         NodeConfig, RECOVERY_FILE, VAULT_DIRECTORY, is_channel_name,
     },
+    secrets::Secrets,
     temporary::is_temporary,
     vault_copy::{self, Frozen},
-    vault_key::{ID_KEYS_FILE, KeySource},
+    vault_key::ID_KEYS_FILE,
 };
 use zeroize::Zeroizing;
 
@@ -36,11 +37,12 @@ pub(in crate::setup) const TOKENS: &str = "tokens";
 pub(in crate::setup) const KEY_JOURNAL: &str = "saved/idempotency";
 
 /// Entries of a node's directory that are added separately, or that belong to the old node alone.
-const RESERVED: [&str; 17] = [
+const RESERVED: [&str; 18] = [
     "audit.head",
     "code",
     "data",
     "keys",
+    "last-use.new",
     "node.log",
     "users.new",
     AUDIT_DIRECTORY,
@@ -125,10 +127,30 @@ impl Contents {
         self.items.push(Item { name, source });
     }
 
-    fn add_key(&mut self, name: String, key: &[u8; 32]) {
-        let mut text = Zeroizing::new(vec![b'\n'; 65]);
-        hex::encode_to_slice(key, &mut text[..64]).expect("32 bytes are 64 digits");
-        self.add(name, Source::Bytes(text));
+    /// Adds a secret, which is encrypted if the node encrypts its secrets.
+    fn add_secret(&mut self, name: String, text: &str, secrets: &Secrets) -> anyhow::Result<()> {
+        self.add(name, Source::Bytes(Zeroizing::new(secrets.encode(text)?.as_bytes().to_vec())));
+        Ok(())
+    }
+
+    fn add_key(&mut self, name: String, key: &[u8; 32], secrets: &Secrets) -> anyhow::Result<()> {
+        self.add_secret(name, &Zeroizing::new(hex::encode(key) + "\n"), secrets)
+    }
+
+    fn add_secret_file(
+        &mut self,
+        name: String,
+        file: &Path,
+        secrets: &Secrets,
+    ) -> anyhow::Result<()> {
+        let stored =
+            Zeroizing::new(files::read_small_text(file).with_context(|| unreadable(file))?);
+        self.add_secret(name, &secrets.decode(&stored).with_context(|| unreadable(file))?, secrets)
+    }
+
+    /// Returns the size of all files, with their headers in the archive.
+    pub(super) fn bytes(&self) -> anyhow::Result<u64> {
+        self.items.iter().map(|it| Ok(it.open()?.0 + 1024)).sum()
     }
 
     fn skip(&mut self, path: &Path, reason: &str) {
@@ -158,11 +180,11 @@ impl Contents {
         let config = &channel.config;
         let genesis = Zeroizing::new(cbor::encode(&channel.genesis));
         self.add(format!("{prefix}{GENESIS_FILE}"), Source::Bytes(genesis));
-        let lookup_key = keyfile::read(&config.keys.join("lookup.key"))?;
-        self.add_key(format!("{prefix}keys/lookup.key"), &lookup_key);
+        let secrets = &config.secrets;
+        self.add_key(format!("{prefix}keys/lookup.key"), &*config.key("lookup.key")?, secrets)?;
         let id_keys = config.keys.join(ID_KEYS_FILE);
         if id_keys.exists() {
-            self.add(format!("{prefix}keys/{ID_KEYS_FILE}"), Source::File(id_keys));
+            self.add_secret_file(format!("{prefix}keys/{ID_KEYS_FILE}"), &id_keys, secrets)?;
         }
         // A directory has many spellings, and a link may lead into one that must stay out.
         let root = dir.canonicalize().with_context(|| unreadable(dir))?;
@@ -173,6 +195,8 @@ impl Contents {
             .filter_map(|it| it.canonicalize().ok())
             .filter(|it| !root.starts_with(it))
             .collect();
+        let secret_files =
+            Vec::from_iter(config.secret_files().iter().flat_map(|it| it.canonicalize()));
         let mut open = list(dir)?;
         open.retain(|(name, _)| !RESERVED.contains(&name.as_str()));
         while let Some((name, path)) = open.pop() {
@@ -197,6 +221,8 @@ impl Contents {
                 self.skip(&path, "it has the name of a signing key");
             } else if Kind::of(&path).with_context(|| unreadable(&path))? != Kind::Other {
                 self.skip(&path, "it is a backup, or is encrypted with age");
+            } else if secrets.encrypts() && secret_files.contains(&real) {
+                self.add_secret_file(format!("{prefix}{name}"), &path, secrets)?;
             } else {
                 self.add(format!("{prefix}{name}"), Source::File(path));
             }
@@ -265,7 +291,7 @@ impl Contents {
         let config = &channel.config;
         let key = config.vault_key.file_of(frozen.directory.as_ref().unwrap_or(&config.vault))?;
         if let Some(key) = &key {
-            self.add_key(format!("{prefix}keys/vault.key"), key);
+            self.add_key(format!("{prefix}keys/vault.key"), key, &config.secrets)?;
         }
         if config.vault_key.source != KeySource::File {
             self.warnings.push(format!(
@@ -286,7 +312,16 @@ impl Contents {
         let registered = channel.configuration()?.nodes.into_iter().find(|it| it.id == config.node);
         let addresses = registered.map(|it| it.addresses).unwrap_or_default();
         let (name, vault_key) = (name.to_owned(), key.is_some());
-        Ok(SavedChannel { name, addresses, vault_bytes, vault_files, vault_key, ledger: None })
+        Ok(SavedChannel {
+            name,
+            addresses,
+            vault_bytes,
+            vault_files,
+            vault_key,
+            ledger: None,
+            missing_records: None,
+            missing_digest: [0; 32],
+        })
     }
 
     /// Writes all files below `dir`.

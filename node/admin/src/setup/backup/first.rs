@@ -68,6 +68,7 @@ pub(super) fn unpack(
         created_ms: None,
         channels: Vec::new(),
         tokens: BTreeMap::new(),
+        key_source: None,
     };
     accept(&description)?;
     let Some(dir) = to else { return Ok(description) };

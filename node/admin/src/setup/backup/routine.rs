@@ -7,18 +7,19 @@ use std::{
 
 use age::{Encryptor, secrecy::ExposeSecret};
 use anyhow::{Context, bail, ensure};
-use precinto_protocol::aeo::Date;
+use precinto_protocol::hash::tagged;
 use precinto_server::{last_backup, node::ChannelFiles, temporary::Temporary};
 
 use super::{
     Description, Recipient, VaultCheck, check, contents::list, create, create_private, now_ms,
+    retention::Name, room,
 };
 
 /// The place of a new backup.
 pub enum Target<'a> {
     /// This file.
     File(&'a Path),
-    /// A file in this directory, which then keeps only this many backups of the node.
+    /// A file in this directory, which then keeps the newest backup of each of this many days.
     Directory(&'a Path, Option<usize>),
 }
 
@@ -39,14 +40,16 @@ impl Routine<'_> {
     ///
     /// # Errors
     /// If the backup cannot be written, or fails its check. Earlier backups then stay, and the node counts none.
+    /// A backup that lacks own records is no error here: [`SavedChannel::shortfall`](super::SavedChannel::shortfall) tells.
     pub fn run(mut self, dir: &Path) -> anyhow::Result<(PathBuf, Description, Vec<String>)> {
-        let config = ChannelFiles::read(dir)?.config;
-        let prefix = format!("node-{}-", config.node);
-        let file = match self.target {
+        let node = ChannelFiles::read(dir)?;
+        let config = &node.config;
+        let mut name = Name::new(config.node, now_ms()?);
+        let mut file = match self.target {
             Target::File(file) => file.to_owned(),
             Target::Directory(parent, _) => {
                 ensure!(parent.is_dir(), "the directory {} does not exist", parent.display());
-                parent.join(format!("{prefix}{}.backup", stamp(now_ms()?)))
+                parent.join(name.file())
             }
         };
         let scratch = self.check_in.map(|it| {
@@ -65,25 +68,41 @@ impl Routine<'_> {
             // A backup with one damaged record is still worth having, but a series of them would fill the disk.
             let kept = match self.target {
                 Target::File(_) => file.clone(),
-                Target::Directory(parent, _) => parent.join(format!("{prefix}failed.backup")),
+                Target::Directory(parent, _) => {
+                    parent.join(format!("node-{}-failed.backup", config.node))
+                }
             };
             fs::rename(&file, &kept)?;
             return Err(error.context(format!("the backup {} failed its check", kept.display())));
         }
-        if let Err(error) = last_backup::record(&config.data, saved.created_ms.unwrap_or_default())
+        let is_complete = saved.channels.iter().all(|it| it.missing_records == Some(0));
+        if is_complete
+            && self.with_ledger
+            && scratch.is_some()
+            && let Err(error) =
+                last_backup::record(&config.data, saved.created_ms.unwrap_or_default())
         {
             warnings.push(format!(
                 "the node will not know of this backup: cannot write to {}: {error}",
                 config.data.display()
             ));
         }
-        if let Target::Directory(parent, Some(keep)) = self.target {
-            let mut others = list(parent)?;
-            others.retain(|(name, path)| {
-                *path != file && name.strip_prefix(&prefix).is_some_and(is_stamped)
-            });
-            for (_, old) in others.iter().rev().skip(keep.saturating_sub(1)) {
-                fs::remove_file(old)
+        let Target::Directory(parent, keep) = self.target else {
+            return Ok((file, saved, warnings));
+        };
+        name.lacking = lacking(&saved);
+        let named = parent.join(name.file());
+        fs::rename(std::mem::replace(&mut file, named), &file)?;
+        if let Some(days) =
+            keep.filter(|_| saved.channels.iter().all(|it| it.missing_records.is_some()))
+        {
+            let nodes = node.configuration()?.nodes.into_iter();
+            let predecessors =
+                nodes.filter(|it| Some(&it.member) == saved.member.as_ref() && !it.is_active());
+            let nodes = Vec::from_iter(predecessors.map(|it| it.id).chain([config.node]));
+            let others = list(parent)?.iter().filter_map(|it| Name::parse(&it.0)).collect();
+            for old in name.replaces(others, &nodes, days).iter().map(|it| parent.join(it.file())) {
+                fs::remove_file(&old)
                     .with_context(|| format!("cannot remove the old backup {}", old.display()))?;
             }
         }
@@ -91,14 +110,19 @@ impl Routine<'_> {
     }
 }
 
-fn stamp(time_ms: u64) -> String {
-    let (day, seconds) =
-        (Date::of_ms(time_ms).to_string().replace('-', ""), time_ms / 1000 % 86_400);
-    format!("{day}T{:02}{:02}{:02}Z", seconds / 3600, seconds / 60 % 60, seconds % 60)
-}
-
-fn is_stamped(name: &str) -> bool {
-    name.replace(|it: char| it.is_ascii_digit(), "0") == "00000000T000000Z.backup"
+/// Returns a digest of the own records and the earlier blocks that a backup lacks; `None` if it lacks neither.
+fn lacking(saved: &Description) -> Option<String> {
+    let mut lacks = Vec::new();
+    for channel in &saved.channels {
+        let history_from = channel.ledger.as_ref().map_or(0, |it| it.history_from);
+        if channel.shortfall().is_some() || history_from > 0 {
+            lacks.extend(
+                [channel.name.as_bytes(), &channel.missing_digest, &history_from.to_be_bytes()]
+                    .concat(),
+            );
+        }
+    }
+    (!lacks.is_empty()).then(|| hex::encode(&tagged("precinto/backup-lacks", &[&lacks]).0[..4]))
 }
 
 /// Lets the check decrypt the backup, although the recipients' secret keys are on other machines.
@@ -128,7 +152,9 @@ fn read_back(
     scratch: &Path,
 ) -> anyhow::Result<()> {
     let config = ChannelFiles::read(dir)?.config;
+    room::check(&config, scratch, saved.channels.iter().map(|it| it.vault_bytes).sum())?;
     let mut keys = Vec::from_iter(config.vault_key.external()?);
+    keys.extend(config.secrets.source().fetch()?);
     for channel in &saved.channels[1..] {
         keys.extend(
             ChannelFiles::read(&config.channels.join(&channel.name))?

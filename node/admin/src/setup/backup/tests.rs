@@ -7,12 +7,16 @@ use std::{
 use age::{pq::Identity, secrecy::ExposeSecret};
 use precinto_api::token_digest;
 use precinto_protocol::{cbor, governance::ReplaceNode, hash::sha256, keys::PublicKey};
-use precinto_server::node_config::{NODE_FILE, NodeConfig};
+use precinto_server::{
+    key_source::KeySource,
+    node_config::{NODE_FILE, NodeConfig},
+};
 use tempfile::TempDir;
 
 use super::*;
 use crate::setup::{
     init::{local_nodes, node_dir, tests::development_network},
+    protection::protect,
     successor::{self, NewNode, REQUEST_FILE, Successor},
 };
 
@@ -66,7 +70,7 @@ impl Scene {
 }
 
 fn new_node(node: NodeId) -> NewNode {
-    NewNode { node, p2p: None, api: None, address: Vec::new() }
+    NewNode { node, p2p: None, api: None, address: Vec::new(), key_source: None }
 }
 
 fn text(file: PathBuf) -> String {
@@ -293,7 +297,7 @@ fn only_a_backup_that_reads_back_counts_and_replaces_older_ones() {
         let result = Routine {
             target,
             recipients: vec![recipient],
-            with_ledger: false,
+            with_ledger: true,
             check_in: Some(scene.root.path()),
         }
         .run(&scene.old);
@@ -320,4 +324,81 @@ fn only_a_backup_that_reads_back_counts_and_replaces_older_ones() {
         "{error}"
     );
     assert_eq!((left, precinto_server::last_backup::read(&data)), ([true; 4], saved.created_ms));
+}
+
+/// Returns a source that prints 32 times this byte.
+fn source(scene: &Scene, name: &str, byte: &str) -> KeySource {
+    let file = scene.root.path().join(name);
+    fs::write(&file, byte.repeat(32)).unwrap();
+    format!("program cat {}", file.display()).parse().unwrap()
+}
+
+#[test]
+fn protected_keys_are_in_no_file_or_backup_and_a_restore_needs_their_source() {
+    let scene = Scene::new();
+    let config = |dir: &Path| NodeConfig::read(&dir.join(NODE_FILE)).unwrap();
+    let settings = text(scene.old.join(NODE_FILE))
+        .replace("\n[tls]", "\n[tls]\ncertificate = \"a.pem\"\nkey = \"b.pem\"");
+    fs::write(scene.old.join(NODE_FILE), settings).unwrap();
+    fs::write(scene.old.join("b.pem"), "the key of TLS").unwrap();
+    let files = config(&scene.old).secret_files();
+    let plain = Vec::from_iter(files.iter().cloned().map(text));
+    assert_eq!(files.len(), 6);
+
+    let random = "program openssl rand -hex 32".parse().unwrap();
+    assert!(
+        protect(&scene.old, Some(&random))
+            .unwrap_err()
+            .to_string()
+            .contains("another key each time")
+    );
+    let first = source(&scene, "first", "01");
+    assert_eq!(protect(&scene.old, Some(&first)).unwrap(), files);
+    assert!(protect(&scene.old, None).unwrap().is_empty());
+    // A renewal leaves a plaintext key, which the backup encrypts.
+    fs::write(scene.old.join("b.pem"), "the key of TLS").unwrap();
+    create(&scene.old, &scene.file, &[], false).unwrap();
+    assert_eq!(protect(&scene.old, None).unwrap(), files[5..]);
+    for file in files.iter().chain([&scene.file]) {
+        let stored = String::from_utf8_lossy(&fs::read(file).unwrap()).into_owned();
+        assert!(plain.iter().all(|it| !stored.contains(it)), "{file:?}");
+    }
+    assert!(matches!(scene.check(None, &[]).1[0], VaultCheck::NotChecked { .. }));
+    assert!(matches!(scene.check(None, &[[2; 32].into()]).1[0], VaultCheck::Unreadable { .. }));
+    assert!(matches!(scene.check(None, &[[1; 32].into()]).1[0], VaultCheck::Readable { .. }));
+
+    protect(&scene.old, Some(&source(&scene, "second", "02"))).unwrap();
+    protect(&scene.old, Some(&KeySource::File)).unwrap();
+    assert_eq!(Vec::from_iter(files.iter().cloned().map(text)), plain);
+
+    source(&scene, "first", "03");
+    scene.refused(None, &[], "another key");
+    fs::remove_file(scene.root.path().join("first")).unwrap();
+    let new = NewNode { key_source: Some(source(&scene, "moved", "01")), ..new_node(5) };
+    successor::restore(&scene.file, None, &[], &new, &scene.to()).unwrap();
+    let restored = config(&scene.to());
+    assert!(
+        restored
+            .secret_files()
+            .into_iter()
+            .all(|it| precinto_api::FileKey::is_encrypted(&text(it)))
+    );
+    let vault = restored.vault_key.open(&restored.vault).unwrap();
+    assert_eq!(vault.chunk(&sha256(&[IMAGE]), 0).unwrap().unwrap(), IMAGE);
+}
+
+#[test]
+fn a_backup_leaves_the_node_its_room_and_counts_only_with_a_check_and_the_ledger() {
+    let scene = Scene::new();
+    for (with_ledger, check_in) in [(true, None), (false, Some(scene.root.path()))] {
+        let target = Target::File(&scene.file);
+        Routine { target, recipients: Vec::new(), with_ledger, check_in }.run(&scene.old).unwrap();
+        assert_eq!(precinto_server::last_backup::read(&scene.old.join("data")), None);
+        fs::remove_file(&scene.file).unwrap();
+    }
+    let settings =
+        text(scene.old.join(NODE_FILE)).replace("\n[disk]", "\n[disk]\nreserve_mib = 999999999999");
+    fs::write(scene.old.join(NODE_FILE), settings).unwrap();
+    let error = create(&scene.old, &scene.file, &[], false).unwrap_err().to_string();
+    assert!(error.contains("is on the node's disk") && !scene.file.exists(), "{error}");
 }

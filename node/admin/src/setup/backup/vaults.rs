@@ -3,20 +3,21 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, ensure};
+use precinto_api::FileKey;
 use precinto_exchange::{Vault, VaultError};
 use precinto_server::{
-    files,
     genesis::GENESIS_FILE,
-    node_config::{CHANNELS_DIRECTORY, NODE_FILE, VAULT_DIRECTORY},
+    key_source::KeySource,
+    keyfile,
+    node_config::{CHANNELS_DIRECTORY, NODE_FILE, VAULT_DIRECTORY, layered},
     temporary::Temporary,
-    vault_key::{KeySource, VaultKey},
 };
 use serde::Serialize;
 use zeroize::Zeroizing;
 
 use super::{Description, Kind, SavedChannel, archive, first};
 
-/// Vault keys that the operator specified. Each is tried on each vault.
+/// Keys that the operator specified. Each is tried on each vault, and on its encrypted key file.
 pub type VaultKeys = [Zeroizing<[u8; 32]>];
 
 /// Defects of one vault that a check describes.
@@ -24,7 +25,9 @@ const MAX_NAMED: usize = 5;
 
 /// The vault's key is held outside the backup, and was not supplied.
 #[derive(Debug, thiserror::Error)]
-#[error("the vault key comes from {0}: pass the key of the backup's time with --vault-key FILE")]
+#[error(
+    "its key comes from {0}: pass the key of the backup's time with --key-source SOURCE or --vault-key FILE"
+)]
 struct KeyElsewhere(KeySource);
 
 /// Whether the private records of one channel of a backup can be read.
@@ -148,20 +151,34 @@ pub(crate) fn open_extracted(
     if let Some(vault) = open_with(&directory, keys)? {
         return Ok(Some(vault));
     }
-    let settings = files::read_small_text(&place.join(NODE_FILE));
-    let settings: toml::Table = settings.context("cannot read the backup's node.toml")?.parse()?;
-    let source = settings.get("vault").and_then(|it| it.get("key")?.as_str()).unwrap_or("file");
-    let source: KeySource = source.parse().map_err(anyhow::Error::msg)?;
-    let is_available = match &source {
-        KeySource::File => place.join("keys/vault.key").exists(),
-        KeySource::Variable(name) => std::env::var_os(name).is_some(),
-        KeySource::Program(_) => false,
+    let settings = layered(&place.join(NODE_FILE)).context("cannot read the backup's node.toml")?;
+    let source_of = |name| {
+        settings.text(name).unwrap_or_default().parse::<KeySource>().map_err(anyhow::Error::msg)
     };
-    if !is_available {
-        ensure!(keys.is_empty(), "no key of --vault-key opens the vault");
-        ensure!(source != KeySource::File, "the vault key is missing from the backup");
-        return Err(KeyElsewhere(source).into());
+    let file = place.join("keys/vault.key");
+    let stored = file.exists().then(|| keyfile::read_text(&file)).transpose()?;
+    // The outside source supplies either the key of the key file, or the vault key itself.
+    let source = source_of(if stored.is_some() { "key_source" } else { "vault.key" })?;
+    let mut outside = keys.to_vec();
+    if matches!(&source, KeySource::Variable(name) if std::env::var_os(name).is_some()) {
+        outside.extend(source.fetch()?);
     }
-    let key = VaultKey { source, before: None, keys: place.join("keys") };
-    key.open_read_only(&directory).with_context(|| format!("the key comes from {}", key.source))
+    let candidates = match &stored {
+        Some(stored) => {
+            let file_keys = outside.iter().map(|it| Some(FileKey::new(it))).chain([None]);
+            let texts = file_keys.filter_map(|it| FileKey::read(it.as_ref(), stored).ok());
+            texts.map(|it| keyfile::parse(&it)).collect::<anyhow::Result<_>>()?
+        }
+        None => outside.clone(),
+    };
+    if let Some(vault) = open_with(&directory, &candidates)? {
+        return Ok(Some(vault));
+    }
+    ensure!(keys.is_empty(), "no key of --vault-key or --key-source opens the vault");
+    ensure!(outside.is_empty(), "the key from {source} does not open the vault");
+    ensure!(
+        source != KeySource::File,
+        "the vault key is missing from the backup, or does not open the vault"
+    );
+    Err(KeyElsewhere(source).into())
 }

@@ -5,6 +5,7 @@ use precinto_server::node::ChannelFiles;
 use tempfile::TempDir;
 
 use super::*;
+use crate::member_key::public_text;
 use crate::setup::init::{
     local_nodes,
     tests::{contracts, small_network},
@@ -138,4 +139,61 @@ fn a_wrong_member_or_directory_is_refused_without_changes() {
     assert!(refusal("b", "contracts").contains("other files"));
     assert!(!it.dir("new").exists() && !it.dir("contracts/members").exists());
     assert_eq!(fs::read(&it.file).unwrap(), draft);
+}
+
+impl Ceremony {
+    /// Joins with only the public files of a root key and an admin key.
+    fn join_offline(&self, member: &str, keys: &[MemberKey; 2]) -> anyhow::Result<Joined> {
+        let [root_key, admin_key] = [0, 1].map(|at| {
+            let file = self.dir(&format!("{at}.pub"));
+            fs::write(&file, public_text(&keys[at].public())).unwrap();
+            Some(file)
+        });
+        let keys = KeyOptions { root_key, admin_key, key_source: None };
+        let joining =
+            Joining { member: Some(member.into()), keys, admin_only: true, ..Joining::default() };
+        Draft::read(&self.file)?.join(&self.file, &joining, &self.dir(member))
+    }
+
+    fn sign(&self, keys: &[MemberKey; 2]) -> anyhow::Result<()> {
+        Draft::read(&self.file)?.sign(&self.file, keys.each_ref())
+    }
+}
+
+fn pair(seed: u8) -> [MemberKey; 2] {
+    [seed, seed + 1].map(|it| SigningKey::from_seed(&[it; 32]).into())
+}
+
+#[test]
+fn members_found_a_network_while_their_root_and_admin_keys_stay_elsewhere() {
+    let (it, first, last) = (Ceremony::new(), pair(1), pair(3));
+    assert_eq!(it.join_offline("a", &first).unwrap(), Joined::Unsigned);
+    assert!(it.join_in("b", "b").unwrap_err().to_string().contains("signatures of a"));
+    assert!(it.sign(&last).unwrap_err().to_string().contains("--root-key is not"));
+    it.sign(&first).unwrap();
+    // Somebody on the way keeps the node's keys, and signs them with another root key.
+    let replaced = it.refusal(|draft| {
+        let (entry, stranger) = (&mut draft.entries[0], pair(7));
+        entry.founder.member.root_key = stranger[0].public();
+        entry.founder.admin_key = stranger[1].public();
+        entry.sign(stranger.each_ref(), &draft.plan.terms()).unwrap();
+    });
+    assert!(replaced.contains("member a was replaced"), "{replaced}");
+    it.join("b");
+    it.join_offline("c", &last).unwrap();
+    it.sign(&last).unwrap();
+    assert!(it.join_in("a", "a").unwrap_err().to_string().contains("c, which signed last"));
+
+    let ready = ["c", "a", "b"].map(|member| match it.join(member) {
+        Joined::Ready(ready) => (ready.channel, ready.fingerprint),
+        other => panic!("{other:?}"),
+    });
+    assert_eq!(ready, [ready[0]; 3]);
+    let genesis = ChannelFiles::read(&node_dir(&it.dir("b"), 2)).unwrap().genesis;
+    assert_eq!(genesis.members[2].root_key, last[0].public());
+    assert!(genesis.identities.iter().any(|it| it.public_key == first[1].public()));
+    assert!(!it.dir("a/members").exists() && !it.dir("c/members").exists());
+    let tokens = ["a/nodes/1", "b/nodes/2"]
+        .map(|node| fs::read_dir(it.dir(node).join("tokens")).unwrap().count());
+    assert_eq!(tokens, [1, 7]);
 }

@@ -10,7 +10,7 @@ use precinto_protocol::{
 use serde::{Deserialize, Serialize};
 
 use super::{AccountError, SsoIdentity};
-use crate::access::sso::Person;
+use crate::access::{scope::Scope, sso::Person};
 
 /// Longest name of an account or token, in bytes.
 pub(crate) const MAX_NAME_BYTES: usize = 64;
@@ -64,7 +64,7 @@ pub struct ApiToken {
     pub(crate) name: String,
     #[serde(with = "hash_text")]
     pub(super) sha256: Hash,
-    /// What the token may do: of the account's roles. Empty for a restore token.
+    /// What the token may do: of the account's roles. Empty for a restore token and a monitoring token.
     #[serde(with = "role_names")]
     pub(crate) roles: BTreeSet<Role>,
     /// When it was made, milliseconds since 1970.
@@ -72,6 +72,9 @@ pub struct ApiToken {
     /// When it ends, milliseconds since 1970; absent if it does not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) expires_ms: Option<u64>,
+    /// Whether it reads only the node's metrics, status and problems.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) monitoring: bool,
 }
 
 impl Account {
@@ -176,6 +179,11 @@ impl Account {
         &self.tokens
     }
 
+    /// Returns the scope of its token with this digest.
+    pub(crate) fn scope_of(&self, digest: &Hash) -> Option<Scope> {
+        self.tokens.iter().find(|it| it.sha256 == *digest)?.scope()
+    }
+
     /// Whether it can use the role `admin` now, also while the identity provider is down.
     pub(super) fn administers(&self) -> bool {
         !self.disabled && !self.uses_sso() && self.roles.contains(&Role::Admin)
@@ -199,7 +207,7 @@ impl Account {
         }
         for token in &self.tokens {
             check_name(&token.name)?;
-            if !token.is_for_restore() {
+            if token.scope().is_none() {
                 check_roles(&token.roles)
                     .or_else(|rule| invalid(format!("token {}: {rule}", token.name)))?;
             }
@@ -223,13 +231,15 @@ impl ApiToken {
             roles,
             created_ms: now_ms,
             expires_ms: lives_ms.map(|lives| now_ms.saturating_add(lives)),
+            monitoring: false,
         };
         (token, kept)
     }
 
-    /// Whether this is a restore token, which has no roles and always expires.
-    pub(crate) fn is_for_restore(&self) -> bool {
-        self.roles.is_empty() && self.expires_ms.is_some()
+    /// Returns the task to which a token without roles is limited. A restore token always expires.
+    pub(crate) fn scope(&self) -> Option<Scope> {
+        let is_restore = self.roles.is_empty() && self.expires_ms.is_some();
+        self.monitoring.then_some(Scope::Monitoring).or(is_restore.then_some(Scope::Restore))
     }
 }
 

@@ -4,6 +4,7 @@
 //! approval, and the nodes would not recognize each other's idempotency keys.
 
 use super::{Account, AccountError, Accounts};
+use crate::access::scope::Scope;
 
 impl Accounts {
     /// Returns an account without its password and its restore tokens.
@@ -11,7 +12,7 @@ impl Accounts {
         self.require_local(name)?;
         let mut copy = Account::clone(&*self.get(name)?);
         copy.password = None;
-        copy.tokens.retain(|it| !it.is_for_restore());
+        copy.tokens.retain(|it| it.scope() != Some(Scope::Restore));
         Ok(copy)
     }
 

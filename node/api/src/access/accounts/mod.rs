@@ -9,6 +9,7 @@ mod account;
 mod book;
 mod copy;
 mod file;
+mod last_use;
 mod password;
 pub(crate) mod restore;
 mod sessions;
@@ -30,6 +31,7 @@ use zeroize::Zeroizing;
 pub use account::{Account, ApiToken, token_digest};
 pub(crate) use account::{MAX_NAME_BYTES, random_bytes, role_names};
 use book::Book;
+use last_use::LastUse;
 use password::Hasher;
 pub use sessions::SessionLimits;
 use sessions::Sessions;
@@ -142,6 +144,7 @@ struct Shared {
     changing: Mutex<()>,
     sessions: Mutex<Sessions>,
     throttle: Mutex<Throttle>,
+    last_use: Mutex<LastUse>,
     hasher: Hasher,
     limits: SessionLimits,
 }
@@ -178,6 +181,7 @@ impl Accounts {
             changing: Mutex::default(),
             sessions: Mutex::new(Sessions::new(limits)),
             throttle: Mutex::default(),
+            last_use: Mutex::new(LastUse::open(file.with_file_name(last_use::FILE))),
             hasher: Hasher::new(),
             limits,
         })))
@@ -190,7 +194,7 @@ impl Accounts {
             true => lock(&self.0.sessions).touch(&digest, now),
             false => lock(&self.0.sessions).get(&digest, now),
         };
-        self.login(digest, session)
+        self.login(digest, session).inspect(|it| self.note_use(it.account.name()))
     }
 
     /// Whether this would still let a request pass. Does not count as use of a session.
@@ -213,7 +217,7 @@ impl Accounts {
         }
         let roles: BTreeSet<_> = token.roles.intersection(&account.roles).copied().collect();
         let by = Credential::Token(digest);
-        (token.is_for_restore() || !roles.is_empty()).then(|| Login {
+        (token.scope().is_some() || !roles.is_empty()).then(|| Login {
             account: account.clone(),
             roles,
             by,
@@ -359,11 +363,13 @@ impl Accounts {
         account: &str,
         name: &str,
         roles: BTreeSet<Role>,
+        monitoring: bool,
         lives: Option<Duration>,
     ) -> Result<(String, ApiToken), AccountError> {
         self.require_local(account)?;
         let lives_ms = lives.map(|lives| lives.as_millis() as u64);
         let (token, kept) = ApiToken::new(name, roles, now_ms(), lives_ms);
+        let kept = ApiToken { monitoring, ..kept };
         self.change_one(account, None, move |account| {
             if !kept.roles.is_subset(&account.roles) {
                 let rule = "a token's roles must be among the account's".to_owned();

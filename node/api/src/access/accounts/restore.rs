@@ -46,6 +46,7 @@ pub fn restore_accounts(
         }
         let lives_ms = old.expires_ms.map(|end_ms| end_ms - now_ms);
         let (text, token) = ApiToken::new(token_name, old.roles.clone(), now_ms, lives_ms);
+        let token = ApiToken { monitoring: old.monitoring, ..token };
         // A refused change may leave the book half changed.
         let mut changed = book.clone();
         match changed.change(name, |account| account.add_token(token)) {

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
+use super::Gap;
 use crate::access::accounts::role_names;
 
 /// Longest line, in bytes: what is asked is clipped far below it.
@@ -48,7 +49,7 @@ pub struct Act {
     #[serde(with = "role_names")]
     #[schema(value_type = Vec<String>)]
     pub roles: BTreeSet<Role>,
-    /// HTTP method and path template.
+    /// HTTP method and path template; `restore` for the first entry of a restored node, which has no account.
     #[schema(example = "GET /v1/aeo/operators/{scheme}/{identifier}")]
     pub route: String,
     /// Parameters of the request. Operators appear by lookup tag, never by identifier. A search for text
@@ -133,13 +134,18 @@ impl Head {
 
     /// The head after a line that is taken as it is.
     pub(super) fn after(line: &[u8]) -> Result<Head, &'static str> {
+        let mut head = Head::before(line)?;
+        head.follow(line)?;
+        Ok(head)
+    }
+
+    /// The head that a line claims to follow.
+    fn before(line: &[u8]) -> Result<Head, &'static str> {
         let entry: Entry =
             serde_json::from_slice(line).map_err(|_| "not a valid audit trail entry")?;
         let previous = entry.previous.parse().map_err(|_| "not a valid audit trail entry")?;
         let seq = entry.seq.checked_sub(1).ok_or("line numbers must start at 1")?;
-        let mut head = Head { seq, hash: previous };
-        head.follow(line)?;
-        Ok(head)
+        Ok(Head { seq, hash: previous })
     }
 }
 
@@ -165,11 +171,15 @@ pub enum BrokenTrail {
 
 /// Checks the lines of one file after `head`, which stands after them if they are whole. A file
 /// whose first line is not number 1 may be checked alone: then what it says of the line before is
-/// taken as it is.
+/// taken as it is. Adds the gaps that the file records to `gaps`.
 ///
 /// # Errors
 /// The first line that is not what it must be.
-pub fn verify(mut file: impl BufRead, head: &mut Option<Head>) -> Result<u64, BrokenTrail> {
+pub fn verify(
+    mut file: impl BufRead,
+    head: &mut Option<Head>,
+    gaps: &mut Vec<Gap>,
+) -> Result<u64, BrokenTrail> {
     let mut line = Vec::new();
     for number in 1.. {
         line.clear();
@@ -180,10 +190,11 @@ pub fn verify(mut file: impl BufRead, head: &mut Option<Head>) -> Result<u64, Br
             Some(b'\n') => {}
             Some(_) => return Err(broken("the line is incomplete")),
         }
-        match head {
-            Some(head) => drop(head.follow(&line).map_err(broken)?),
-            None => *head = Some(Head::after(&line).map_err(broken)?),
-        }
+        let head = match head {
+            Some(head) => head,
+            None => head.insert(Head::before(&line).map_err(broken)?),
+        };
+        gaps.extend(Gap::of(&head.follow(&line).map_err(broken)?));
     }
     unreachable!("no file has 2^64 lines")
 }
@@ -214,7 +225,7 @@ pub(super) mod tests {
     }
 
     fn check(lines: &[Vec<u8>]) -> Result<u64, BrokenTrail> {
-        verify(&lines.concat()[..], &mut None)
+        verify(&lines.concat()[..], &mut None, &mut Vec::new())
     }
 
     #[test]

@@ -10,6 +10,7 @@
 //! continues after files are moved away.
 
 mod entry;
+mod gap;
 mod search;
 mod writer;
 
@@ -25,6 +26,7 @@ use std::{
 use serde_json::Value;
 
 pub use entry::{Act, BrokenTrail, Entry, Head, Kind, verify};
+pub use gap::{Gap, Succession};
 pub(crate) use search::Search;
 pub use writer::TrailWriter;
 
@@ -73,6 +75,7 @@ pub enum TrailError {
 pub struct Trail {
     acts: mpsc::SyncSender<Act>,
     shared: Arc<Shared>,
+    gaps: Arc<[Gap]>,
 }
 
 struct Shared {
@@ -99,7 +102,14 @@ impl Trail {
             restarted_ms: AtomicU64::new(0),
         });
         let writer = TrailWriter::open(inbox, shared.clone(), has_run)?;
-        Ok((Trail { acts, shared }, writer))
+        let gaps = Gap::all(directory)
+            .map_err(|error| TrailError::Io { directory: directory.into(), error })?;
+        Ok((Trail { acts, shared, gaps: gaps.into() }, writer))
+    }
+
+    /// Returns the periods whose lines a restore has lost.
+    pub(crate) fn gaps(&self) -> &[Gap] {
+        &self.gaps
     }
 
     /// Takes an act, or says that it must not happen. Never waits.

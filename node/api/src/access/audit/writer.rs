@@ -14,7 +14,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::{Act, Head, Shared, TrailError, entry::MAX_LINE_BYTES, file_name, files};
+use super::{
+    Act, Head, Shared, Succession, TrailError, entry::MAX_LINE_BYTES, file_name, files, gap,
+};
 use crate::clock::now_ms;
 
 /// A file that has grown to this is followed by a new one: small enough to look at and to copy.
@@ -92,8 +94,23 @@ impl TrailWriter {
         if found != Some(head) {
             writer.begin_file().map_err(unusable)?;
         }
+        writer.record_succession().map_err(unusable)?;
         writer.sync();
         Ok(writer)
+    }
+
+    /// Writes the first line of a node that replaces another one.
+    fn record_succession(&mut self) -> io::Result<()> {
+        let Some(succession) = Succession::pending(&self.shared.directory)? else { return Ok(()) };
+        if let Some(act) = succession.act(self.head.seq + 1, now_ms()) {
+            self.begin_file()?;
+            let mut head = self.head;
+            self.append(&head.append(&act))?;
+            self.head = head;
+            *self.shared.head() = head;
+            self.sync();
+        }
+        std::fs::remove_file(gap::note_file(&self.shared.directory))
     }
 
     /// Writes until every [`super::Trail`] is gone.
@@ -280,7 +297,7 @@ mod tests {
         let mut head = None;
         for first in files(directory).unwrap() {
             let file = File::open(directory.join(file_name(first))).unwrap();
-            verify(io::BufReader::new(file), &mut head).unwrap();
+            verify(io::BufReader::new(file), &mut head, &mut Vec::new()).unwrap();
         }
         head.unwrap()
     }
@@ -339,7 +356,7 @@ mod tests {
             writer.write(act("beto", 2));
             lines.extend(std::fs::read(place.join(file_name(2))).unwrap());
             let mut head = None;
-            verify(&lines[..], &mut head).unwrap();
+            verify(&lines[..], &mut head, &mut Vec::new()).unwrap();
             assert_eq!((head.unwrap().seq, trail.has_restarted()), (2, false));
         }
     }
@@ -351,6 +368,31 @@ mod tests {
             for has_run_now in [has_run, true] {
                 let (trail, _) = Trail::open(&root.path().join("audit"), has_run_now).unwrap();
                 assert_eq!((trail.has_restarted(), trail.first_seq()), (has_run, 1));
+            }
+        }
+    }
+
+    #[test]
+    fn a_successor_begins_a_file_with_the_gap_once() {
+        // A restore; a prepared node without a trail; one whose operator has copied the trail.
+        for (backup_ms, before, expected) in
+            [(Some(7), 2, Some(7)), (None, 0, Some(0)), (None, 2, None)]
+        {
+            let root = tempfile::tempdir().unwrap();
+            let place = root.path().join("audit");
+            write(&place, &["ana", "beto"][..before]);
+            Succession { old_node: 1, node: 5, backup_ms }.note(&place).unwrap();
+            write(&place, &["eva"]);
+            let gaps = Trail::open(&place, true).unwrap().0.gaps().to_vec();
+            let found =
+                Vec::from_iter(gaps.iter().map(|it| (it.old_node, it.node, it.from_ms, it.seq)));
+            assert_eq!(found, Vec::from_iter(expected.map(|it| (1, 5, it, before as u64 + 1))));
+            assert_eq!(verified(&place).seq as usize, before + gaps.len() + 1);
+            for gap in gaps {
+                let (file, mut reported) =
+                    (std::fs::read(place.join(file_name(gap.seq))), Vec::new());
+                verify(&file.unwrap()[..], &mut None, &mut reported).unwrap();
+                assert_eq!(reported, [gap]);
             }
         }
     }

@@ -14,7 +14,7 @@ use std::{
     fs,
     os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
-    sync::Arc,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
 use hmac::{Hmac, KeyInit, Mac};
@@ -29,6 +29,7 @@ pub(crate) use person::Person;
 use provider::Provider;
 
 use crate::{
+    FileKey,
     access::accounts::random_bytes,
     clock::now_ms,
     http::{limits::MAX_SSO_LOGINS, outbound::Outbound},
@@ -90,6 +91,8 @@ struct Shared {
     /// Drawn at start, so a restart invalidates the logins in progress.
     attempt_key: Zeroizing<[u8; 32]>,
     logins: Semaphore,
+    /// The last failure of the provider, unless a login has succeeded since.
+    outage: Mutex<Option<String>>,
 }
 
 impl Sso {
@@ -100,6 +103,7 @@ impl Sso {
     pub fn new(
         settings: SsoSettings,
         pseudonym_key: [u8; 32],
+        file_key: Option<&FileKey>,
         outbound: Outbound,
     ) -> Result<Sso, SsoError> {
         let invalid = |setting: &'static str, reason: String| SsoError { setting, reason };
@@ -118,7 +122,8 @@ impl Sso {
         if settings.roles.values().any(|roles| roles.contains(&Role::Node)) {
             return Err(invalid("sso.roles", "the role `node` is reserved for nodes".into()));
         }
-        let secret = settings.client_secret_file.as_deref().map(read_secret).transpose();
+        let secret =
+            settings.client_secret_file.as_deref().map(|it| read_secret(it, file_key)).transpose();
         let secret = secret.map_err(|reason| invalid("sso.client_secret_file", reason))?;
         let client_id = ClientId::new(settings.client_id.clone());
         Ok(Sso(Arc::new(Shared {
@@ -127,6 +132,7 @@ impl Sso {
             pseudonym_key: Zeroizing::new(pseudonym_key),
             attempt_key: Zeroizing::new(random_bytes()),
             logins: Semaphore::new(MAX_SSO_LOGINS),
+            outage: Mutex::default(),
         })))
     }
 
@@ -142,12 +148,39 @@ impl Sso {
     /// Starts a login. Returns the authorization URL and the value of the browser's cookie.
     pub(crate) async fn start(&self) -> Result<(String, String), Failure> {
         let (attempt, cookie) = Attempt::new(&self.0.attempt_key, now_ms());
-        let url = self.0.provider.authorization_url(&attempt, &self.0.settings).await?;
-        Ok((url, cookie))
+        let url = self.0.provider.authorization_url(&attempt, &self.0.settings).await;
+        Ok((url.inspect_err(|it| self.note(it))?, cookie))
+    }
+
+    /// Describes the provider's last failure, unless a login has succeeded since.
+    pub(crate) fn problem(&self) -> Option<String> {
+        let issuer = &self.0.settings.issuer;
+        self.outage().as_ref().map(|cause| format!("logins through {issuer} fail: {cause}"))
+    }
+
+    fn note(&self, failure: &Failure) {
+        if let Failure::Unavailable(cause) = failure {
+            *self.outage() = Some(cause.clone());
+        }
+    }
+
+    fn outage(&self) -> MutexGuard<'_, Option<String>> {
+        self.0.outage.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Finishes a login with the parameters of the provider's redirect.
     pub(crate) async fn finish(
+        &self,
+        cookie: Option<&str>,
+        code: &str,
+        state: &str,
+        issuer: Option<&str>,
+    ) -> Result<Person, Failure> {
+        let person = self.identify(cookie, code, state, issuer).await;
+        person.inspect(|_| *self.outage() = None).inspect_err(|it| self.note(it))
+    }
+
+    async fn identify(
         &self,
         cookie: Option<&str>,
         code: &str,
@@ -186,12 +219,13 @@ impl Sso {
     }
 }
 
-fn read_secret(file: &Path) -> Result<ClientSecret, String> {
+fn read_secret(file: &Path, key: Option<&FileKey>) -> Result<ClientSecret, String> {
     let unreadable = |error: std::io::Error| format!("cannot read {}: {error}", file.display());
     if fs::metadata(file).map_err(unreadable)?.permissions().mode() & 0o077 != 0 {
         return Err(format!("other users can access {0}; run `chmod 600 {0}`", file.display()));
     }
     let text = Zeroizing::new(fs::read_to_string(file).map_err(unreadable)?);
+    let text = FileKey::read(key, &text).map_err(|it| format!("{}: {it}", file.display()))?;
     if text.trim().is_empty() {
         return Err(format!("{} is empty", file.display()));
     }

@@ -34,7 +34,7 @@ use zeroize::Zeroizing;
 pub(crate) use chain::UNSUPPORTED_SIGNATURE;
 use chain::{Defect, Fields};
 
-use crate::clock::now_ms;
+use crate::{FileKey, clock::now_ms};
 
 /// Time between two reads of the certificate and key files.
 const RELOAD_EVERY: Duration = Duration::from_secs(2);
@@ -56,8 +56,8 @@ pub struct TlsFiles {
 
 impl TlsFiles {
     /// Returns every problem of the files: their format, dates, chain, the host of `public_url`, and the key's mode.
-    pub fn problems(&self, public_url: Option<&str>) -> Vec<TlsError> {
-        match Contents::read(self).and_then(|it| it.parse(self, public_url)) {
+    pub fn problems(&self, public_url: Option<&str>, file_key: Option<&FileKey>) -> Vec<TlsError> {
+        match Contents::read(self, file_key).and_then(|it| it.parse(self, public_url)) {
             Ok(identity) => identity.defects.into_values().collect(),
             Err(error) => vec![error],
         }
@@ -82,6 +82,7 @@ impl TlsError {
 #[derive(Clone)]
 pub struct Tls {
     files: TlsFiles,
+    file_key: Option<FileKey>,
     public_url: Option<String>,
     current: Arc<Mutex<Identity>>,
     expiry: IntGauge,
@@ -93,8 +94,12 @@ impl Tls {
     ///
     /// # Errors
     /// If a file is unreadable or invalid, or the key does not match the certificate.
-    pub fn open(files: TlsFiles, public_url: Option<&str>) -> Result<Tls, TlsError> {
-        let identity = Contents::read(&files)?.parse(&files, public_url)?;
+    pub fn open(
+        files: TlsFiles,
+        public_url: Option<&str>,
+        file_key: Option<&FileKey>,
+    ) -> Result<Tls, TlsError> {
+        let identity = Contents::read(&files, file_key)?.parse(&files, public_url)?;
         identity.log_defects();
         let gauge = |name: &str, help: &str| IntGauge::new(name, help).expect("the name is valid");
         let expiry = gauge(
@@ -109,6 +114,7 @@ impl Tls {
         let public_url = public_url.map(str::to_owned);
         Ok(Tls {
             files,
+            file_key: file_key.cloned(),
             public_url,
             current: Arc::new(Mutex::new(identity)),
             expiry,
@@ -160,7 +166,7 @@ impl Tls {
 
     /// Compares contents, because modification times do not reveal a replaced symbolic link.
     fn reload(&self) -> Result<(), TlsError> {
-        let contents = Contents::read(&self.files)?;
+        let contents = Contents::read(&self.files, self.file_key.as_ref())?;
         if contents.digest() != self.current().digest {
             let identity = contents.parse(&self.files, self.public_url.as_deref())?;
             self.current().check_renewal(&identity, &self.files)?;
@@ -223,8 +229,15 @@ struct Contents {
 }
 
 impl Contents {
-    fn read(files: &TlsFiles) -> Result<Contents, TlsError> {
-        Ok(Contents { certificate: read(&files.certificate)?, key: read(&files.key)? })
+    fn read(files: &TlsFiles, file_key: Option<&FileKey>) -> Result<Contents, TlsError> {
+        let certificate = read(&files.certificate)?;
+        let mut key = read(&files.key)?;
+        if let Ok(stored) = str::from_utf8(&key) {
+            let text =
+                FileKey::read(file_key, stored).map_err(|it| TlsError::new(&files.key, it))?;
+            key = Zeroizing::new(text.as_bytes().to_vec());
+        }
+        Ok(Contents { certificate, key })
     }
 
     fn digest(&self) -> [u8; 32] {

@@ -4,8 +4,9 @@ use std::{fs::File, io::BufReader, path::PathBuf};
 
 use anyhow::{Context, bail};
 use clap::{Args, Subcommand};
-use precinto_api::audit::{self, Head};
+use precinto_api::audit::{self, Gap, Head};
 use precinto_client::{AuditKind, types::AuditFilter};
+use serde::Deserialize;
 
 use crate::{
     output::{
@@ -67,6 +68,12 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
                 "note: the lines before {first} were moved away from the node, and are not listed"
             ));
         }
+        if filter.after.is_none() {
+            let gaps = Option::<Vec<Gap>>::deserialize(&page.json["gaps"])?;
+            gaps.iter()
+                .flatten()
+                .for_each(|it| output::notice(format_args!("warning: {}", describe(it))));
+        }
         let page = entries.gather(page, "entries", |it| &mut it.entries);
         match page.next {
             Some(next) => filter.after = Some(next),
@@ -97,10 +104,11 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
 pub fn verify(files: &[PathBuf], json: bool) -> anyhow::Result<()> {
     let mut head: Option<Head> = None;
     let mut lines = 0;
+    let mut gaps = Vec::new();
     for path in files {
         let name = path.display();
         let file = File::open(path).with_context(|| format!("cannot read {name}"))?;
-        let checked = audit::verify(BufReader::new(file), &mut head);
+        let checked = audit::verify(BufReader::new(file), &mut head, &mut gaps);
         lines += checked.with_context(|| format!("{name} failed verification"))?;
     }
     let Some(Head { seq, hash }) = head else {
@@ -109,8 +117,20 @@ pub fn verify(files: &[PathBuf], json: bool) -> anyhow::Result<()> {
     let (first, hash) = (seq + 1 - lines, hash.to_string());
     output::result(
         json,
-        &serde_json::json!({ "lines": lines, "first_seq": first, "head_seq": seq, "head_hash": hash }),
+        &serde_json::json!({ "lines": lines, "first_seq": first, "head_seq": seq, "head_hash": hash, "gaps": gaps }),
         format_args!("{lines} lines are intact, from {first} to {seq}; the last hash is {hash}"),
     );
+    for gap in gaps.iter().filter(|_| !json) {
+        output::line(format_args!("GAP: {}", describe(gap)));
+    }
     Ok(())
+}
+
+fn describe(&Gap { old_node, node, from_ms, to_ms, seq }: &Gap) -> String {
+    let from = if from_ms == 0 { "its first start".into() } else { output::time(from_ms) };
+    format!(
+        "node {node} replaced node {old_node}, whose lines from {from} to {} UTC are missing. From line {seq} on, the \
+         trail of node {old_node} has other lines under the same numbers",
+        output::time(to_ms)
+    )
 }

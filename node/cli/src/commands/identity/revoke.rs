@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use anyhow::Context;
+use precinto_admin::member_key::MemberKey;
 use precinto_client::types::{Status, TransactionAnswer};
 use precinto_protocol::{
     cbor,
     governance::{CONTRACT, Revoke},
     identity::KeyId,
-    keys::SigningKey,
 };
 
 use super::find;
@@ -29,7 +29,7 @@ pub(super) async fn revoke(
     target: &Target,
     own: &str,
     (key, reason): (&str, String),
-    admin: &SigningKey,
+    admin: &MemberKey,
     json: bool,
 ) -> anyhow::Result<()> {
     let client = target.client()?;
@@ -65,11 +65,10 @@ pub(super) async fn revoke(
 async fn revoke_in(
     target: &Target,
     args: &[u8],
-    admin: &SigningKey,
+    admin: &MemberKey,
 ) -> anyhow::Result<Option<Received<TransactionAnswer>>> {
     let client = target.client()?;
     let method = (CONTRACT, "revoke");
-    let admin = SigningKey::from_seed(&admin.seed());
     let answer = statement::submit(&client, admin, method, args.to_vec()).await?;
     let nothing = answer.code.as_deref().is_some_and(|code| NOTHING_TO_DO.contains(&code));
     if answer.status == Status::Rejected && nothing {

@@ -1,12 +1,12 @@
 //! `precinto identity rotate`: a key is replaced in every channel that accepts it.
 
+use precinto_admin::member_key::MemberKey;
 use precinto_client::types::TransactionAnswer;
 use precinto_protocol::{
     aeo::DAY_MS,
     cbor,
     governance::{CONTRACT, Rotate},
     identity::KeyId,
-    keys::SigningKey,
     registry::IdentityStatus,
 };
 
@@ -24,7 +24,7 @@ pub(super) struct Rotation {
     pub(super) new: Source,
     pub(super) overlap_days: u32,
     pub(super) valid_days: u32,
-    pub(super) admin: SigningKey,
+    pub(super) admin: MemberKey,
 }
 
 impl Rotation {
@@ -46,7 +46,7 @@ impl Rotation {
         let command = |(name, _): &(String, _)| {
             let precinto = format!("precinto --channel {name} identity");
             let key = match self.new {
-                Source::File(_) => "--key NEW_KEY".to_owned(),
+                Source::Here(_) => "--key NEW_KEY".to_owned(),
                 Source::Elsewhere(_) => format!("$({precinto} prove NEW_KEY)"),
             };
             let Rotation { old, overlap_days, valid_days, .. } = self;
@@ -78,7 +78,7 @@ impl Rotation {
             let message = "a proof of possession is valid in one channel only";
             return Err(Failure::failed("channels-unfinished", message, "").into());
         }
-        let Proven { public_key, possession } = self.new.proven(&status);
+        let Proven { public_key, possession } = self.new.proven(&status)?;
         let args = cbor::encode(&Rotate {
             old: self.old,
             public_key,
@@ -86,8 +86,7 @@ impl Rotation {
             old_until_ms: until_ms(self.overlap_days).min(old.valid_until_ms),
             valid_until_ms: until_ms(self.valid_days),
         });
-        let admin = SigningKey::from_seed(&self.admin.seed());
-        let answer = statement::submit(&client, admin, (CONTRACT, "rotate"), args).await?;
+        let answer = statement::submit(&client, &self.admin, (CONTRACT, "rotate"), args).await?;
         tx::committed(&answer)?;
         Ok(Some(answer))
     }

@@ -1,8 +1,9 @@
-//! `precinto network draft`, `join`, `request` and `welcome`: founding a network together, and joining it later.
+//! `precinto network draft`, `join`, `request`, `sign` and `welcome`: founding a network together, and joining it later.
 
 use std::path::Path;
 
 use anyhow::ensure;
+use precinto_admin::member_key::MemberKey;
 use precinto_admin::setup::{
     founding::{Draft, Joined, Joining, Ready},
     init::{channel_dir, node_dir},
@@ -40,18 +41,29 @@ pub fn join(file: &Path, joining: &Joining, dir: &Path, json: bool) -> anyhow::R
             joining.listen.is_none() && joining.api.is_none(),
             "--listen and --api do not apply to a welcome: the node uses the addresses of its request"
         );
-        let ready = welcome::join(file, joining.member.as_deref(), dir)?;
+        ensure!(
+            joining.keys.root_key.is_none(),
+            "--root-key and --admin-key do not apply to a welcome: they belong to the request"
+        );
+        let ready = welcome::join(file, joining, dir)?;
         print_ready(&ready, "the member that sent the welcome", dir, json);
         return Ok(());
     }
     let mut draft = Draft::read(file)?;
     let joined = draft.join(file, joining, dir)?;
     let (name, terms, file) = (&draft.outline().name, terms(draft.outline()), file.display());
-    match json {
-        true => output::notice(format_args!("{terms}")),
-        false => output::line(format_args!("{terms}")),
-    }
+    print_terms(&terms, json);
     match joined {
+        Joined::Unsigned => output::result(
+            json,
+            &json!({ "network": name, "awaiting": draft.awaiting(), "unsigned": true }),
+            format_args!(
+                "{}\nTake {file} to the machine with these keys, and run:\n\n  \
+                 precinto network sign {file} --root-key KEY --admin-key KEY\n\n\
+                 Then run this command again with the signed file.",
+                unsigned(&draft)?
+            ),
+        ),
         Joined::Awaiting(members) => output::result(
             json,
             &json!({ "network": name, "awaiting": members }),
@@ -66,14 +78,82 @@ pub fn join(file: &Path, joining: &Joining, dir: &Path, json: bool) -> anyhow::R
             print_ready(&ready, "every other member", dir, json);
             if !json {
                 output::line(format_args!(
-                    "Members that joined earlier must run `precinto network join` again with this version of {file}.\n\
-                     Move your root.key from {} to offline storage.",
-                    dir.join("members").display()
+                    "Members that joined earlier must run `precinto network join` again with this version of {file}."
                 ));
+                let members = dir.join("members");
+                if members.exists() {
+                    output::line(format_args!(
+                        "Move your root.key from {} to offline storage.",
+                        members.display()
+                    ));
+                }
             }
         }
     }
     Ok(())
+}
+
+/// Signs a draft or a request with the root key and the admin key.
+pub fn sign(file: &Path, [root, admin]: [&Path; 2], json: bool) -> anyhow::Result<()> {
+    // The signer reads the terms before a key asks for its passphrase or PIN.
+    let next = if Draft::is_in(file)? {
+        let mut draft = Draft::read(file)?;
+        print_terms(&(terms(draft.outline()) + &unsigned(&draft)?), json);
+        draft.sign(file, [&MemberKey::open(root)?, &MemberKey::open(admin)?])?;
+        "Take it back to your node's host, and run `precinto network join` again"
+    } else {
+        let mut request = Request::read_unsigned(file)?;
+        print_terms(&application(&request), json);
+        request.sign(file, [&MemberKey::open(root)?, &MemberKey::open(admin)?])?;
+        "Send it to a member"
+    };
+    output::result(
+        json,
+        &json!({ "signed": file }),
+        format_args!("Signed {}. {next}", file.display()),
+    );
+    Ok(())
+}
+
+fn print_terms(terms: &str, json: bool) {
+    match json {
+        true => output::notice(format_args!("{terms}")),
+        false => output::line(format_args!("{terms}")),
+    }
+}
+
+/// Describes the entry of a draft that awaits its signatures. Both machines print this, so that the signer can compare.
+fn unsigned(draft: &Draft) -> anyhow::Result<String> {
+    let (member, nodes) = draft.unsigned()?;
+    let nodes =
+        nodes.iter().map(|(node, key)| format!("  node {node} with the identity key {key}\n"));
+    Ok(format!(
+        "The root and admin keys of {member} must sign these terms, and:\n{}",
+        String::from_iter(nodes)
+    ))
+}
+
+/// Describes what a new member's signatures on its request cover.
+fn application(request: &Request) -> String {
+    let Action::AddMember(applicant) = request.action() else { return String::new() };
+    let member = &applicant.member;
+    let mut text = format!(
+        "Your keys sign the request to join the network with genesis hash {}:\n  member {} ({}): {}\n",
+        request.channel(),
+        member.id.escape_debug(),
+        member.country.escape_debug(),
+        member.name.escape_debug()
+    );
+    for node in applicant.nodes.iter().map(|it| it.node()) {
+        let (addresses, key) = (node.addresses.join(", "), KeyId::of(&node.identity_key));
+        text += &format!(
+            "  node {}: {} at {}, with the identity key {key}\n",
+            node.id,
+            node.role,
+            addresses.escape_debug()
+        );
+    }
+    text
 }
 
 /// Describes everything that a member's signature on a draft covers.
@@ -132,13 +212,20 @@ pub fn request(asking: &Asking, dir: &Path, to: &Path, json: bool) -> anyhow::Re
     };
     let key_id = KeyId::of(key).to_string();
     let (member, node, to) = (&asking.member, asking.node, to.display());
+    let mut first = String::new();
+    if request.is_unsigned() {
+        print_terms(&application(&request), json);
+        first = format!(
+            "First run `precinto network sign {to} --root-key KEY --admin-key KEY` on the machine with these keys.\n"
+        );
+    }
     output::result(
         json,
-        &json!({ "member": member, "node": node, "request": to.to_string(), "key_id": key_id }),
+        &json!({ "member": member, "node": node, "request": to.to_string(), "key_id": key_id, "unsigned": request.is_unsigned() }),
         format_args!(
             "Created the request for node {node} of {member} in {to}, for the network with genesis hash\n{channel}.\n\
              Before they vote, the members should confirm the id of your {purpose} key with you:\n{key_id}.\n\
-             Send the file to a member, which runs:\n\n  \
+             {first}Send the file to a member, which runs:\n\n  \
              precinto proposal new --add {to} --reason TEXT\n  \
              precinto network welcome {to} --output WELCOME   (once the proposal is enacted)\n\n\
              Then run `precinto --dir {} network join WELCOME`.",

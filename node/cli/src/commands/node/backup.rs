@@ -7,7 +7,7 @@ use precinto_admin::setup::{
     backup::{self, Description, Routine, SavedLedger, Target, VaultCheck},
     successor::{self, NewNode, REQUEST_FILE, Successor},
 };
-use precinto_server::{keyfile, node_config::MAIN_CHANNEL};
+use precinto_server::{key_source::KeySource, keyfile, node_config::MAIN_CHANNEL};
 use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
@@ -31,10 +31,11 @@ pub struct BackupArgs {
     /// Create the backup in this directory, with the node's number and the time in its name
     #[arg(long, value_name = "DIR")]
     into: Option<PathBuf>,
-    /// After a good backup, delete all but this many of the node's backups in --into
-    #[arg(long, value_name = "COUNT", conflicts_with = "to")]
+    /// After a good backup, keep only the newest backup of each of this many days in --into, also of the member's retired nodes
+    #[arg(long, value_name = "DAYS", conflicts_with = "to")]
     keep: Option<NonZeroUsize>,
-    /// Read the backup back and decrypt every record, in temporary space in TMPDIR; needs no secret age key
+    /// Read the backup back and decrypt every record, in temporary space in TMPDIR; needs no secret age key. Only a backup
+    /// with --check and --ledger ends the problem backup-overdue
     #[arg(long)]
     check: bool,
     /// Encrypt the backup to this age public key (age1...); may be repeated
@@ -75,11 +76,16 @@ pub(crate) struct VaultKeyArgs {
     /// File with a vault key that the node got from a variable or a program; may be repeated
     #[arg(long, value_name = "FILE")]
     vault_key: Vec<PathBuf>,
+    /// Source of the key that encrypts the node's keys, or of a vault key: "variable NAME" or "program PATH ARGUMENT...";
+    /// may be repeated
+    #[arg(long, value_name = "SOURCE")]
+    key_source: Vec<KeySource>,
 }
 
 impl VaultKeyArgs {
     pub(crate) fn read(&self) -> anyhow::Result<Vec<Zeroizing<[u8; 32]>>> {
-        self.vault_key.iter().map(|it| keyfile::read(it)).collect()
+        let fetched = self.key_source.iter().filter_map(|it| it.fetch().transpose());
+        self.vault_key.iter().map(|it| keyfile::read(it)).chain(fetched).collect()
     }
 }
 
@@ -138,14 +144,17 @@ pub fn backup(args: &BackupArgs, json: bool) -> anyhow::Result<()> {
     };
     let (file, saved, mut warnings) = routine.run(&args.node_dir)?;
     if !is_encrypted {
-        warnings.push(
-            "the backup is not encrypted. With the vault key, which it includes if the key is a file, the backup opens \
-             every private record: use --recipient"
-                .into(),
-        );
+        let opens = match saved.key_source {
+            Some(_) => "It shows the accounts, the audit trail and any ledger",
+            None => {
+                "With the vault key, which it includes if the key is a file, the backup opens every private record"
+            }
+        };
+        warnings.push(format!("the backup is not encrypted. {opens}: use --recipient"));
     }
+    let failure = incomplete(&saved);
     let (node, to) = (saved.node, file.display().to_string());
-    let checked = if args.check { ", and read every record back" } else { "" };
+    let checked = if args.check && failure.is_none() { ", and read every record back" } else { "" };
     let mut fields = fields(&saved, &to);
     fields["encrypted"] = json!(is_encrypted);
     fields["checked"] = json!(args.check);
@@ -156,7 +165,15 @@ pub fn backup(args: &BackupArgs, json: bool) -> anyhow::Result<()> {
         format_args!("Backed up node {node} to {to}{checked}.\n{}", summary(&saved)),
     );
     warn(&warnings, json);
-    Ok(())
+    failure.map_or(Ok(()), |it| Err(it.into()))
+}
+
+/// Returns the failure of a backup that lacks own records.
+fn incomplete(saved: &Description) -> Option<Failure> {
+    let lacks = Vec::from_iter(saved.channels.iter().filter_map(|it| it.shortfall()));
+    let hint = "keep the earlier backups, which may have those records. `precinto exchange status` lists the records";
+    (!lacks.is_empty())
+        .then(|| Failure::failed("backup-incomplete", output::plain(&lacks.join("; ")), hint))
 }
 
 /// Verifies a backup.
@@ -186,14 +203,14 @@ pub fn check(args: &CheckArgs, json: bool) -> anyhow::Result<()> {
             hint,
         ))
     } else if vaults.iter().any(|it| matches!(it, VaultCheck::NotChecked { .. })) {
-        let hint = "pass the vault key with --vault-key FILE";
+        let hint = "pass the key with --key-source SOURCE or --vault-key FILE";
         Some(Failure::usage(
             "vault-not-checked",
             format!("private records in {file} were not checked"),
             hint,
         ))
     } else {
-        None
+        incomplete(&saved)
     };
     let state = if failure.is_none() { "is an intact" } else { "matches its digests, and is a" };
     output::result(
@@ -245,6 +262,7 @@ fn fields(saved: &Description, file: &str) -> Value {
         "format": saved.format,
         "created_ms": saved.created_ms,
         "channels": saved.channels,
+        "key_source": saved.key_source,
     })
 }
 
@@ -265,8 +283,12 @@ fn summary(saved: &Description) -> String {
     }
     let ledgers = ledgers(saved);
     let omitted = if ledgers.is_empty() { "the ledger (see --ledger), " } else { "" };
+    let needs = saved.key_source.as_ref().map(|source| {
+        format!("\nThe keys in the backup are encrypted: a restore needs the key that {} supplied at its time", output::plain(source))
+    });
+    let needs = needs.unwrap_or_default();
     format!(
-        "{text}{ledgers}Not included: {omitted}the node's signing keys, the member's root and admin keys, plaintext tokens"
+        "{text}{ledgers}Not included: {omitted}the node's signing keys, the member's root and admin keys, plaintext tokens{needs}"
     )
 }
 
@@ -289,6 +311,10 @@ pub fn restore(args: &RestoreArgs, json: bool) -> anyhow::Result<()> {
         made.warnings.push(format!(
             "own records filed after {time} return from the member's other nodes, and from partners that hold them in full. \
              `precinto exchange status` lists the others as lost"
+        ));
+        made.warnings.push(format!(
+            "the audit trail lacks the lines after {time}, and will record that gap. Keep any later files of the old node's \
+             trail: the new node reuses their line numbers"
         ));
     }
     print(&made, &args.new, json);

@@ -6,6 +6,7 @@ mod show;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand, ValueEnum};
+use precinto_admin::member_key::MemberKey;
 use precinto_api::codes;
 use precinto_client::{
     Client, ClientError, Problem,
@@ -15,7 +16,6 @@ use precinto_protocol::{
     cbor,
     governance::{CONTRACT, ProposalStatus, Vote, code},
 };
-use precinto_server::keyfile;
 use serde::Serialize;
 
 use crate::{
@@ -80,8 +80,8 @@ pub enum Choice {
 /// Who signs a call.
 #[derive(Debug, Args)]
 pub struct Author {
-    /// Sign with this key file of an admin; default: the node signs for the account, which needs the role admin
-    #[arg(long, value_name = "FILE")]
+    /// Sign with this key of an admin, a file or a PKCS#11 URI; default: the node signs for the account, which needs the role admin
+    #[arg(long, value_name = "KEY")]
     admin_key: Option<PathBuf>,
 }
 
@@ -182,8 +182,8 @@ async fn submit(
     method: &str,
     args: Vec<u8>,
 ) -> anyhow::Result<TransactionAnswer> {
-    let key = keyfile::read_signing_key(key)?;
-    let answer = statement::submit(client, key, (CONTRACT, method), args).await?.value;
+    let key = MemberKey::open(key)?;
+    let answer = statement::submit(client, &key, (CONTRACT, method), args).await?.value;
     if let (Status::Rejected, Some(code)) = (answer.status, &answer.code) {
         return Err(refusal(code, answer.message.as_deref().unwrap_or_default()));
     }

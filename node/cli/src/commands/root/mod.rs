@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use precinto_admin::{
+    member_key::{self, MemberKey},
     root::{self, Decision, Document, NextKey, Outcome, SealFile, StatementFile},
     setup::installation,
 };
@@ -16,10 +17,7 @@ use precinto_protocol::{
     identity::NodeId,
     membership::Membership,
 };
-use precinto_server::{
-    keyfile,
-    node_config::{CHANNELS_DIRECTORY, MAIN_CHANNEL},
-};
+use precinto_server::node_config::{CHANNELS_DIRECTORY, MAIN_CHANNEL};
 use precinto_storage::StorageError;
 
 use crate::{
@@ -92,7 +90,7 @@ pub enum RootCommand {
     Sign {
         /// The statement; the signature is added in place
         file: PathBuf,
-        /// Your member's root key file
+        /// Your member's root key: a file or a PKCS#11 URI
         #[arg(long, value_name = "KEY")]
         root_key: PathBuf,
         /// Verify a recovery or a seal first, with the working directory of an audit (its --output) or that of a stopped node
@@ -140,7 +138,7 @@ pub struct CallArgs {
     /// Your member's id
     #[arg(long, value_name = "ID")]
     member: String,
-    /// Your member's current root key file
+    /// Your member's current root key: a file or a PKCS#11 URI
     #[arg(long, value_name = "KEY")]
     root_key: PathBuf,
     #[command(flatten)]
@@ -221,7 +219,7 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
             Ok(())
         }
         RootCommand::Sign { file, root_key, against, unverified } => {
-            let key = keyfile::read_signing_key(&root_key)?;
+            let key = MemberKey::open(&root_key)?;
             let (member, decision) = root::sign(&file, &key, against.as_deref(), unverified)?;
             print::decision(&decision, json);
             if !json {
@@ -294,12 +292,12 @@ fn write_draft(decision: &Decision, bytes: &[u8], to: &Path, json: bool) -> anyh
 
 fn write_call(args: &CallArgs, change: RootChange, json: bool) -> anyhow::Result<()> {
     let files = root::call_files(&args.genesis, &args.member, &args.to)?;
-    let key = keyfile::read_signing_key(&args.root_key)?;
+    let key = MemberKey::open(&args.root_key)?;
     let calls = root::call(&files, &args.member, change, &key, &args.next)?;
     let files: Vec<String> = files.iter().map(|it| it.1.display().to_string()).collect();
     print::call(&calls[0].request, &files, json);
     if !json {
-        let key = args.next.new_key.iter().map(|it| it.display().to_string());
+        let key = args.next.new_key.iter().map(|it| member_key::shown(it));
         output::line(format_args!(
             "\nCreated {}. The key takes effect when an admin runs `precinto root submit {}`\n\
              Each channel needs its own call. Keep the old key until `precinto status` names no channel at any of your nodes",

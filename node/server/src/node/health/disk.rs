@@ -12,7 +12,9 @@ use std::{
     sync::atomic::{AtomicBool, Ordering},
 };
 
-use rustix::fs::{FallocateFlags, fallocate, statvfs};
+use rustix::fs::{FallocateFlags, fallocate};
+
+use crate::files::free_in;
 
 /// Name of the ballast in the data directory.
 const BALLAST: &str = "ballast";
@@ -159,11 +161,6 @@ impl Disk {
         self.ballast.store(true, Ordering::SeqCst);
         Ok(())
     }
-}
-
-fn free_in(directory: &Path) -> io::Result<u64> {
-    let found = statvfs(directory)?;
-    Ok(found.f_bavail.saturating_mul(found.f_frsize))
 }
 
 fn remove(file: &Path) -> io::Result<()> {

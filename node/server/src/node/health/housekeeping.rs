@@ -118,6 +118,8 @@ pub(in crate::node) struct House {
     pub backups: Backups,
     /// The API's certificate, in the channel `main`.
     pub tls: Option<Tls>,
+    /// The channel's settings.
+    pub config: Arc<NodeConfig>,
 }
 
 impl House {
@@ -232,6 +234,22 @@ impl House {
         problems.set_after(Code::HistoryIncomplete, detail, OUTAGE);
         problems.set(Code::Certificate, self.tls.as_ref().and_then(Tls::problem));
         self.backups.observe(&self.metrics);
+        let listed = |what: &str, items: &[&str]| {
+            (!items.is_empty()).then(|| format!("{what}: {}", items.join(", ")))
+        };
+        problems.set(
+            Code::ChannelWeaker,
+            listed("these settings are weaker than the node's", &self.config.weaker),
+        );
+        let files = self.config.secret_files();
+        let exposed = files
+            .iter()
+            .filter(|it| self.config.secrets.is_exposed(it))
+            .filter_map(|it| it.to_str());
+        problems.set(
+            Code::PlaintextKey,
+            listed("these files are not encrypted", &Vec::from_iter(exposed)),
+        );
     }
 
     async fn observe(self) {

@@ -8,7 +8,6 @@ use tokio::sync::watch;
 
 use super::Shared;
 use crate::{
-    keyfile,
     node::{
         ledger::{
             attest::Signed,
@@ -79,7 +78,7 @@ impl Shared {
             history: self.history.clone(),
             withholdings: Default::default(),
             keyed: Default::default(),
-            lookup_key: keyfile::read(&config.keys.join("lookup.key"))?,
+            lookup_key: config.key("lookup.key")?,
         };
         let lookup_key = port.lookup_key.clone();
         let metrics = HttpMetrics::register(&registry)?;
@@ -94,6 +93,7 @@ impl Shared {
             decoder: &crate::decoding::UPLOADS,
             webhooks: Webhooks::open_with(
                 &config.webhooks,
+                config.secrets.key()?.cloned(),
                 node.clone(),
                 records.clone(),
                 self.host.outbound.clone(),
@@ -136,7 +136,7 @@ impl Shared {
         let tlog = Arc::new(Tlog {
             node: self.node.id,
             origin: self.origin,
-            key: keyfile::read_signing_key(&config.keys.join("attestation.key"))?,
+            key: config.signing_key("attestation.key")?,
             ledger: self.ledger.clone(),
             pending: self.pending.clone(),
             provable: self.provable.clone(),

@@ -64,6 +64,7 @@ impl Shared {
             history: self.history.clone(),
             backups: Backups::of(config),
             tls: self.host.tls.clone(),
+            config: Arc::new(config.clone()),
         }
     }
 }

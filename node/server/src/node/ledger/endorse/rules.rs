@@ -41,6 +41,18 @@ impl Rules {
         Rules { refuse }
     }
 
+    /// Whether these rules refuse every call that `other` refuses.
+    pub(crate) fn covers(&self, other: &Rules) -> bool {
+        let covers = |own: &Pattern, other: &Pattern| *own == Pattern::Any || own == other;
+        other.refuse.iter().all(|other| {
+            self.refuse.iter().any(|own| {
+                covers(&own.contract, &other.contract)
+                    && covers(&own.method, &other.method)
+                    && covers(&own.member, &other.member)
+            })
+        })
+    }
+
     /// The rule by which the call of a member is refused, if there is one.
     pub(super) fn refusal(&self, contract: &str, method: &str, member: &str) -> Option<String> {
         let applies = |rule: &&Rule| {

@@ -23,9 +23,12 @@ use zeroize::Zeroizing;
 
 use super::Exchange;
 use crate::{
-    files, keyfile,
+    files,
+    key_source::KeySource,
+    keyfile,
     node::{health::clock::wall_clock_ms, messages::PeerRequest, owner},
-    vault_key::{ID_KEYS_FILE, KeySource, VaultKey},
+    secrets::Secrets,
+    vault_key::{ID_KEYS_FILE, VaultKey},
 };
 
 /// Interval at which a node looks for other nodes of its member.
@@ -47,6 +50,7 @@ pub(in crate::node) struct IdStore {
     file: Mutex<PathBuf>,
     /// Whether the vault key encrypts the copy. A vault key in the same directory would protect nothing.
     is_encrypted: bool,
+    secrets: Secrets,
 }
 
 impl IdStore {
@@ -60,6 +64,7 @@ impl IdStore {
         let mut keys = vault.id_keys()?.unwrap_or_else(|| vault.own_id_key(node, wall_clock_ms()));
         if file.exists() {
             let text = Zeroizing::new(files::read_small(&file)?);
+            let text = key.secrets.decode(&String::from_utf8_lossy(&text)).unwrap_or_default();
             let bytes = Zeroizing::new(hex::decode(text.trim_ascii()).unwrap_or_default());
             match vault.decrypt_id_keys(&bytes).or_else(|| cbor::decode(&bytes).ok()) {
                 Some(copy) => keys = keys.merged(&copy),
@@ -69,8 +74,12 @@ impl IdStore {
             }
         }
         let is_encrypted = key.source != KeySource::File;
-        let store =
-            IdStore { keys: watch::Sender::new(keys), file: Mutex::new(file), is_encrypted };
+        let store = IdStore {
+            keys: watch::Sender::new(keys),
+            file: Mutex::new(file),
+            is_encrypted,
+            secrets: key.secrets.clone(),
+        };
         store.save(vault);
         Ok(store)
     }
@@ -100,8 +109,8 @@ impl IdStore {
             if self.is_encrypted { vault.encrypt_id_keys(&keys) } else { cbor::encode(&keys) };
         let unfinished = file.with_added_extension("unfinished");
         let _ = fs::remove_file(&unfinished);
-        let written =
-            keyfile::write_new(&unfinished, &Zeroizing::new(hex::encode(Zeroizing::new(copy))));
+        let stored = self.secrets.encode(&Zeroizing::new(hex::encode(Zeroizing::new(copy))));
+        let written = stored.and_then(|it| keyfile::write_new(&unfinished, &it));
         // The directory of keys may be read-only.
         if let Err(error) = written.and_then(|()| Ok(files::publish(&unfinished, &file)?)) {
             tracing::warn!(%error, "failed to write the copy of the id keys");

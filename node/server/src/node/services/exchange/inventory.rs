@@ -19,7 +19,7 @@ const COMPARE_EVERY: Duration = Duration::from_secs(10);
 const REST: u32 = 99;
 
 /// Time that a record may take to arrive from another node of the same member, in milliseconds.
-const COPIED_WITHIN_MS: u64 = 5 * 60 * 1000;
+pub const COPIED_WITHIN_MS: u64 = 5 * 60 * 1000;
 
 /// The newest version of a record that is not withdrawn.
 pub struct Expected {

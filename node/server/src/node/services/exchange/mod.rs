@@ -51,7 +51,7 @@ pub(in crate::node) use details::DetailsIndex;
 pub(in crate::node) use events::EventReader;
 pub(in crate::node) use id_keys::IdStore;
 pub(in crate::node) use indexing::terms_of;
-pub use inventory::{Expected, each_expected};
+pub use inventory::{COPIED_WITHIN_MS, Expected, each_expected};
 pub(in crate::node) use opened::entry;
 pub use quota::Quota;
 pub(in crate::node) use quota::Quotas;

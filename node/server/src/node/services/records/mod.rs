@@ -62,7 +62,6 @@ use super::{
     ledger_state::{Notarized, Standing, contract_of},
 };
 use crate::{
-    keyfile,
     node::{owner, port::internal},
     node_config::NodeConfig,
     table_cache::{CONTENTS, CORRELATIONS, ReadContents, ReadCorrelation},
@@ -119,7 +118,7 @@ impl Keeper {
             received,
             vault_key: config.vault_key.clone(),
             codes: tables::Published::new(),
-            lookup_key: keyfile::read(&config.keys.join("lookup.key"))?,
+            lookup_key: config.key("lookup.key")?,
             approval: config.approval.clone(),
             deciding: Mutex::default(),
             recent: Recent::default(),

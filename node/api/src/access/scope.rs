@@ -1,15 +1,30 @@
-//! The scope of a restore token, which a member lends to a partner that replaces a lost node.
-//!
-//! The token has no roles. It reads the list of nodes, and relays two calls that the partner's own admin key must sign.
-//! Everything that this file does not list is refused.
+//! The scopes of the tokens without roles. Everything that this file does not list is refused to them.
 
 use axum::extract::{MatchedPath, Request};
 use precinto_protocol::{governance::CONTRACT, transaction::Transaction};
 
 use crate::{access::auth::Caller, codes, error::ApiError, ports::port::QueryCall};
 
+/// The one task of a token without roles.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Scope {
+    /// A partner that replaces a lost node reads the list of nodes, and relays two calls that its own admin key must sign.
+    Restore,
+    /// A monitoring system reads the node's metrics, status and problems.
+    Monitoring,
+}
+
+/// The requests of `precinto status`. `/metrics` has a check of its own.
+const MONITORING: [(&str, &str); 5] = [
+    ("GET", "/v1/status"),
+    ("GET", "/v1/problems"),
+    ("GET", "/v1/nodes"),
+    ("GET", "/v1/checkpoints"),
+    ("GET", "/v1/channels/differences"),
+];
+
 /// The requests of `precinto node replace` and `precinto node promote`.
-const ROUTES: [(&str, &str); 6] = [
+const RESTORE: [(&str, &str); 6] = [
     ("GET", "/v1/status"),
     ("GET", "/v1/contracts"),
     ("GET", "/v1/channels"),
@@ -18,12 +33,14 @@ const ROUTES: [(&str, &str); 6] = [
     ("POST", "/v1/transactions"),
 ];
 
-/// Refuses a restore token on any route that a restore does not need.
+/// Refuses a token with a scope on any route that its task does not need.
 pub(crate) fn check_route(caller: &Caller, request: &Request) -> Result<(), ApiError> {
     check(caller, || {
         // The route's template, after the prefix of an additional channel.
         let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
-        ROUTES.iter().any(|(method, path)| request.method() == *method && route.ends_with(path))
+        let routes =
+            if caller.scope() == Some(Scope::Restore) { &RESTORE[..] } else { &MONITORING };
+        routes.iter().any(|(method, path)| request.method() == *method && route.ends_with(path))
     })
 }
 
@@ -43,9 +60,14 @@ pub(crate) fn check_transaction(caller: &Caller, encoded: &[u8]) -> Result<(), A
 }
 
 fn check(caller: &Caller, is_in_scope: impl FnOnce() -> bool) -> Result<(), ApiError> {
-    if !caller.has_restore_token() || is_in_scope() {
-        return Ok(());
-    }
-    let detail = "a restore token has no roles, and is valid only for `precinto node replace` and `precinto node promote`";
+    let detail = match caller.scope().filter(|_| !is_in_scope()) {
+        None => return Ok(()),
+        Some(Scope::Restore) => {
+            "a restore token has no roles, and is valid only for `precinto node replace` and `precinto node promote`"
+        }
+        Some(Scope::Monitoring) => {
+            "a monitoring token has no roles, and reads only the node's metrics, status and problems"
+        }
+    };
     Err(ApiError::new(codes::ROLE_REQUIRED, detail))
 }

@@ -1,0 +1,242 @@
+//! A key that a person holds for a member, such as the root key or an admin key.
+//!
+//! A command names such a key by a file or by a PKCS#11 URI ([`token`]). A file is plaintext, or encrypted with a
+//! passphrase in the format of age. A file with only the public key stands for a key that is on another machine.
+
+mod token;
+
+use std::path::Path;
+
+use age::{scrypt, secrecy::SecretString};
+use anyhow::{Context, anyhow, bail, ensure};
+use precinto_core::root_seal::RootKey;
+use precinto_protocol::{
+    governance::{Objection, code},
+    keys::{PublicKey, Signature, SigningKey, verify_signature},
+};
+use precinto_server::{files, keyfile};
+use zeroize::Zeroizing;
+
+use self::token::{TokenKey, Uri};
+use crate::{root::check_absent, setup::backup::create_private};
+
+/// Variable with the passphrase of key files, for scripts.
+const PASSPHRASE_VARIABLE: &str = "PRECINTO_KEY_PASSPHRASE";
+
+const MIN_PASSPHRASE_CHARS: usize = 12;
+
+/// The cost of scrypt, as in the `age` program: 256 MiB and about a second.
+const WORK_FACTOR: u8 = 18;
+
+/// The highest cost that a file may ask for: 4 GiB.
+const MAX_WORK_FACTOR: u8 = 22;
+
+const ENCRYPTED: &[u8] = b"age-encryption.org/";
+
+/// The beginning of a public key's text. Without it, a secret key could be published by mistake.
+const PUBLIC: &str = "ed25519-public:";
+
+/// A key that can sign.
+pub struct MemberKey {
+    public: [u8; 32],
+    holder: Holder,
+    is_protected: bool,
+}
+
+enum Holder {
+    Memory(Box<SigningKey>),
+    Token(TokenKey),
+}
+
+impl From<SigningKey> for MemberKey {
+    fn from(key: SigningKey) -> MemberKey {
+        let public = key.public().to_bytes();
+        MemberKey { public, holder: Holder::Memory(Box::new(key)), is_protected: false }
+    }
+}
+
+impl From<TokenKey> for MemberKey {
+    fn from(key: TokenKey) -> MemberKey {
+        MemberKey { public: key.public, holder: Holder::Token(key), is_protected: true }
+    }
+}
+
+impl MemberKey {
+    /// Opens a key, and asks for its passphrase or PIN.
+    pub fn open(name: &Path) -> anyhow::Result<MemberKey> {
+        match Named::open(name)? {
+            Named::Secret(key) => Ok(key),
+            Named::Public(_) => bail!(
+                "{} has only the public key: run this command on the machine with the secret key",
+                name.display()
+            ),
+        }
+    }
+
+    /// Generates a key. A token stores it at once; a file is written by [`MemberKey::store`].
+    pub fn generate(name: &Path) -> anyhow::Result<MemberKey> {
+        if let Some(uri) = uri(name) {
+            let key = Uri::parse(uri).and_then(|it| it.generate());
+            return Ok(key
+                .with_context(|| format!("cannot create the key {}", shown(name)))?
+                .into());
+        }
+        check_absent(name)?;
+        Ok(SigningKey::from_seed(&Zeroizing::new(keyfile::random())).into())
+    }
+
+    /// Writes the key to a new file, unless a token holds it.
+    pub fn store(&self, file: &Path, with_passphrase: bool) -> anyhow::Result<()> {
+        let Holder::Memory(key) = &self.holder else { return Ok(()) };
+        if !with_passphrase {
+            return keyfile::create(file, &key.seed());
+        }
+        let mut recipient = scrypt::Recipient::new(new_passphrase(file)?);
+        recipient.set_work_factor(WORK_FACTOR);
+        let text = Zeroizing::new(hex::encode(key.seed()) + "\n");
+        create_private(
+            file,
+            &age::encrypt(&recipient, text.as_bytes()).map_err(|it| anyhow!("{it}"))?,
+        )
+    }
+
+    /// Returns the public key.
+    pub fn public(&self) -> [u8; 32] {
+        self.public
+    }
+
+    /// Whether the key came from a token, or from a file with a passphrase.
+    pub fn is_protected(&self) -> bool {
+        self.is_protected
+    }
+
+    /// Signs a message.
+    pub fn sign(&self, message: &[u8]) -> anyhow::Result<Signature> {
+        let signature = match &self.holder {
+            Holder::Memory(key) => key.sign(message),
+            Holder::Token(key) => key.sign(message).context("the token did not sign")?,
+        };
+        ensure!(
+            verify_signature(&self.public, message, &signature),
+            "the signature does not fit the public key: the token has two objects of different keys under this name"
+        );
+        Ok(signature)
+    }
+}
+
+impl RootKey for MemberKey {
+    fn public_key(&self) -> [u8; 32] {
+        self.public
+    }
+
+    fn signature(&self, message: &[u8]) -> Result<Signature, Objection> {
+        self.sign(message).map_err(|error| Objection {
+            code: code::BAD_ROOT_SIGNATURE,
+            message: format!("{error:#}"),
+        })
+    }
+}
+
+/// What an option names, where the public key is enough.
+pub enum Named {
+    /// A key that can sign here.
+    Secret(MemberKey),
+    /// A key that is on another machine.
+    Public([u8; 32]),
+}
+
+impl Named {
+    /// Opens a key or reads a public key.
+    pub fn open(name: &Path) -> anyhow::Result<Named> {
+        if let Some(uri) = uri(name) {
+            let key = Uri::parse(uri).and_then(|it| it.open());
+            let key = key.with_context(|| format!("cannot open the key {}", shown(name)))?;
+            return Ok(Named::Secret(key.into()));
+        }
+        let file = name.display();
+        let bytes =
+            files::read_small(name).with_context(|| format!("cannot read the key file {file}"))?;
+        let bytes = Zeroizing::new(bytes);
+        if bytes.starts_with(ENCRYPTED) {
+            let key = decrypt(&bytes, name)
+                .with_context(|| format!("cannot open the key file {file}"))?;
+            return Ok(Named::Secret(MemberKey { is_protected: true, ..key.into() }));
+        }
+        let Some(digits) = bytes.strip_prefix(PUBLIC.as_bytes()) else {
+            return Ok(Named::Secret(keyfile::read_signing_key(name)?.into()));
+        };
+        let mut key = [0; 32];
+        ensure!(
+            hex::decode_to_slice(digits.trim_ascii(), &mut key).is_ok()
+                && PublicKey::from_bytes(&key).is_ok(),
+            "{file} has no valid public key"
+        );
+        Ok(Named::Public(key))
+    }
+
+    /// Returns the public key.
+    pub fn public(&self) -> [u8; 32] {
+        match self {
+            Named::Secret(key) => key.public,
+            Named::Public(key) => *key,
+        }
+    }
+}
+
+/// Returns the text of a public key's file.
+pub fn public_text(key: &[u8; 32]) -> String {
+    format!("{PUBLIC}{}", hex::encode(key))
+}
+
+/// Whether a name is that of a key in a token.
+pub fn is_in_token(name: &Path) -> bool {
+    uri(name).is_some()
+}
+
+/// Returns a key's name for messages. The query of a URI may hold the PIN.
+pub fn shown(name: &Path) -> String {
+    match uri(name) {
+        Some(uri) => {
+            let path = uri.split('?').next().unwrap_or_default().split(';');
+            format!("pkcs11:{}", Vec::from_iter(path.filter(|it| !it.contains("pin-"))).join(";"))
+        }
+        None => name.display().to_string(),
+    }
+}
+
+/// Returns what follows the scheme of a PKCS#11 URI.
+fn uri(name: &Path) -> Option<&str> {
+    name.to_str()?.strip_prefix("pkcs11:")
+}
+
+fn decrypt(bytes: &[u8], file: &Path) -> anyhow::Result<SigningKey> {
+    let passphrase = ask(&format!("Passphrase of {}", file.display()), PASSPHRASE_VARIABLE)?;
+    let mut identity = scrypt::Identity::new(passphrase.as_str().into());
+    identity.set_max_work_factor(MAX_WORK_FACTOR);
+    let text = age::decrypt(&identity, bytes).map_err(|it| {
+        anyhow!("the passphrase is wrong, or the file is damaged or has no passphrase ({it})")
+    })?;
+    Ok(SigningKey::from_seed(&*keyfile::parse(&String::from_utf8_lossy(&Zeroizing::new(text)))?))
+}
+
+fn new_passphrase(file: &Path) -> anyhow::Result<SecretString> {
+    let first = ask(&format!("New passphrase of {}", file.display()), PASSPHRASE_VARIABLE)?;
+    ensure!(
+        first.chars().count() >= MIN_PASSPHRASE_CHARS,
+        "a passphrase needs at least {MIN_PASSPHRASE_CHARS} characters"
+    );
+    ensure!(
+        ask("Repeat the passphrase", PASSPHRASE_VARIABLE)? == first,
+        "the passphrases do not match"
+    );
+    Ok(first.as_str().into())
+}
+
+/// Reads a secret from a variable, or else from the terminal.
+fn ask(prompt: &str, variable: &str) -> anyhow::Result<Zeroizing<String>> {
+    let secret =
+        std::env::var(variable).or_else(|_| rpassword::prompt_password(format!("{prompt}: ")));
+    Ok(Zeroizing::new(
+        secret.with_context(|| format!("there is no terminal to ask on: set {variable}"))?,
+    ))
+}

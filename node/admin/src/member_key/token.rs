@@ -1,0 +1,272 @@
+//! Ed25519 keys in a hardware token, named by a PKCS#11 URI (RFC 7512).
+
+use std::{
+    collections::{BTreeMap, btree_map::Entry},
+    path::Path,
+    sync::{Mutex, PoisonError},
+};
+
+use anyhow::{Context, anyhow, bail, ensure};
+use cryptoki::{
+    context::{CInitializeArgs, CInitializeFlags, Pkcs11},
+    error::{Error, RvError},
+    mechanism::{
+        Mechanism,
+        eddsa::{EddsaParams, EddsaSignatureScheme},
+    },
+    object::{Attribute, AttributeType, KeyType, ObjectClass, ObjectHandle},
+    session::{Session, SessionState, UserType},
+    slot::{Slot, TokenInfo},
+    types::AuthPin,
+};
+use percent_encoding::percent_decode_str;
+use precinto_protocol::keys::{PublicKey, Signature};
+use precinto_server::{files, keyfile};
+use zeroize::Zeroizing;
+
+/// Variable with the module's path, for a URI without `module-path`.
+const MODULE_VARIABLE: &str = "PRECINTO_PKCS11_MODULE";
+
+/// Variable with the PIN, for scripts.
+const PIN_VARIABLE: &str = "PRECINTO_PKCS11_PIN";
+
+const IN_PATH: [&str; 7] = ["token", "serial", "manufacturer", "model", "object", "id", "type"];
+const IN_QUERY: [&str; 3] = ["module-path", "pin-source", "pin-value"];
+
+/// The DER encoding of the object identifier of Ed25519 (RFC 8410).
+const ED25519: [u8; 5] = [0x06, 0x03, 0x2b, 0x65, 0x70];
+
+/// The modules that are loaded. A process may initialize a module only once.
+static MODULES: Mutex<BTreeMap<String, Pkcs11>> = Mutex::new(BTreeMap::new());
+
+/// A key in a token, with the session that is logged in.
+pub(super) struct TokenKey {
+    pub(super) public: [u8; 32],
+    session: Session,
+    private: ObjectHandle,
+}
+
+impl TokenKey {
+    pub(super) fn sign(&self, message: &[u8]) -> anyhow::Result<Signature> {
+        let mechanism = Mechanism::Eddsa(EddsaParams::new(EddsaSignatureScheme::Pure));
+        let signature = self.session.sign(&mechanism, self.private, message)?;
+        signature.try_into().map_err(|_| anyhow!("the result is not an Ed25519 signature"))
+    }
+}
+
+/// The attributes of a URI, decoded.
+pub(super) struct Uri(BTreeMap<&'static str, Vec<u8>>);
+
+impl Uri {
+    /// Parses what follows the scheme. An attribute that is not implemented is refused, because it could select another key.
+    pub(super) fn parse(text: &str) -> anyhow::Result<Uri> {
+        let (path, query) = text.split_once('?').unwrap_or((text, ""));
+        let mut attributes = BTreeMap::new();
+        for (part, separator, known) in [(path, ';', &IN_PATH[..]), (query, '&', &IN_QUERY[..])] {
+            for attribute in part.split(separator).filter(|it| !it.is_empty()) {
+                let (name, value) = attribute.split_once('=').context("an attribute has no `=`")?;
+                let name = known.iter().find(|it| **it == name).with_context(|| {
+                    format!(
+                        "the attribute {name:?} is not supported there: the path may have {}, and the query after `?` {}",
+                        IN_PATH.join(", "),
+                        IN_QUERY.join(", ")
+                    )
+                })?;
+                let earlier = attributes.insert(*name, percent_decode_str(value).collect());
+                ensure!(earlier.is_none(), "the attribute {name} is given twice");
+            }
+        }
+        let uri = Uri(attributes);
+        ensure!(uri.text("type").is_none_or(|it| it == "private"), "the type must be `private`");
+        ensure!(
+            !uri.names().is_empty(),
+            "the URI needs `object` or `id`; in a shell, put it in quotes"
+        );
+        Ok(uri)
+    }
+
+    /// Opens the one key that the URI names.
+    pub(super) fn open(&self) -> anyhow::Result<TokenKey> {
+        self.key_in(self.log_in(false)?)
+    }
+
+    /// Generates a key that never leaves the token.
+    pub(super) fn generate(&self) -> anyhow::Result<TokenKey> {
+        let session = self.log_in(true)?;
+        ensure!(
+            session.find_objects(&self.names())?.is_empty(),
+            "the token already has an object of this name"
+        );
+        let mut common = self.names();
+        if !self.0.contains_key("id") {
+            // Other tools pair the two objects by their id.
+            common.push(Attribute::Id(keyfile::random::<16>().into()));
+        }
+        common.push(Attribute::Token(true));
+        let public = [
+            Attribute::Private(false),
+            Attribute::Verify(true),
+            Attribute::EcParams(ED25519.into()),
+        ];
+        let private = [
+            Attribute::Private(true),
+            Attribute::Sign(true),
+            Attribute::Sensitive(true),
+            Attribute::Extractable(false),
+        ];
+        session
+            .generate_key_pair(
+                &Mechanism::EccEdwardsKeyPairGen,
+                &[&common[..], &public].concat(),
+                &[&common[..], &private].concat(),
+            )
+            .context("the token did not generate an Ed25519 key")?;
+        self.key_in(session)
+    }
+
+    fn text(&self, name: &str) -> Option<String> {
+        self.0.get(name).map(|it| String::from_utf8_lossy(it).into_owned())
+    }
+
+    /// Returns the attributes that select the key's objects.
+    fn names(&self) -> Vec<Attribute> {
+        let label = self.0.get("object").cloned().map(Attribute::Label);
+        label.into_iter().chain(self.0.get("id").cloned().map(Attribute::Id)).collect()
+    }
+
+    fn key_in(&self, session: Session) -> anyhow::Result<TokenKey> {
+        let find = |class, what: &str| {
+            let kind = [Attribute::Class(class), Attribute::KeyType(KeyType::EC_EDWARDS)];
+            match session.find_objects(&[&self.names()[..], &kind].concat())?[..] {
+                [object] => Ok(object),
+                [] => bail!("the token has no {what} Ed25519 key of this name"),
+                _ => bail!("the token has several {what} keys of this name: add `id` to the URI"),
+            }
+        };
+        let private = find(ObjectClass::PRIVATE_KEY, "private")?;
+        let point = session
+            .get_attributes(find(ObjectClass::PUBLIC_KEY, "public")?, &[AttributeType::EcPoint])?;
+        let [Attribute::EcPoint(point)] = &point[..] else {
+            bail!("the token does not show the public key")
+        };
+        // Tokens return the key as it is, or as a DER octet string.
+        let bare = point.strip_prefix(&[0x04, 0x20]).filter(|_| point.len() == 34).unwrap_or(point);
+        let public = bare.try_into().ok().filter(|it| PublicKey::from_bytes(it).is_ok());
+        Ok(TokenKey { public: public.context("the key is not an Ed25519 key")?, session, private })
+    }
+
+    fn log_in(&self, writes: bool) -> anyhow::Result<Session> {
+        let module = self.module()?;
+        let (slot, token) = self.token(&module)?;
+        let session =
+            if writes { module.open_rw_session(slot)? } else { module.open_ro_session(slot)? };
+        // All sessions of a process share one login.
+        if matches!(
+            session.get_session_info()?.session_state(),
+            SessionState::RoUser | SessionState::RwUser
+        ) {
+            return Ok(session);
+        }
+        // A token with its own keypad takes no PIN from here.
+        let pin = (!token.protected_authentication_path())
+            .then(|| self.pin(token.label()))
+            .transpose()?;
+        match session.login(UserType::User, pin.map(|it| AuthPin::from(it.as_str())).as_ref()) {
+            Err(Error::Pkcs11(RvError::PinIncorrect | RvError::PinLenRange, _)) => {
+                bail!("the PIN is wrong; a token locks itself after a few wrong PINs")
+            }
+            result => result.map(|()| session).context("the token refused the login"),
+        }
+    }
+
+    fn module(&self) -> anyhow::Result<Pkcs11> {
+        let path = self.text("module-path").or_else(|| std::env::var(MODULE_VARIABLE).ok());
+        let path = path.with_context(|| {
+            format!("set {MODULE_VARIABLE} to the token's library, or add ?module-path=FILE")
+        })?;
+        let real = Path::new(&path)
+            .canonicalize()
+            .with_context(|| format!("cannot find the module {path}"))?;
+        let mut modules = MODULES.lock().unwrap_or_else(PoisonError::into_inner);
+        let module = match modules.entry(real.display().to_string()) {
+            Entry::Occupied(loaded) => loaded.into_mut(),
+            Entry::Vacant(place) => {
+                let module =
+                    Pkcs11::new(real).with_context(|| format!("cannot load the module {path}"))?;
+                let arguments = CInitializeArgs::new(CInitializeFlags::OS_LOCKING_OK);
+                module
+                    .initialize(arguments)
+                    .with_context(|| format!("cannot start the module {path}"))?;
+                place.insert(module)
+            }
+        };
+        Ok(module.clone())
+    }
+
+    /// Returns the one token that the URI names. A PIN must never be tried on another.
+    fn token(&self, module: &Pkcs11) -> anyhow::Result<(Slot, TokenInfo)> {
+        let mut tokens = Vec::new();
+        for slot in module.get_slots_with_initialized_token()? {
+            tokens.push((slot, module.get_token_info(slot)?));
+        }
+        let present = Vec::from_iter(tokens.iter().map(|it| it.1.label().to_owned()));
+        tokens.retain(|(_, it)| {
+            let fields = [
+                ("token", it.label()),
+                ("serial", it.serial_number()),
+                ("manufacturer", it.manufacturer_id()),
+                ("model", it.model()),
+            ];
+            fields.iter().all(|(name, value)| self.text(name).is_none_or(|it| it == *value))
+        });
+        ensure!(
+            tokens.len() <= 1,
+            "several tokens match: add `token` or `serial` to the URI. The tokens are {present:?}"
+        );
+        tokens.pop().with_context(|| format!("no token matches; the tokens are {present:?}"))
+    }
+
+    fn pin(&self, label: &str) -> anyhow::Result<Zeroizing<String>> {
+        let Some(source) = self.text("pin-source") else {
+            let given = self.text("pin-value").map(Zeroizing::new);
+            return given.map_or_else(
+                || super::ask(&format!("PIN of the token {label}"), PIN_VARIABLE),
+                Ok,
+            );
+        };
+        let file = source.strip_prefix("file:").unwrap_or(&source);
+        let text = files::read_small_text(file.as_ref())
+            .with_context(|| format!("cannot read the PIN in {file}"))?;
+        Ok(Zeroizing::new(Zeroizing::new(text).trim_end_matches(['\r', '\n']).to_owned()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::member_key::shown;
+
+    #[test]
+    fn a_uri_is_decoded_and_one_that_could_select_another_key_is_refused() {
+        let uri = Uri::parse("token=Root%20keys;id=%01%ff?module-path=/a.so&pin-value=1").unwrap();
+        assert_eq!(uri.text("token").unwrap(), "Root keys");
+        assert_eq!(uri.names(), [Attribute::Id(vec![1, 255])]);
+        for (text, cause) in [
+            ("token=a", "needs `object` or `id`"),
+            ("object=a;slot-id=1", "\"slot-id\" is not supported"),
+            ("object=a;pin-value=1", "\"pin-value\" is not supported"),
+            ("object=a;object=b", "twice"),
+            ("object=a;type=cert", "`private`"),
+        ] {
+            let error = Uri::parse(text).err().unwrap().to_string();
+            assert!(error.contains(cause), "{error}");
+        }
+    }
+
+    #[test]
+    fn a_message_never_has_the_pin() {
+        for name in ["pkcs11:object=a?pin-value=1234", "pkcs11:object=a;pin-value=1234"] {
+            assert_eq!(shown(name.as_ref()), "pkcs11:object=a");
+        }
+    }
+}

@@ -1,0 +1,50 @@
+//! Whether a backup's vault has the member's own records, as the ledger lists them.
+
+use anyhow::Context;
+use precinto_protocol::hash::tagged;
+use precinto_server::{
+    node::{COPIED_WITHIN_MS, ChannelFiles, each_expected},
+    vault_copy::Frozen,
+};
+use precinto_storage::archive;
+
+/// Returns the number of own records that `vault` lacks, and their digest. `ledger` must not be newer than `vault`.
+pub(super) fn missing(
+    channel: &ChannelFiles,
+    ledger: &Frozen,
+    vault: &Frozen,
+) -> anyhow::Result<(u64, [u8; 32])> {
+    let node = channel.config.node;
+    let view = archive::read(
+        ledger.directory.as_ref().context("there is no ledger")?,
+        &channel.genesis.hash(),
+    )?;
+    let nodes = channel.configuration()?.nodes;
+    let member = &nodes
+        .iter()
+        .find(|it| it.id == node)
+        .context("the node has not fetched the ledger yet")?
+        .member;
+    let Some(head) = view.head()? else { return Ok((0, [0; 32])) };
+    let has_sibling =
+        nodes.iter().any(|it| it.member == *member && it.id != node && it.is_active());
+    let due_ms = head.block.time_ms.saturating_sub(if has_sibling { COPIED_WITHIN_MS } else { 0 });
+    let mut expected = Vec::new();
+    each_expected(view, member, |it| {
+        expected.extend((it.recorded_ms <= due_ms).then_some(it.commitment));
+        Ok(())
+    })?;
+    // An empty ledger needs no vault key.
+    let opened = match vault.directory.as_ref().filter(|_| !expected.is_empty()) {
+        Some(directory) => channel.config.vault_key.open_read_only(directory)?,
+        None => None,
+    };
+    let (mut count, mut digest) = (0, [0; 32]);
+    for commitment in expected {
+        if !opened.as_ref().map_or(Ok(false), |it| it.has(&commitment))? {
+            count += 1;
+            digest = tagged("precinto/missing-records", &[&digest, commitment.as_bytes()]).0;
+        }
+    }
+    Ok((count, digest))
+}

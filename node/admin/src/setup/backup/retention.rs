@@ -1,0 +1,97 @@
+//! The names of the backups in a directory, and the choice of those that a new backup replaces.
+//!
+//! Earlier backups are encrypted, so their names must tell what they lack: `node-N-TIME[.lacking-DIGEST].backup`.
+
+use std::collections::BTreeSet;
+
+use precinto_protocol::{aeo::Date, identity::NodeId};
+
+/// The parts of a backup's name. The order is that of time.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Name {
+    /// `YYYYMMDDTHHMMSSZ`.
+    stamp: String,
+    node: NodeId,
+    /// A digest of the records and blocks that the backup lacks.
+    pub(super) lacking: Option<String>,
+}
+
+impl Name {
+    pub(super) fn new(node: NodeId, time_ms: u64) -> Name {
+        let day = Date::of_ms(time_ms).to_string().replace('-', "");
+        let seconds = time_ms / 1000 % 86_400;
+        let stamp =
+            format!("{day}T{:02}{:02}{:02}Z", seconds / 3600, seconds / 60 % 60, seconds % 60);
+        Name { stamp, node, lacking: None }
+    }
+
+    pub(super) fn parse(file: &str) -> Option<Name> {
+        let (node, rest) = file.strip_prefix("node-")?.strip_suffix(".backup")?.split_once('-')?;
+        let (stamp, lacking) =
+            rest.split_once(".lacking-").map_or((rest, None), |it| (it.0, Some(it.1.into())));
+        let name = Name { stamp: stamp.into(), node: node.parse().ok()?, lacking };
+        let is_stamp = stamp.replace(|it: char| it.is_ascii_digit(), "0") == "00000000T000000Z";
+        (is_stamp && name.file() == file).then_some(name)
+    }
+
+    pub(super) fn file(&self) -> String {
+        let lacking = self.lacking.as_ref().map(|it| format!(".lacking-{it}")).unwrap_or_default();
+        format!("node-{}-{}{lacking}.backup", self.node, self.stamp)
+    }
+
+    fn day(&self) -> &str {
+        &self.stamp[..8]
+    }
+
+    /// Returns the backups of `nodes` that this one replaces, if the newest one of each of `days` days is to stay. A backup
+    /// that lacks something replaces only those that lack the same.
+    pub(super) fn replaces(
+        &self,
+        mut others: Vec<Name>,
+        nodes: &[NodeId],
+        days: usize,
+    ) -> Vec<Name> {
+        others.retain(|it| {
+            it != self
+                && nodes.contains(&it.node)
+                && (self.lacking.is_none() || it.lacking == self.lacking)
+        });
+        others.sort_by(|a, b| b.cmp(a));
+        let mut kept = BTreeSet::from([self.day().to_owned()]);
+        others.retain(|it| !(kept.len() < days && kept.insert(it.day().to_owned())));
+        others
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_newest_backup_of_each_day_stays_and_a_lacking_one_replaces_only_its_like() {
+        let files = [
+            "node-4-20260105T080000Z.lacking-ab.backup",
+            "node-4-20260105T070000Z.backup",
+            "node-4-20260103T090000Z.backup",
+            "node-4-20260103T010000Z.lacking-cd.backup",
+            "node-1-20260102T010000Z.backup",
+            "node-1-20260101T010000Z.backup",
+            "node-2-20250101T010000Z.backup",
+        ];
+        let replaced = |new: &str| {
+            let others = files.iter().map(|it| Name::parse(it).unwrap()).collect();
+            let replaced = Name::parse(new).unwrap().replaces(others, &[1, 4], 3);
+            Vec::from_iter(
+                replaced.iter().map(|name| files.iter().position(|it| *it == name.file()).unwrap()),
+            )
+        };
+        assert_eq!(replaced("node-4-20260105T090000Z.backup"), [0, 1, 3, 5]);
+        assert_eq!(replaced("node-4-20260105T090000Z.lacking-ab.backup"), [0]);
+        assert!(replaced("node-4-20260105T090000Z.lacking-ef.backup").is_empty());
+        for other in
+            ["node-1-mine.backup", "node-01-20260101T010000Z.backup", "node-1-failed.backup"]
+        {
+            assert!(Name::parse(other).is_none(), "{other}");
+        }
+    }
+}

@@ -1,0 +1,30 @@
+//! Keeps a backup from filling a disk that its node writes to.
+
+use std::{os::unix::fs::MetadataExt, path::Path};
+
+use anyhow::ensure;
+use precinto_server::{files, node_config::NodeConfig};
+
+use super::contents::list;
+
+/// Refuses to write `bytes` into `dir` if that leaves a disk of the node less than twice its reserve, below which the node
+/// receives no records.
+pub(super) fn check(node: &NodeConfig, dir: &Path, bytes: u64) -> anyhow::Result<()> {
+    let device = dir.metadata()?.dev();
+    let channels = list(&node.channels)?.into_iter().map(|it| it.1);
+    let mut used =
+        [&node.data, &node.vault, &node.audit, &node.users].into_iter().cloned().chain(channels);
+    if used.any(|it| it.metadata().is_ok_and(|it| it.dev() == device)) {
+        let (free, kept) = (files::free_in(dir)?, node.disk_reserve.saturating_mul(2));
+        ensure!(
+            free >= bytes.saturating_add(kept),
+            "{} is on the node's disk, which has {} MiB free: the backup needs {} MiB there, and the node {} MiB. Free \
+             space, or use another disk",
+            dir.parent().unwrap_or(dir).display(),
+            free >> 20,
+            bytes.div_ceil(1 << 20),
+            kept >> 20
+        );
+    }
+    Ok(())
+}

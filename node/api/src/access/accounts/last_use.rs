@@ -1,0 +1,65 @@
+//! The time at which each account was last used, so that admins find the ones that nobody needs.
+
+use std::{collections::BTreeMap, path::PathBuf};
+
+use super::{Accounts, lock};
+use crate::{clock::now_ms, json_file};
+
+/// Name of the file beside the accounts, which change far less often.
+pub(super) const FILE: &str = "last-use.json";
+
+/// The file is written at an account's first use in each hour, so a restart forgets less than that.
+const STORED_EVERY_MS: u64 = 3_600_000;
+
+pub(super) struct LastUse {
+    file: PathBuf,
+    times_ms: BTreeMap<String, u64>,
+}
+
+impl LastUse {
+    pub(super) fn open(file: PathBuf) -> LastUse {
+        let read = json_file::read(&file).inspect_err(|error| {
+            tracing::warn!(%error, file = %file.display(), "failed to read the accounts' last uses");
+        });
+        LastUse { times_ms: read.ok().flatten().unwrap_or_default(), file }
+    }
+
+    fn note(&mut self, account: &str, now_ms: u64) {
+        let before_ms = self.times_ms.insert(account.to_owned(), now_ms);
+        // A node with a full disk still serves reads.
+        if before_ms.is_none_or(|it| it / STORED_EVERY_MS != now_ms / STORED_EVERY_MS)
+            && let Err(error) = json_file::write(&self.file, &self.times_ms)
+        {
+            tracing::warn!(%error, "failed to store the accounts' last uses");
+        }
+    }
+}
+
+impl Accounts {
+    /// Notes a login or a request of an account.
+    pub(crate) fn note_use(&self, account: &str) {
+        lock(&self.0.last_use).note(account, now_ms());
+    }
+
+    /// Returns the time of an account's last use, if one is recorded.
+    pub(crate) fn last_used_ms(&self, account: &str) -> Option<u64> {
+        lock(&self.0.last_use).times_ms.get(account).copied()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_restart_keeps_the_first_use_of_the_last_hour() {
+        let directory = tempfile::tempdir().unwrap();
+        let open = || LastUse::open(directory.path().join(FILE));
+        let mut uses = open();
+        for now_ms in [1, STORED_EVERY_MS, STORED_EVERY_MS + 5] {
+            uses.note("ana", now_ms);
+        }
+        assert_eq!(uses.times_ms["ana"], STORED_EVERY_MS + 5);
+        assert_eq!(open().times_ms["ana"], STORED_EVERY_MS);
+    }
+}

@@ -1,0 +1,101 @@
+//! The gap that a restore leaves in the trail: the old node's lines after the backup are not at its successor.
+//!
+//! The restore leaves a note beside the directory. The successor turns the note into its first line, in a new file.
+
+use std::{
+    fs::File,
+    io::{self, BufRead, BufReader, Read},
+    path::{Path, PathBuf},
+};
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::{Act, Entry, Kind, entry::MAX_LINE_BYTES, file_name, files};
+use crate::json_file;
+
+/// The `route` of the line. No request has it, because it names no method.
+const ROUTE: &str = "restore";
+
+/// A period whose entries are missing, because a node was replaced.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = AuditGap)]
+pub struct Gap {
+    /// The node whose entries are missing.
+    pub old_node: u64,
+    /// Its successor.
+    pub node: u64,
+    /// Time of the backup, Unix time in milliseconds; 0 if the successor got no trail.
+    pub from_ms: u64,
+    /// Time of the successor's first start, Unix time in milliseconds.
+    pub to_ms: u64,
+    /// Number of the successor's first entry, which records the gap. From this number on, the old node has other entries.
+    pub seq: u64,
+}
+
+/// What is known before the successor starts.
+#[derive(Serialize, Deserialize)]
+pub struct Succession {
+    /// The old node.
+    pub old_node: u64,
+    /// Its successor.
+    pub node: u64,
+    /// Time of the backup that had the trail; `None` if the operator is to copy the trail.
+    pub backup_ms: Option<u64>,
+}
+
+impl Succession {
+    /// Leaves the note for the trail in `directory`.
+    ///
+    /// # Errors
+    /// If the note cannot be written.
+    pub fn note(self, directory: &Path) -> io::Result<()> {
+        // A backup of a successor that never started has a note, whose gap begins earlier.
+        let pending = Succession::pending(directory)?;
+        let succession = Succession { node: self.node, ..pending.unwrap_or(self) };
+        json_file::write(&note_file(directory), &succession)
+    }
+
+    pub(super) fn pending(directory: &Path) -> io::Result<Option<Succession>> {
+        json_file::read(&note_file(directory))
+    }
+
+    /// Returns the act of the line `seq`; `None` if the operator has copied the trail.
+    pub(super) fn act(&self, seq: u64, time_ms: u64) -> Option<Act> {
+        let from_ms = if seq == 1 && self.backup_ms.is_none() { 0 } else { self.backup_ms? };
+        let gap = Gap { old_node: self.old_node, node: self.node, from_ms, to_ms: time_ms, seq };
+        Some(Act {
+            time_ms,
+            request: String::new(),
+            kind: Kind::Account,
+            account: String::new(),
+            roles: Default::default(),
+            route: ROUTE.into(),
+            asked: serde_json::to_value(gap).expect("plain fields have JSON"),
+            height: None,
+            results: None,
+        })
+    }
+}
+
+pub(super) fn note_file(directory: &Path) -> PathBuf {
+    directory.with_extension("restored")
+}
+
+impl Gap {
+    pub(super) fn of(Entry { act, .. }: &Entry) -> Option<Gap> {
+        (act.route == ROUTE).then(|| Gap::deserialize(&act.asked).ok())?
+    }
+
+    /// Returns the gaps that the files in `directory` record.
+    pub(super) fn all(directory: &Path) -> io::Result<Vec<Gap>> {
+        let mut gaps = Vec::new();
+        for first in files(directory)? {
+            let file = File::open(directory.join(file_name(first)))?;
+            let mut line = Vec::new();
+            BufReader::new(file.take(MAX_LINE_BYTES as u64)).read_until(b'\n', &mut line)?;
+            gaps.extend(serde_json::from_slice(&line).ok().as_ref().and_then(Gap::of));
+        }
+        Ok(gaps)
+    }
+}

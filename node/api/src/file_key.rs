@@ -1,0 +1,56 @@
+//! The encryption of a node's secret files, whose key comes from outside the node. See docs/assurance/FORMATS.md.
+
+use chacha20poly1305::{KeyInit, XChaCha20Poly1305, XNonce, aead::Aead};
+use precinto_protocol::hash::tagged;
+use zeroize::Zeroizing;
+
+use crate::access::accounts::random_bytes;
+
+/// The beginning of an encrypted file.
+const LABEL: &str = "precinto/encrypted/1 ";
+
+const NONCE_BYTES: usize = 24;
+
+/// The key that encrypts a node's secret files.
+#[derive(Clone)]
+pub struct FileKey(XChaCha20Poly1305);
+
+impl FileKey {
+    /// Derives the key, so that the same secret may also serve as a vault key.
+    pub fn new(secret: &[u8; 32]) -> FileKey {
+        let key = Zeroizing::new(tagged("precinto/file-key", &[secret]).0);
+        FileKey(XChaCha20Poly1305::new(key.as_slice().into()))
+    }
+
+    /// Whether the text of a file is encrypted.
+    pub fn is_encrypted(stored: &str) -> bool {
+        stored.starts_with(LABEL)
+    }
+
+    /// Returns the encrypted form of a text, as one line without its end.
+    pub fn encrypt(&self, text: &str) -> String {
+        let nonce = XNonce::from(random_bytes::<NONCE_BYTES>());
+        let encrypted = self.0.encrypt(&nonce, text.as_bytes()).expect("a file is below 256 GiB");
+        format!("{LABEL}{}{}", hex::encode(nonce), hex::encode(encrypted))
+    }
+
+    /// Returns the text that a file stores, whether that is encrypted or not.
+    ///
+    /// # Errors
+    /// If the file is encrypted, and `key` does not decrypt it.
+    pub fn read(key: Option<&FileKey>, stored: &str) -> Result<Zeroizing<String>, &'static str> {
+        if !FileKey::is_encrypted(stored) {
+            return Ok(Zeroizing::new(stored.to_owned()));
+        }
+        let key = key.ok_or("the file is encrypted, but node.toml has no key_source")?;
+        key.decrypt(stored)
+            .ok_or("the file is damaged, or has another key than key_source supplies")
+    }
+
+    fn decrypt(&self, stored: &str) -> Option<Zeroizing<String>> {
+        let bytes = hex::decode(stored.strip_prefix(LABEL)?.trim_end()).ok()?;
+        let (nonce, encrypted) = bytes.split_at_checked(NONCE_BYTES)?;
+        let text = self.0.decrypt(XNonce::from_slice(nonce), encrypted).ok()?;
+        String::from_utf8(text).ok().map(Zeroizing::new)
+    }
+}

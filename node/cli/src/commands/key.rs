@@ -1,0 +1,64 @@
+//! `precinto key`: root and admin keys, on the machine that holds them.
+
+use std::path::PathBuf;
+
+use anyhow::ensure;
+use clap::Subcommand;
+use precinto_admin::{
+    member_key::{self, MemberKey, Named},
+    root::check_absent,
+};
+use precinto_protocol::identity::KeyId;
+use serde_json::json;
+
+use crate::output;
+
+/// What to do with a key.
+#[derive(Debug, Subcommand)]
+pub enum KeyCommand {
+    /// Create a root or admin key in a file or in a hardware token, and print its public file
+    Create {
+        /// Key file to create, or a PKCS#11 URI such as 'pkcs11:token=customs;object=root'
+        key: PathBuf,
+        /// Encrypt the file with a passphrase, from the terminal or from PRECINTO_KEY_PASSPHRASE
+        #[arg(long)]
+        passphrase: bool,
+        /// Copy the key of this file, to add or change its passphrase
+        #[arg(long, value_name = "FILE", requires = "passphrase")]
+        from: Option<PathBuf>,
+    },
+    /// Print the public file of a key
+    Show {
+        /// Key file or PKCS#11 URI
+        key: PathBuf,
+    },
+}
+
+/// Runs the command.
+pub fn run(command: KeyCommand, json: bool) -> anyhow::Result<()> {
+    let public = match command {
+        KeyCommand::Create { key: name, passphrase, from } => {
+            ensure!(
+                !(passphrase && from.iter().chain([&name]).any(|it| member_key::is_in_token(it))),
+                "--passphrase and --from apply only to files: a token has a PIN, and its keys cannot be copied"
+            );
+            let key = match from {
+                Some(from) => check_absent(&name).and_then(|()| MemberKey::open(&from))?,
+                None => MemberKey::generate(&name)?,
+            };
+            key.store(&name, passphrase)?;
+            key.public()
+        }
+        KeyCommand::Show { key } => Named::open(&key)?.public(),
+    };
+    let (text, key_id) = (member_key::public_text(&public), KeyId::of(&public).to_string());
+    output::result(
+        json,
+        &json!({ "public_key": hex::encode(public), "key_id": key_id }),
+        format_args!("{text}"),
+    );
+    if !json {
+        output::notice(format_args!("Key id: {key_id}"));
+    }
+    Ok(())
+}

@@ -1,0 +1,103 @@
+//! The sources of a key: a file of the node, or something outside the node.
+
+use std::{
+    fmt,
+    io::Read,
+    process::{Command, Stdio},
+    str::FromStr,
+    thread::sleep,
+    time::{Duration, Instant},
+};
+
+use anyhow::{Context, bail, ensure};
+use zeroize::Zeroizing;
+
+use crate::keyfile;
+
+/// How long a program may take to print a key.
+const PRINTED_WITHIN: Duration = Duration::from_secs(30);
+
+/// Where a key comes from.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum KeySource {
+    /// A file among the node's keys, which the node makes itself.
+    File,
+    /// A variable of the node's environment.
+    Variable(String),
+    /// What a program prints, such as the client of a key management service: its name and arguments.
+    Program(Vec<String>),
+}
+
+impl FromStr for KeySource {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<KeySource, Self::Err> {
+        let words: Vec<&str> = text.split_whitespace().collect();
+        match words[..] {
+            ["file"] => Ok(KeySource::File),
+            ["variable", name] => Ok(KeySource::Variable(name.into())),
+            ["program", _, ..] => {
+                Ok(KeySource::Program(words[1..].iter().map(|it| (*it).into()).collect()))
+            }
+            _ => Err("expected \"file\", \"variable NAME\" or \"program PATH ARGUMENT...\""),
+        }
+    }
+}
+
+impl fmt::Display for KeySource {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            KeySource::File => f.write_str("a file"),
+            KeySource::Variable(name) => write!(f, "the variable {name}"),
+            KeySource::Program(words) => write!(f, "the program {}", words[0]),
+        }
+    }
+}
+
+impl KeySource {
+    /// Returns the key of a variable or a program; `None` for a file.
+    ///
+    /// # Errors
+    /// If the source supplies no key.
+    pub fn fetch(&self) -> anyhow::Result<Option<Zeroizing<[u8; 32]>>> {
+        let text = match self {
+            KeySource::File => return Ok(None),
+            KeySource::Variable(name) => std::env::var(name).map_err(Into::into),
+            KeySource::Program(words) => printed(words),
+        };
+        let key = text.and_then(|text| keyfile::parse(&Zeroizing::new(text)));
+        key.map(Some).with_context(|| format!("cannot get the key from {self}"))
+    }
+
+    /// Returns the source as a value of `node.toml`.
+    pub fn setting(&self) -> toml::Value {
+        match self {
+            KeySource::File => "file".into(),
+            KeySource::Variable(name) => format!("variable {name}").into(),
+            KeySource::Program(words) => format!("program {}", words.join(" ")).into(),
+        }
+    }
+}
+
+/// What a program prints.
+fn printed(words: &[String]) -> anyhow::Result<String> {
+    let mut program = Command::new(&words[0]);
+    program.args(&words[1..]).stdin(Stdio::null()).stdout(Stdio::piped());
+    let mut running = program.spawn()?;
+    let until = Instant::now() + PRINTED_WITHIN;
+    let status = loop {
+        if let Some(status) = running.try_wait()? {
+            break status;
+        }
+        if Instant::now() > until {
+            running.kill()?;
+            running.wait()?;
+            bail!("the program did not finish within {} seconds", PRINTED_WITHIN.as_secs());
+        }
+        sleep(Duration::from_millis(10));
+    };
+    ensure!(status.success(), "the program failed with {status}");
+    let mut text = String::new();
+    running.stdout.take().context("cannot read the program's output")?.read_to_string(&mut text)?;
+    Ok(text)
+}

@@ -1,0 +1,133 @@
+//! The settings of an additional channel: those of its node, unless the channel's own file overrides them.
+
+use std::path::{Path, PathBuf};
+
+use toml::Table;
+
+use super::{CHANNELS_DIRECTORY, NODE_FILE, NodeConfig};
+use crate::{fields::Problems, files, key_source::KeySource, settings::Layered, vault_key};
+
+/// Returns the directory of the node, if `dir` is that of an additional channel.
+pub fn node_of(dir: &Path) -> Option<PathBuf> {
+    // The first form also finds the node of a channel's directory that links to another disk.
+    let spellings = [std::path::absolute(dir.join(".")), dir.join(".").canonicalize()];
+    spellings.into_iter().flatten().find_map(|dir| {
+        let node = dir.parent().filter(|it| it.ends_with(CHANNELS_DIRECTORY))?.parent()?;
+        node.join(NODE_FILE).exists().then(|| node.to_owned())
+    })
+}
+
+/// Reads the settings in force in `file`, without checking them.
+///
+/// # Errors
+/// If the file, or that of its node, is unreadable or is not TOML.
+pub fn layered(file: &Path) -> Result<Layered, Problems> {
+    let read = |file: &Path| {
+        let text = files::read_small_text(file).map_err(|it| it.to_string());
+        let table = text.and_then(|it| it.parse::<Table>().map_err(|it| it.to_string()));
+        table.map_err(|problem| Problems::one(file, problem))
+    };
+    let dir = file.parent().unwrap_or(Path::new("."));
+    let node = node_of(dir).map(|it| read(&it.join(NODE_FILE))).transpose()?;
+    let mut settings = Layered::new(read(file)?, node.as_ref());
+    // The node's key would not open a vault that was created with a key file.
+    if settings.text("keys").is_some_and(|it| dir.join(it).join(vault_key::FILE).exists()) {
+        settings.disinherit("vault.key");
+    }
+    Ok(settings)
+}
+
+impl NodeConfig {
+    /// Returns the configuration of an additional channel in the process of `node`.
+    pub fn beside(self, node: &NodeConfig) -> NodeConfig {
+        NodeConfig {
+            weaker: self.weaker_than(node),
+            vault_key: vault_key::VaultKey { secrets: node.secrets.clone(), ..self.vault_key },
+            secrets: node.secrets.clone(),
+            api: node.api,
+            public_url: node.public_url.clone(),
+            tls: node.tls.clone(),
+            outbound_ca: node.outbound_ca.clone(),
+            sso: node.sso.clone(),
+            // The node's backup includes its channels.
+            backup_max_age: None,
+            audit: node.audit.clone(),
+            code: node.code.clone(),
+            trusted_proxy: node.trusted_proxy,
+            metrics_open_on_loopback: node.metrics_open_on_loopback,
+            ..self
+        }
+    }
+
+    fn weaker_than(&self, node: &NodeConfig) -> Vec<&'static str> {
+        let is_plain =
+            |it: &NodeConfig| it.vault_key.source == KeySource::File && !node.secrets.encrypts();
+        let settings = [
+            (!self.approval.is_superset(&node.approval), "records.approval"),
+            (!self.endorsement.covers(&node.endorsement), "endorsement.refuse"),
+            (self.quota.records > node.quota.records, "exchange.member_records_per_hour"),
+            (self.quota.bytes > node.quota.bytes, "exchange.member_mib_per_hour"),
+            (self.cut_off_max_age > node.cut_off_max_age, "cut_off.max_age_seconds"),
+            (self.disk_reserve < node.disk_reserve, "disk.reserve_mib"),
+            (
+                is_plain(self) && !is_plain(node),
+                "vault.key (a plaintext file: also stop the node, and rename the channel's keys/vault.key to vault.key.before)",
+            ),
+        ];
+        settings.into_iter().filter_map(|(is_weaker, name)| is_weaker.then_some(name)).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+    use crate::node_config::tests::GOOD;
+
+    const NODE: &str = "[records]\napproval = [\"control-result\"]\n[vault]\nkey = \"variable KEY\"\n[tlog]\nopen = true\n\
+                        [endorsement]\nrefuse = [\"aeo.annul\"]\n[exchange]\nmember_mib_per_hour = 5\n";
+
+    fn channel(overrides: &str, has_key_file: bool) -> NodeConfig {
+        let node = tempfile::tempdir().unwrap();
+        let dir = node.path().join("channels/fraud");
+        fs::create_dir_all(dir.join("keys")).unwrap();
+        fs::write(node.path().join(NODE_FILE), format!("{GOOD}\n{NODE}")).unwrap();
+        let own = GOOD.replace("8701", "1").replace("7701", "7711");
+        fs::write(dir.join(NODE_FILE), format!("{own}\n{overrides}")).unwrap();
+        if has_key_file {
+            fs::write(dir.join("keys/vault.key"), "").unwrap();
+        }
+        NodeConfig::read(&dir.join(NODE_FILE)).unwrap()
+    }
+
+    #[test]
+    fn a_channel_has_the_safeguards_of_its_node_and_keeps_its_log_closed() {
+        let config = channel("", false);
+        assert_eq!((config.approval.len(), config.quota.bytes), (1, 5 << 20));
+        assert_eq!(config.vault_key.source, KeySource::Variable("KEY".into()));
+        assert_eq!((config.api.port(), config.p2p.port()), (8701, 7711));
+        assert!(config.weaker.is_empty() && !config.tlog_open);
+    }
+
+    #[test]
+    fn an_override_applies_and_is_listed_if_it_is_weaker() {
+        let stricter = channel(
+            "[endorsement]\nrefuse = [\"aeo.*\"]\n[exchange]\nmember_mib_per_hour = 2",
+            false,
+        );
+        assert_eq!((stricter.quota.bytes, stricter.weaker.len()), (2 << 20, 0));
+        let weaker = channel(
+            "[records]\napproval = []\n[endorsement]\nrefuse = [\"aeo.annul of br\"]",
+            false,
+        );
+        assert_eq!(weaker.weaker, ["records.approval", "endorsement.refuse"]);
+    }
+
+    #[test]
+    fn a_vault_with_a_key_file_keeps_that_key_and_is_listed() {
+        let config = channel("", true);
+        assert_eq!(config.vault_key.source, KeySource::File);
+        assert!(matches!(config.weaker[..], [it] if it.starts_with("vault.key")));
+    }
+}
