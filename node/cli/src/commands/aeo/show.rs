@@ -467,6 +467,11 @@ impl Benefit {
             }
             print_as_known(&answer.as_of);
         }
+        if let Some(it) =
+            answer.authorization.as_ref().filter(|_| answer.due && question.member.is_none())
+        {
+            withholding::warn_of_firm(client, &it.authorization.operator).await;
+        }
         if let Some(head_office) = company(&answer.json, json) {
             question.identifier = head_office.into();
         }

@@ -20,6 +20,8 @@ use crate::{
     },
 };
 
+const OTHER_IDENTIFIER: &str = "under another identifier of the same firm";
+
 const PATH: [&str; 3] = ["v1", "aeo", "withholdings"];
 
 /// What `aeo withhold --help` says about the consequences.
@@ -168,6 +170,21 @@ fn warn_of_uncovered(row: &WithholdingRow) {
     }
 }
 
+/// Warns if this member withholds the benefits of an eligible operator's firm under another identifier.
+pub(super) async fn warn_of_firm(client: &Client, operator: &str) {
+    let query = [("same_firm", operator)];
+    match client.call::<(), WithholdingsAnswer>(Request::Get, &PATH, &query).await {
+        Ok(page) => page.withholdings.iter().for_each(|it| {
+            output::notice(format_args!("warning: {OTHER_IDENTIFIER}, {}", describe(&it.last)));
+        }),
+        // A node without the route has no withholdings.
+        Err(error) if error.code() == Some("node-outdated") => {}
+        Err(error) => output::notice(format_args!(
+            "warning: the firm's other identifiers were not checked: {error}"
+        )),
+    }
+}
+
 /// Describes a decision in words.
 pub(crate) fn describe(it: &WithholdingAnswer) -> String {
     let verb = if it.action == "lift" { "lifted its withholding" } else { "withheld the benefits" };
@@ -190,5 +207,5 @@ pub(super) fn describe_in(decision: &Value) -> Vec<String> {
 /// Describes the withholding of an eligible operator's firm under another identifier.
 pub(super) fn describe_of_firm(result: &Value) -> Option<String> {
     let decision = WithholdingAnswer::deserialize(&result["firm_withheld"]).ok()?;
-    Some(format!("under another identifier of the same firm, {}", describe(&decision)))
+    Some(format!("{OTHER_IDENTIFIER}, {}", describe(&decision)))
 }
