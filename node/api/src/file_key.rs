@@ -42,9 +42,10 @@ impl FileKey {
         if !FileKey::is_encrypted(stored) {
             return Ok(Zeroizing::new(stored.to_owned()));
         }
-        let key = key.ok_or("the file is encrypted, but node.toml has no key_source")?;
+        let key = key.ok_or("the file is encrypted, but node.toml has no key_source. If `node protect-keys` was interrupted, repeat it")?;
         key.decrypt(stored)
-            .ok_or("the file is damaged, or has another key than key_source supplies")
+            .ok_or("the file is damaged, or has another key than key_source supplies. If `node protect-keys` was interrupted, \
+             repeat it with the same new source")
     }
 
     fn decrypt(&self, stored: &str) -> Option<Zeroizing<String>> {

@@ -132,7 +132,7 @@ codes! {
         "Remove those settings from the channel's `node.toml`, and restart the node";
     PlaintextKey, "plaintext-key", Warning,
         "A secret in the node's directory is not encrypted, although `key_source` is set",
-        "Run `precinto node protect-keys`; the node may keep running";
+        "Run `precinto node protect-keys`; the node may keep running. Remove the keys that it does not use";
     UpgradeUnfinished, "upgrade-unfinished", Warning,
         "The channel lacks the governance, the protocol version or the contract rules of this release",
         "Once every node is upgraded, follow \"Upgrading the ledger's rules\" in UPGRADING.md";

@@ -225,6 +225,11 @@ impl NodeConfig {
         keys.chain(others).filter(|it| it.exists()).chain(tls.chain(sso).filter(is_own)).collect()
     }
 
+    /// Returns the secrets in the node's directory that are not encrypted, although `key_source` is set.
+    pub fn exposed_files(&self) -> Vec<PathBuf> {
+        self.secrets.exposed(self.users.parent().unwrap_or(Path::new(".")), &self.secret_files())
+    }
+
     /// Returns the address at which a client on this machine reaches the API. A certificate is valid for the public name.
     pub fn url(&self) -> String {
         match (&self.tls, &self.public_url) {

@@ -1,16 +1,20 @@
 //! A node's secret files: in plaintext, or encrypted with one key from outside the node (the setting `key_source`).
 
 use std::{
+    collections::BTreeSet,
     fmt,
-    path::Path,
+    path::{Path, PathBuf},
     sync::{Arc, OnceLock},
 };
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
 use precinto_api::FileKey;
 use zeroize::Zeroizing;
 
 use crate::{files, key_source::KeySource, keyfile, temporary::Temporary};
+
+/// The size up to which an unknown file may be a key, in bytes.
+const MAX_KEY_BYTES: u64 = 16 * 1024;
 
 /// The way in which a node stores its secrets. Clones share the key, which is fetched at its first use.
 #[derive(Clone)]
@@ -37,12 +41,24 @@ impl Secrets {
         Secrets { source, key: Arc::default() }
     }
 
-    /// Does the same for files that do not exist yet, after checking that the source repeats its key.
+    /// Does the same for files that do not exist yet, after checking that the source repeats its key and keeps it secret.
     pub fn checked(source: &KeySource) -> anyhow::Result<Secrets> {
+        let key = source.fetch()?;
         ensure!(
-            source.fetch()? == source.fetch()?,
+            key == source.fetch()?,
             "{source} supplies another key each time, so the node could never read its keys again"
         );
+        if let (KeySource::Program(words), Some(key)) = (source, key) {
+            let digits = Zeroizing::new(hex::encode(key));
+            ensure!(
+                !words.concat().to_lowercase().contains(&*digits),
+                "the key is an argument of {source}, so node.toml and every backup would contain it"
+            );
+            let is_relative = |it: &&String| Path::new(it).is_relative() && Path::new(it).is_file();
+            if let Some(path) = words.iter().find(is_relative) {
+                bail!("the path {path} depends on the working directory: specify an absolute path");
+            }
+        }
         Ok(Secrets::new(source.clone()))
     }
 
@@ -98,8 +114,66 @@ impl Secrets {
         self.read(file)
     }
 
-    /// Whether a file is in plaintext, although the node encrypts its secrets.
-    pub(crate) fn is_exposed(&self, file: &Path) -> bool {
-        self.encrypts() && files::read_small_text(file).is_ok_and(|it| !FileKey::is_encrypted(&it))
+    /// Returns the plaintext secrets of a node that encrypts them: among its `own` files, and any key beside these or in `dir`.
+    pub(crate) fn exposed(&self, dir: &Path, own: &[PathBuf]) -> Vec<PathBuf> {
+        let directories =
+            own.iter().filter_map(|it| it.parent()).chain([dir]).filter(|_| self.encrypts());
+        let entries =
+            BTreeSet::from_iter(directories).into_iter().flat_map(Path::read_dir).flatten();
+        let is_exposed = |file: &PathBuf| {
+            let is_own = own.contains(file);
+            let is_read = file
+                .metadata()
+                .is_ok_and(|it| it.is_file() && (is_own || it.len() <= MAX_KEY_BYTES));
+            let text =
+                is_read.then(|| files::read_small_text(file).ok()).flatten().map(Zeroizing::new);
+            text.is_some_and(|it| match is_own {
+                true => !FileKey::is_encrypted(&it),
+                false => keyfile::parse(&it).is_ok() || it.contains("PRIVATE KEY-----"),
+            })
+        };
+        let all: BTreeSet<_> = entries.flatten().map(|it| it.path()).filter(is_exposed).collect();
+        all.into_iter().collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_source_that_reveals_its_key_or_needs_a_working_directory_is_refused() {
+        for (source, cause) in [
+            (format!("program echo {}", "Ab".repeat(32)), "every backup would contain it"),
+            (
+                format!("program sed -n -e 1{{s/.*/{0}{0}/;s/x/ab/gp}} Cargo.toml", "x".repeat(16)),
+                "absolute path",
+            ),
+        ] {
+            let error = Secrets::checked(&source.parse().unwrap()).unwrap_err();
+            assert!(error.to_string().contains(cause), "{error:#}");
+        }
+    }
+
+    #[test]
+    fn a_key_beside_the_encrypted_ones_is_exposed() {
+        let directory = tempfile::tempdir().unwrap();
+        let at = |name: &str| directory.path().join(name);
+        for (name, text) in [
+            ("a.key", FileKey::new(&[1; 32]).encrypt("text")),
+            ("b.json", "[]".into()),
+            ("c.bak", "ab".repeat(32) + "\n"),
+            ("d.pem.old", "-----BEGIN EC PRIVATE KEY-----".into()),
+            ("e.pem", "-----BEGIN CERTIFICATE-----".into()),
+        ] {
+            std::fs::write(at(name), text).unwrap();
+        }
+        let own = ["a.key", "b.json"].map(at);
+        let secrets = Secrets::new(KeySource::Variable("KEY".into()));
+        assert_eq!(
+            secrets.exposed(directory.path(), &own),
+            ["b.json", "c.bak", "d.pem.old"].map(at)
+        );
+        assert!(Secrets::default().exposed(directory.path(), &own).is_empty());
     }
 }

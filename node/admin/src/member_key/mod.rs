@@ -81,6 +81,11 @@ impl MemberKey {
                 .with_context(|| format!("cannot create the key {}", shown(name)))?
                 .into());
         }
+        // A mistyped URI must not become a plaintext file that its owner believes to be in a token.
+        ensure!(
+            !name.as_os_str().as_encoded_bytes().contains(&b'='),
+            "a key file's name must not contain `=`; the URI of a token begins with `pkcs11:`"
+        );
         check_absent(name)?;
         Ok(SigningKey::from_seed(&Zeroizing::new(keyfile::random())).into())
     }

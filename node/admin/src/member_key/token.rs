@@ -264,6 +264,14 @@ mod tests {
     }
 
     #[test]
+    fn a_mistyped_uri_creates_no_file() {
+        for name in ["PKCS11:token=a;object=b", "pkcs:object=b", "token=a;object=b"] {
+            let error = crate::member_key::MemberKey::generate(name.as_ref()).err().unwrap();
+            assert!(error.to_string().contains("begins with `pkcs11:`"), "{error}");
+        }
+    }
+
+    #[test]
     fn a_message_never_has_the_pin() {
         for name in ["pkcs11:object=a?pin-value=1234", "pkcs11:object=a;pin-value=1234"] {
             assert_eq!(shown(name.as_ref()), "pkcs11:object=a");

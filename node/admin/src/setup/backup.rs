@@ -160,7 +160,7 @@ pub fn create(
     let registered = main.configuration()?.nodes.into_iter().find(|it| it.id == node);
     let member = registered.map(|it| it.member).or(main.member().cloned());
     let secrets = &main.config.secrets;
-    let key_source = secrets.encrypts().then(|| secrets.source().to_string());
+    let key_source = secrets.encrypts().then(|| secrets.source().setting().to_string());
     let description =
         Description { format: FORMAT, node, member, created_ms, channels, tokens, key_source };
     room::check(&main.config, scratch.path(), contents.bytes()?)?;

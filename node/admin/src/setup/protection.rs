@@ -62,7 +62,9 @@ fn lock(node: &NodeConfig) -> anyhow::Result<Option<fs::File>> {
         return Ok(None);
     }
     Vault::lock(&database)?
-        .context("the node is running: stop it to change its key_source")
+        .context(
+            "the node is running, or another command uses it: stop it to change its key_source",
+        )
         .map(Some)
 }
 

@@ -42,11 +42,20 @@ pub fn run(command: KeyCommand, json: bool) -> anyhow::Result<()> {
                 !(passphrase && from.iter().chain([&name]).any(|it| member_key::is_in_token(it))),
                 "--passphrase and --from apply only to files: a token has a PIN, and its keys cannot be copied"
             );
-            let key = match from {
-                Some(from) => check_absent(&name).and_then(|()| MemberKey::open(&from))?,
+            let key = match &from {
+                Some(from) => check_absent(&name).and_then(|()| MemberKey::open(from))?,
                 None => MemberKey::generate(&name)?,
             };
             key.store(&name, passphrase)?;
+            let place = match (key.is_protected() && from.is_none(), passphrase) {
+                (true, _) => "in the token",
+                (_, true) => "in a file with a passphrase",
+                _ => "in a PLAINTEXT file",
+            };
+            output::notice(format_args!("The key is {place}: {}", member_key::shown(&name)));
+            if let Some(from) = from {
+                output::notice(format_args!("Delete {}, which is unchanged", from.display()));
+            }
             key.public()
         }
         KeyCommand::Show { key } => Named::open(&key)?.public(),

@@ -175,7 +175,13 @@ pub async fn run(
             if !changed.is_empty() {
                 output::notice(format_args!(
                     "note: earlier backups and the disk's free blocks keep these keys as they were. Root and admin keys, \
-                     and the files in tokens/, are unchanged"
+                     the files in tokens/, and secrets outside the node's directory are unchanged"
+                ));
+            }
+            for file in node_config::NodeConfig::read(&node_dir.join(NODE_FILE))?.exposed_files() {
+                let file = file.display();
+                output::notice(format_args!(
+                    "warning: {file} is a plaintext key: move it out of the node's directory"
                 ));
             }
             Ok(())

@@ -10,7 +10,7 @@ use precinto_admin::setup::{
     request::{Asking, Request},
     welcome::{self, Registry},
 };
-use precinto_protocol::{genesis::Genesis, governance::Action, identity::KeyId};
+use precinto_protocol::{genesis::Genesis, governance::Action, hash::sha256, identity::KeyId};
 use serde_json::json;
 
 use crate::{
@@ -127,8 +127,9 @@ fn unsigned(draft: &Draft) -> anyhow::Result<String> {
     let (member, nodes) = draft.unsigned()?;
     let nodes =
         nodes.iter().map(|(node, key)| format!("  node {node} with the identity key {key}\n"));
+    let digest = sha256(&[terms(draft.outline()).as_bytes()]);
     Ok(format!(
-        "The root and admin keys of {member} must sign these terms, and:\n{}",
+        "The root and admin keys of {member} must sign:\n  the terms with the digest {digest}\n{}",
         String::from_iter(nodes)
     ))
 }

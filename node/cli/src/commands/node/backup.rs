@@ -196,7 +196,7 @@ pub fn check(args: &CheckArgs, json: bool) -> anyhow::Result<()> {
         summary += &format!("\n{}", output::plain(&line));
     }
     let failure = if vaults.iter().any(|it| matches!(it, VaultCheck::Unreadable { .. })) {
-        let hint = "supply the vault key of the backup's time, or run `precinto fsck` on the node and create a new backup";
+        let hint = "supply the key_source and the vault key of the backup's time, or run `precinto fsck` on the node and create a new backup";
         Some(Failure::failed(
             "vault-unreadable",
             format!("private records in {file} cannot be read"),
@@ -284,7 +284,7 @@ fn summary(saved: &Description) -> String {
     let ledgers = ledgers(saved);
     let omitted = if ledgers.is_empty() { "the ledger (see --ledger), " } else { "" };
     let needs = saved.key_source.as_ref().map(|source| {
-        format!("\nThe keys in the backup are encrypted: a restore needs the key that {} supplied at its time", output::plain(source))
+        format!("\nThe keys in the backup are encrypted: a restore needs the key that the source {} supplied at its time", output::plain(source))
     });
     let needs = needs.unwrap_or_default();
     format!(

@@ -241,11 +241,8 @@ impl House {
             Code::ChannelWeaker,
             listed("these settings are weaker than the node's", &self.config.weaker),
         );
-        let files = self.config.secret_files();
-        let exposed = files
-            .iter()
-            .filter(|it| self.config.secrets.is_exposed(it))
-            .filter_map(|it| it.to_str());
+        let files = self.config.exposed_files();
+        let exposed = files.iter().filter_map(|it| it.to_str());
         problems.set(
             Code::PlaintextKey,
             listed("these files are not encrypted", &Vec::from_iter(exposed)),
