@@ -63,8 +63,11 @@ export function finishLogin(): Promise<Error | undefined> | undefined {
 
   const [code, state, error] = [params.get("code"), params.get("state"), params.get("error")];
   // Anybody can write a link with an error text, so only the answer to this tab's attempt is quoted.
-  if (error && state && state === attempt?.state)
-    return Promise.resolve(new ProviderError(error, params.get("error_description") ?? ""));
+  if (error && state && state === attempt?.state) {
+    const refusal = (): Error => new ProviderError(error, params.get("error_description") ?? "");
+    // The node logs the refusal, and lists it if it concerns the node.
+    return api.POST("/v1/sso/finish", { ...node, body: { code: "", state, error } }).then(refusal, refusal);
+  }
   if (!code || !state) return Promise.resolve(new ApiError("sso-failed"));
   const body = { code, state, iss: params.get("iss") ?? undefined };
   return ok(api.POST("/v1/sso/finish", { ...node, body })).then(

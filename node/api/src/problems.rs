@@ -113,7 +113,7 @@ codes! {
         "A webhook is disabled, or its receiver has failed for three minutes, so that system misses changes",
         "Repair the receiver. `precinto webhook list` has the details";
     SingleSignOn, "single-sign-on", Critical,
-        "The identity provider was unreachable or refused this node, and no login has succeeded since",
+        "The identity provider was unreachable or refused this node, and neither a successful login nor a restart has followed",
         "Check the provider, and the client id and secret. A new secret needs a restart";
     RecoveryPending, "recovery-pending", Critical,
         "A recovery has begun, and the channel refuses all writes until its statement is ordered",

@@ -17,6 +17,7 @@ mod evaluating;
 pub mod fields;
 pub mod files;
 pub mod genesis;
+pub mod joined;
 pub mod key_source;
 pub mod keyfile;
 pub mod last_backup;

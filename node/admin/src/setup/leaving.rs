@@ -11,6 +11,7 @@ use std::{
 
 use anyhow::{Context, bail, ensure};
 use precinto_server::{
+    joined,
     node::ChannelFiles,
     node_config::{LEAVING_FILE, NODE_FILE, NodeConfig, is_channel_name},
 };
@@ -31,6 +32,9 @@ const PAUSE: Duration = Duration::from_millis(250);
 pub async fn leave(dir: &Path, name: &str, delete: bool) -> anyhow::Result<Option<PathBuf>> {
     let node = NodeConfig::read(&dir.join(NODE_FILE))?;
     let place = node.channels.join(name);
+    if is_channel_name(name) && !place.exists() && joined::forget(&node, name)? {
+        return Ok(None);
+    }
     ensure!(
         is_channel_name(name) && place.exists(),
         "node {} is not in an additional channel named {name:?}",
@@ -42,6 +46,7 @@ pub async fn leave(dir: &Path, name: &str, delete: bool) -> anyhow::Result<Optio
     fs::write(place.join(LEAVING_FILE), "")
         .with_context(|| format!("cannot write to {}", place.display()))?;
     closed(&ChannelFiles::read(&place)?).await?;
+    joined::forget(&node, name)?;
     fs::rename(&place, &left)?;
     if delete {
         fs::remove_dir_all(&left)?;

@@ -70,12 +70,14 @@ pub(crate) struct SsoStartAnswer {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct SsoFinishForm {
-    /// The authorization code.
+    /// The authorization code; empty with `error`.
     code: String,
     /// The state of the login.
     state: String,
     /// The issuer, if the provider sent it (RFC 9207).
     iss: Option<String>,
+    /// The provider's error code, if it sent no authorization code. The login then fails.
+    error: Option<String>,
 }
 
 /// Returns the node's member, and the ways to log in.
@@ -137,7 +139,11 @@ pub(crate) async fn finish(
     let asked = json!({ "source": source });
     let mut act = Act { asked, ..anonymous_act(&parts, Kind::Account) };
     let attempt = cookie::attempt(&parts.headers);
-    let session = match sso.finish(attempt, &form.code, &form.state, form.iss.as_deref()).await {
+    let person = match &form.error {
+        Some(error) => Err(sso.refusal(attempt, &form.state, error)),
+        None => sso.finish(attempt, &form.code, &form.state, form.iss.as_deref()).await,
+    };
+    let session = match person {
         Ok(person) => {
             state.accounts.forgive_sso(source, began);
             admit(&state, sso, &person, &mut act).await

@@ -188,6 +188,24 @@ async fn a_login_does_not_depend_on_unused_parts_of_the_responses() {
 }
 
 #[tokio::test]
+async fn a_provider_that_refuses_the_node_is_a_problem_but_one_that_refuses_a_person_is_not() {
+    let (api, provider) = setup().await;
+    let problems = async || api.get("/v1/problems").await.json()["problems"].to_string();
+    let (own, form) = authorize(&api, &provider, json!({})).await;
+    for (cookie, error, is_listed) in [
+        (&*own, "access_denied", false),
+        ("", "invalid_scope", false),
+        (&*own, "invalid_scope", true),
+    ] {
+        browse(&api, FINISH, cookie, merged(form.clone(), &json!({ "code": "", "error": error })))
+            .await;
+        assert_eq!(problems().await.contains(error), is_listed, "{error}");
+    }
+    log_in(&api, &provider, json!({ "aud": "other" })).await;
+    assert!(problems().await.contains("audience"));
+}
+
+#[tokio::test]
 async fn a_shared_desk_requests_and_verifies_a_new_authentication() {
     let (usual, provider) = setup().await;
     let settings = SsoSettings { reauthenticate: true, ..settings(&provider) };

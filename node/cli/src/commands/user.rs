@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use anyhow::Context;
 use clap::{Args, Subcommand};
 use precinto_client::{Client, Request, types::User};
+use precinto_protocol::aeo::Date;
 use precinto_server::keyfile;
 use serde_json::Value;
 
@@ -246,7 +247,7 @@ fn show(users: &Received<Vec<User>>, json: bool) -> anyhow::Result<()> {
             tokens.join(", "),
             users.json[at]["last_used_ms"]
                 .as_u64()
-                .map_or_else(|| "none recorded".into(), output::time),
+                .map_or_else(|| "none recorded".into(), |it| Date::of_ms(it).to_string()),
         ]);
     }
     output::table(&table);

@@ -51,6 +51,7 @@ use super::{
 };
 use crate::{
     genesis::read_genesis,
+    joined,
     logging::{self, LogFormat, Whose},
     node_config::{
         CONFIGURATION_FILE, LEAVING_FILE, NODE_FILE, NodeConfig, SSO_KEY_FILE, is_channel_name,
@@ -339,7 +340,8 @@ impl Further {
         let is_new = |name: &String| {
             is_channel_name(name) && !self.seen.contains(name) && self.takes_part(name)
         };
-        let mut unseen: Vec<String> = names.filter(is_new).collect();
+        let mut unseen: Vec<String> =
+            names.chain(joined::missing(&self.node)).filter(is_new).collect();
         unseen.sort_unstable();
         unseen
     }
@@ -351,7 +353,10 @@ impl Further {
 
     fn takes_part(&self, name: &str) -> bool {
         let place = self.node.channels.join(name);
-        place.exists() && !place.join(LEAVING_FILE).exists()
+        match place.exists() {
+            true => !place.join(LEAVING_FILE).exists(),
+            false => joined::missing(&self.node).iter().any(|it| it == name),
+        }
     }
 
     async fn open(&mut self, name: &str) -> anyhow::Result<(Hash, Router)> {
@@ -359,7 +364,9 @@ impl Further {
             self.running.len() < MAX_FURTHER,
             "a node can have at most {MAX_FURTHER} additional channels"
         );
-        let files = ChannelFiles::read(&self.node.channels.join(name))?;
+        let place = self.node.channels.join(name);
+        ensure!(place.exists(), joined::loss(&place));
+        let files = ChannelFiles::read(&place)?;
         let genesis = &files.genesis;
         ensure!(genesis.name == name, "the genesis file belongs to channel {:?}", genesis.name);
         let genesis = genesis.hash();
@@ -372,6 +379,9 @@ impl Further {
         match runtime.spawn(starting).await.expect("starting a channel does not panic") {
             Ok((running, interface)) => {
                 self.running.push(Opened { name: name.to_owned(), running, runtime });
+                if let Err(error) = joined::note(&self.node, name) {
+                    tracing::warn!(%error, "failed to note the channel, so its loss would go unnoticed");
+                }
                 Ok((genesis, interface))
             }
             Err(error) => {

@@ -347,8 +347,15 @@ async fn a_node_leaves_a_channel_while_it_runs_and_comes_back_or_forgets_it() {
     json(&network, &in_channel(&["aeo", "amend", "uy-rut", RUT, NUMBER, "--until", "2030-01-01"]));
     assert_eq!((network.runs(2), network.node(2).pid()), (true, process));
 
-    // A node that does not run leaves in the same way.
+    // A directory that is lost without leaving is a problem.
     network.kill(2);
+    fs::rename(place.join(NAME), place.join("un.mounted")).unwrap();
+    let (node, file) = (network.node(2).directory(), network.root().join("2.backup"));
+    let backup = ["node", "backup", node.to_str().unwrap(), "--output", file.to_str().unwrap()];
+    assert_fails(&network, &backup, 1, &["is missing: bring that directory back"]);
+    fs::rename(place.join("un.mounted"), place.join(NAME)).unwrap();
+
+    // A node that does not run leaves in the same way.
     succeeds(&network, &[&leave[..], &["--delete"]].concat());
     assert_eq!(fs::read_dir(place).unwrap().count(), 0);
 }

@@ -14,6 +14,7 @@ use precinto_protocol::cbor;
 use precinto_server::{
     files,
     genesis::GENESIS_FILE,
+    joined,
     key_source::KeySource,
     node::ChannelFiles,
     node_config::{
@@ -159,6 +160,9 @@ impl Contents {
 
     /// Returns the names of the additional channels in which the node takes part.
     pub(in crate::setup) fn channels(&mut self, node: &NodeConfig) -> anyhow::Result<Vec<String>> {
+        if let Some(name) = joined::missing(node).first() {
+            anyhow::bail!(joined::loss(&node.channels.join(name)));
+        }
         let mut names = Vec::new();
         for (name, path) in list(&node.channels)? {
             if is_channel_name(&name) && path.is_dir() && !path.join(LEAVING_FILE).exists() {

@@ -76,9 +76,8 @@ impl Routine<'_> {
             return Err(error.context(format!("the backup {} failed its check", kept.display())));
         }
         let is_complete = saved.channels.iter().all(|it| it.missing_records == Some(0));
-        if is_complete
-            && self.with_ledger
-            && scratch.is_some()
+        let counts = is_complete && self.with_ledger && scratch.is_some();
+        if counts
             && let Err(error) =
                 last_backup::record(&config.data, saved.created_ms.unwrap_or_default())
         {
@@ -100,8 +99,19 @@ impl Routine<'_> {
             let predecessors =
                 nodes.filter(|it| Some(&it.member) == saved.member.as_ref() && !it.is_active());
             let nodes = Vec::from_iter(predecessors.map(|it| it.id).chain([config.node]));
-            let others = list(parent)?.iter().filter_map(|it| Name::parse(&it.0)).collect();
-            for old in name.replaces(others, &nodes, days).iter().map(|it| parent.join(it.file())) {
+            let others = Vec::from_iter(list(parent)?.iter().filter_map(|it| Name::parse(&it.0)));
+            // The backup that ended `backup-overdue` stays until another one does.
+            let counted = last_backup::read(&config.data)
+                .filter(|_| !counts)
+                .map(|it| Name::new(config.node, it));
+            let counted =
+                counted.and_then(|it| others.iter().filter(|old| **old <= it).max().cloned());
+            let replaced = name.replaces(others, &nodes, days);
+            for old in replaced
+                .iter()
+                .filter(|it| Some(*it) != counted.as_ref())
+                .map(|it| parent.join(it.file()))
+            {
                 fs::remove_file(&old)
                     .with_context(|| format!("cannot remove the old backup {}", old.display()))?;
             }
@@ -110,12 +120,12 @@ impl Routine<'_> {
     }
 }
 
-/// Returns a digest of the own records and the earlier blocks that a backup lacks; `None` if it lacks neither.
+/// Returns a digest of the own records and the earlier blocks that a backup lacks or may lack; `None` if it lacks neither.
 fn lacking(saved: &Description) -> Option<String> {
     let mut lacks = Vec::new();
     for channel in &saved.channels {
         let history_from = channel.ledger.as_ref().map_or(0, |it| it.history_from);
-        if channel.shortfall().is_some() || history_from > 0 {
+        if channel.missing_records != Some(0) || history_from > 0 {
             lacks.extend(
                 [channel.name.as_bytes(), &channel.missing_digest, &history_from.to_be_bytes()]
                     .concat(),

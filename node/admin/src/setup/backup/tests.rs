@@ -388,6 +388,29 @@ fn protected_keys_are_in_no_file_or_backup_and_a_restore_needs_their_source() {
 }
 
 #[test]
+fn no_weaker_backup_replaces_the_one_that_counts() {
+    let scene = Scene::new();
+    let place = scene.root.path().join("backups");
+    fs::create_dir(&place).unwrap();
+    let old = ["node-1-20200101T000000Z.backup", "node-1-20210101T000000Z.backup"]
+        .map(|it| place.join(it));
+    old.iter().for_each(|it| fs::write(it, "").unwrap());
+    let run = || {
+        let target = Target::Directory(&place, Some(1));
+        Routine { target, recipients: Vec::new(), with_ledger: false, check_in: None }
+            .run(&scene.old)
+    };
+    // A second after the name of the later backup.
+    precinto_server::last_backup::record(&scene.old.join("data"), 1_609_459_201_000).unwrap();
+    fs::remove_file(run().unwrap().0).unwrap();
+    assert_eq!(old.each_ref().map(|it| it.exists()), [false, true]);
+
+    fs::create_dir(scene.old.join("data/joined")).unwrap();
+    fs::write(scene.old.join("data/joined/lost"), "").unwrap();
+    assert!(run().unwrap_err().to_string().contains("channels/lost is missing"));
+}
+
+#[test]
 fn a_backup_leaves_the_node_its_room_and_counts_only_with_a_check_and_the_ledger() {
     let scene = Scene::new();
     for (with_ledger, check_in) in [(true, None), (false, Some(scene.root.path()))] {

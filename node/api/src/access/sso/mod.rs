@@ -63,6 +63,17 @@ pub struct SsoSettings {
     pub public_url: String,
 }
 
+/// The error codes of an authorization response that concern the node or the provider, and not the person.
+const NODE_REFUSALS: [&str; 7] = [
+    "invalid_client",
+    "invalid_request",
+    "invalid_scope",
+    "server_error",
+    "temporarily_unavailable",
+    "unauthorized_client",
+    "unsupported_response_type",
+];
+
 /// A setting of single sign-on is invalid.
 #[derive(Debug, thiserror::Error)]
 #[error("{setting}: {reason}")]
@@ -158,9 +169,26 @@ impl Sso {
         self.outage().as_ref().map(|cause| format!("logins through {issuer} fail: {cause}"))
     }
 
+    /// Returns the failure of a login that the provider ended with an error code (RFC 6749, section 4.1.2.1).
+    pub(crate) fn refusal(&self, cookie: Option<&str>, state: &str, error: &str) -> Failure {
+        if let Err(reason) = Attempt::resume(&self.0.attempt_key, cookie, state, now_ms()) {
+            return Failure::Refused(reason.into());
+        }
+        if !NODE_REFUSALS.contains(&error) {
+            return Failure::Refused("the provider refused the person".into());
+        }
+        let failure =
+            Failure::Unavailable(format!("a browser reports that the provider returned {error}"));
+        self.note(&failure);
+        failure
+    }
+
     fn note(&self, failure: &Failure) {
-        if let Failure::Unavailable(cause) = failure {
-            *self.outage() = Some(cause.clone());
+        match failure {
+            Failure::Refused(cause) if !cause.starts_with(provider::INVALID_TOKEN) => {}
+            Failure::Refused(cause) | Failure::Unavailable(cause) => {
+                *self.outage() = Some(cause.clone())
+            }
         }
     }
 

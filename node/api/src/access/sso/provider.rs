@@ -26,6 +26,9 @@ use super::{
 };
 use crate::http::outbound::Outbound;
 
+/// The beginning of a refusal whose cause is the provider's own response.
+pub(super) const INVALID_TOKEN: &str = "the ID token is invalid";
+
 /// How long metadata and keys are cached.
 const CACHED: Duration = Duration::from_secs(10 * 60);
 
@@ -120,7 +123,7 @@ impl Provider {
             metadata = self.metadata(true).await?;
             verified = id_token::verify(token, &metadata, &self.client_id, &attempt.nonce);
         }
-        let refused = |cause: String| Failure::Refused(format!("the ID token is invalid: {cause}"));
+        let refused = |cause: String| Failure::Refused(format!("{INVALID_TOKEN}: {cause}"));
         let (subject, claims) = verified.map_err(|error| refused(causes(&error)))?;
         let access_token = tokens.access_token().clone();
         Ok(Grant { subject, claims: vec![claims], access_token, metadata })
