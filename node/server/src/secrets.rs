@@ -16,6 +16,12 @@ use crate::{files, key_source::KeySource, keyfile, temporary::Temporary};
 /// The size up to which an unknown file may be a key, in bytes.
 const MAX_KEY_BYTES: u64 = 16 * 1024;
 
+/// The entries of a node's directory that are searched for keys.
+const MAX_DIRECTORY_ENTRIES: usize = 500;
+
+/// The directories that only the node fills. Each channel searches its own.
+const UNSEARCHED: [&str; 7] = ["audit", "channels", "code", "data", "saved", "tokens", "vault"];
+
 /// The way in which a node stores its secrets. Clones share the key, which is fetched at its first use.
 #[derive(Clone)]
 pub struct Secrets {
@@ -114,12 +120,24 @@ impl Secrets {
         self.read(file)
     }
 
-    /// Returns the plaintext secrets of a node that encrypts them: among its `own` files, and any key beside these or in `dir`.
+    /// Returns the plaintext secrets of a node that encrypts them: among its `own` files, and any other key below `dir`.
     pub(crate) fn exposed(&self, dir: &Path, own: &[PathBuf]) -> Vec<PathBuf> {
-        let directories =
-            own.iter().filter_map(|it| it.parent()).chain([dir]).filter(|_| self.encrypts());
-        let entries =
-            BTreeSet::from_iter(directories).into_iter().flat_map(Path::read_dir).flatten();
+        if !self.encrypts() {
+            return Vec::new();
+        }
+        let mut all = vec![dir.to_owned()];
+        for at in 0..MAX_DIRECTORY_ENTRIES {
+            let Some(path) = all.get(at) else { break };
+            let is_searched = at == 0
+                || !(path.is_symlink() || UNSEARCHED.iter().any(|it| *path == dir.join(it)));
+            let entries = is_searched.then(|| path.read_dir().ok()).flatten().into_iter().flatten();
+            all.extend(
+                entries
+                    .flatten()
+                    .map(|it| it.path())
+                    .take(MAX_DIRECTORY_ENTRIES.saturating_sub(all.len())),
+            );
+        }
         let is_exposed = |file: &PathBuf| {
             let is_own = own.contains(file);
             let is_read = file
@@ -127,13 +145,14 @@ impl Secrets {
                 .is_ok_and(|it| it.is_file() && (is_own || it.len() <= MAX_KEY_BYTES));
             let text =
                 is_read.then(|| files::read_small_text(file).ok()).flatten().map(Zeroizing::new);
-            text.is_some_and(|it| match is_own {
+            let is_named = file.extension().is_some_and(|it| it == "key");
+            text.is_some_and(|it| match is_own || is_named {
                 true => !FileKey::is_encrypted(&it),
                 false => keyfile::parse(&it).is_ok() || it.contains("PRIVATE KEY-----"),
             })
         };
-        let all: BTreeSet<_> = entries.flatten().map(|it| it.path()).filter(is_exposed).collect();
-        all.into_iter().collect()
+        let all = BTreeSet::from_iter(all.into_iter().chain(own.iter().cloned()));
+        all.into_iter().filter(is_exposed).collect()
     }
 }
 
@@ -159,10 +178,12 @@ mod tests {
     fn a_key_beside_the_encrypted_ones_is_exposed() {
         let directory = tempfile::tempdir().unwrap();
         let at = |name: &str| directory.path().join(name);
+        std::fs::create_dir(at("c")).unwrap();
         for (name, text) in [
             ("a.key", FileKey::new(&[1; 32]).encrypt("text")),
             ("b.json", "[]".into()),
-            ("c.bak", "ab".repeat(32) + "\n"),
+            ("c/old.bak", "ab".repeat(32) + "\n"),
+            ("c/plain.key", "any text".into()),
             ("d.pem.old", "-----BEGIN EC PRIVATE KEY-----".into()),
             ("e.pem", "-----BEGIN CERTIFICATE-----".into()),
         ] {
@@ -172,7 +193,7 @@ mod tests {
         let secrets = Secrets::new(KeySource::Variable("KEY".into()));
         assert_eq!(
             secrets.exposed(directory.path(), &own),
-            ["b.json", "c.bak", "d.pem.old"].map(at)
+            ["b.json", "c/old.bak", "c/plain.key", "d.pem.old"].map(at)
         );
         assert!(Secrets::default().exposed(directory.path(), &own).is_empty());
     }

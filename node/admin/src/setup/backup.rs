@@ -160,6 +160,11 @@ pub fn create(
     let registered = main.configuration()?.nodes.into_iter().find(|it| it.id == node);
     let member = registered.map(|it| it.member).or(main.member().cloned());
     let secrets = &main.config.secrets;
+    for file in main.config.exposed_files() {
+        contents
+            .warnings
+            .push(format!("{} is a plaintext key, which the backup may contain", file.display()));
+    }
     let key_source = secrets.encrypts().then(|| secrets.source().setting().to_string());
     let description =
         Description { format: FORMAT, node, member, created_ms, channels, tokens, key_source };

@@ -98,7 +98,7 @@ pub async fn run(command: ChannelCommand, target: &TargetArgs, json: bool) -> an
                     output::json(&json!({ "left": name, "moved_to": moved_to }));
                 }
                 None => output::line(format_args!(
-                    "The node has left channel {name}; the channel's data was deleted"
+                    "The node has left channel {name}, and has none of its data"
                 )),
                 Some(left) => output::line(format_args!(
                     "The node has left channel {name}. The channel's data was moved to {}.\n\

@@ -127,9 +127,8 @@ fn unsigned(draft: &Draft) -> anyhow::Result<String> {
     let (member, nodes) = draft.unsigned()?;
     let nodes =
         nodes.iter().map(|(node, key)| format!("  node {node} with the identity key {key}\n"));
-    let digest = sha256(&[terms(draft.outline()).as_bytes()]);
     Ok(format!(
-        "The root and admin keys of {member} must sign:\n  the terms with the digest {digest}\n{}",
+        "The root and admin keys of {member} must sign these terms, and:\n{}",
         String::from_iter(nodes)
     ))
 }
@@ -179,7 +178,7 @@ fn terms(outline: &Genesis) -> String {
     for parameter in &outline.parameters {
         text += &format!("  parameter {} = {}\n", parameter.name, parameter.value);
     }
-    text
+    format!("{text}Digest of these terms: {}\n", sha256(&[text.as_bytes()]))
 }
 
 fn print_ready(ready: &Ready, partner: &str, dir: &Path, json: bool) {
