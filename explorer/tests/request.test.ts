@@ -56,7 +56,7 @@ story("a wrongly named person is found, answered and erased", async ({ open, ste
   await step("an unfinished or damaged search does not say that the node holds nothing", async () => {
     // The second page never arrives.
     await uruguay.route(/v1\/mentions/, (route) =>
-      route.request().url().includes("cursor")
+      route.request().postData()?.includes("cursor")
         ? undefined
         : route.fulfill({ json: { mentions: [], damaged: 0, next: "0" } }),
     );
@@ -82,9 +82,10 @@ story("a wrongly named person is found, answered and erased", async ({ open, ste
     const [download] = await Promise.all([uruguay.waitForEvent("download"), press(uruguay, "Export the answer (CSV)")]);
     const table = readFileSync(await download.path(), "utf8");
     assert.match(table, /^\uFEFF"type","owner","record","version","state","recorded","item","value"\r\n/);
-    const start = `"control-result","uy-dna","${id}",1,"replaced","[^"]+"`;
+    const start = `"control-result","uy-dna","${id}","1","replaced","[^"]+"`;
     assert.match(table, new RegExp(`${start},"/irregularities/0/note","The owner, ${name}`));
-    assert.match(table, /,"last delivered to","br-rfb/);
+    assert.match(table, /,"possibly delivered earlier to","br-rfb/);
+    assert.doesNotMatch(table, /selection/);
     const stored = await uruguay.evaluate<string>(
       "JSON.stringify([location, history.state, localStorage, sessionStorage])",
     );
@@ -104,8 +105,17 @@ story("a wrongly named person is found, answered and erased", async ({ open, ste
     await see(uruguay.getByRole("row", { name: "Brazil" }), "Versions before 2 erased on");
   });
 
-  await step("a partner erases its copy", async () => {
+  await step("a partner includes the record only by choice, and erases its copy", async () => {
     await search(brazil, `Other${name}`);
+    async function exported(): Promise<string> {
+      const [download] = await Promise.all([brazil.waitForEvent("download"), press(brazil, "Export the answer (CSV)")]);
+      return readFileSync(await download.path(), "utf8");
+    }
+    assert.equal((await exported()).trim().split("\n").length, 1, "the answer has only its headings");
+    const choice = brazil.getByLabel(/Include 1 document of Uruguay.*Onward transfer/);
+    await choice.click();
+    await choice.and(brazil.locator(":checked")).waitFor();
+    assert.match(await exported(), new RegExp(`The owner, Other${name}`));
     await press(brazil.getByRole("row", { name: reference }), "Erase our copy");
     await press(brazil, "Erase permanently");
     await see(brazil, "No document at this node matches.");

@@ -5,6 +5,7 @@ use std::time::Duration;
 use serde_json::json;
 
 use crate::{
+    Request,
     client::Client,
     error::ClientError,
     types::{Filing, Mentions, TransactionAnswer},
@@ -22,11 +23,8 @@ impl Client {
         identifier: Option<&str>,
         cursor: Option<&str>,
     ) -> Result<Mentions, ClientError> {
-        self.get(
-            &["v1", "mentions"],
-            &[("text", text), ("identifier", identifier), ("cursor", cursor)],
-        )
-        .await
+        let body = json!({ "text": text, "identifier": identifier, "cursor": cursor });
+        self.call(Request::Post(&body), &["v1", "mentions"], &()).await
     }
 
     /// Erases the replaced versions of an own record at every holder. Needs the role `supervisor`.

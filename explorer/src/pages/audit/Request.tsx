@@ -13,11 +13,11 @@ import { HolderReads, HolderState, State } from "../../records/State";
 import { useFormat, useText } from "../../text";
 import { Export } from "../../ui/Export";
 import { ErrorNote, Note, Progress } from "../../ui/feedback";
-import { Button, Input } from "../../ui/fields";
+import { Button, Check, Input } from "../../ui/fields";
 import { Form } from "../../ui/forms";
 import { isReturning, useListQuery } from "../../ui/history";
 import { Actions, Row, Stack } from "../../ui/layout";
-import { Day, Hash, Member, Verdict } from "../../ui/marks";
+import { Day, Hash, Member, useMembers, Verdict } from "../../ui/marks";
 import { Outdated } from "../../ui/Outdated";
 import { Table } from "../../ui/tables";
 import css from "./audit.module.css";
@@ -117,7 +117,7 @@ function Search({ asked, onStart }: { asked: Asked; onStart: (person?: Person) =
   return (
     <Stack>
       <Outdated list={[KEY, asked]} />
-      <Result found={data} person={person} onErased={() => onStart(afterErasure)}>
+      <Result found={data} person={person} onStart={onStart} onErased={() => onStart(afterErasure)}>
         <Added
           firms={data.added}
           onExclude={(firm) => onStart({ ...person, exclude: withIdentifiers(person.exclude, firm.slice(0, 1)) })}
@@ -146,7 +146,43 @@ function Added({ firms, onExclude }: { firms: string[][]; onExclude: (firm: stri
   );
 }
 
-function Result(props: { found: Found; person: Person; onErased: () => void; children: ReactNode }): ReactElement {
+type Searched = { found: Found; person: Person; onStart: (person: Person) => void };
+
+/** What the answer leaves out, unless the supervisor includes it. A choice repeats the search. */
+function LeftOut({ found: { mentions }, person, onStart }: Searched): ReactElement {
+  const [t, sharing, format, members] = [useText("request"), useText("sharing"), useFormat(), useMembers()];
+  const [{ member }, { owners = [], selection = false }] = [useSession(), person];
+  const partners = [...new Set(mentions.map((it) => it.member))].filter((it) => it !== member);
+  function label(owner: string): string {
+    const own = mentions.filter((it) => it.member === owner);
+    const rules = new Set(own.flatMap(({ answer }) => (answer.onward.length > 0 ? answer.onward : ["none"])));
+    const rule = format.list([...rules].map((it) => sharing.code("onward", it)));
+    return t("includeOwner", { count: own.length, owner: members.name(owner), rule });
+  }
+  const choose = (owner: string, is: boolean): string[] =>
+    is ? [...owners, owner] : owners.filter((it) => it !== owner);
+  return (
+    <div className={css.lines}>
+      {partners.map((it) => (
+        <Check
+          key={it}
+          label={label(it)}
+          checked={owners.includes(it)}
+          onChange={(is) => onStart({ ...person, owners: choose(it, is) })}
+        />
+      ))}
+      {(selection || mentions.some((it) => it.answer.left_out === "selection")) && (
+        <Check
+          label={t("includeSelection")}
+          checked={selection}
+          onChange={(is) => onStart({ ...person, selection: is })}
+        />
+      )}
+    </div>
+  );
+}
+
+function Result(props: Searched & { onErased: () => void; children: ReactNode }): ReactElement {
   const { found, person, onErased, children } = props;
   const t = useText("request");
   const c = useText("common");
@@ -160,11 +196,16 @@ function Result(props: { found: Found; person: Person; onErased: () => void; chi
   return (
     <>
       <Verdict tone={isWhole ? "neutral" : "suspended"} then={!isWhole && t("incomplete")} of={found}>
-        {t(mentions.length > 0 ? "found" : isWhole ? "nothing" : "nothingYet", counts)}
+        {t(mentions.length > 0 ? "found" : isWhole && found.mappings.length === 0 ? "nothing" : "nothingYet", counts)}
       </Verdict>
       <small className={css.value}>{t("searched", { text: format.list(searched) })}</small>
       {person.exclude && <small className={css.value}>{t("excluded", { text: person.exclude })}</small>}
       {children}
+      {found.mappings.length > 0 && (
+        <Note tone="suspended">
+          {t("mappings", { names: format.list(found.mappings.map((it) => `${it.name} (${it.kind})`)) })}
+        </Note>
+      )}
       {damaged > 0 && <Note tone="ended">{t("damaged", { count: damaged })}</Note>}
       {recovering && <Note tone="suspended">{t("recovering")}</Note>}
       {mentions.length > 0 && (
@@ -184,11 +225,12 @@ function Result(props: { found: Found; person: Person; onErased: () => void; chi
             />
           </div>
           {damaged === 0 && <Note tone="suspended">{t("others")}</Note>}
+          <LeftOut {...props} />
           <Actions>
             {shown < mentions.length && <Button onClick={() => setShown(shown + STEP)}>{c("more")}</Button>}
             {/* The file could not say that it is incomplete. */}
             {damaged === 0 && (
-              <Export label={t("export")} name="access-request" rows={() => answerRows(mentions)} of={found} />
+              <Export label={t("export")} name="access-request" rows={() => answerRows(found)} of={found} />
             )}
           </Actions>
         </>

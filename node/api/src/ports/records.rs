@@ -492,6 +492,8 @@ pub struct Mentioning {
     pub document: String,
     /// JSON pointers of the fields that match.
     pub places: Vec<String>,
-    /// The nodes that received a version of an own record.
-    pub holders: Vec<Holder>,
+    /// The nodes that may have received any of `places` of an own document, and whether that is certain.
+    pub holders: Vec<(Holder, bool)>,
+    /// For a partner's record: the rule for onward transfer of each agreement that covers it.
+    pub onward: Vec<Option<precinto_protocol::agreements::Onward>>,
 }

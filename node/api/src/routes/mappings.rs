@@ -12,6 +12,7 @@ use std::{
 
 use axum::{Json, extract::State, http::request::Parts};
 use precinto_import::Mapping;
+use precinto_register::Mention;
 use precinto_tabular::Format;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json, value::RawValue};
@@ -160,6 +161,55 @@ pub(crate) async fn delete(
     let (name, follows) = (read_name(&form.name)?, form.follows);
     let record = recorder(&state, &parts, &caller);
     respond(move || state.mappings.replace(&kind, name, Some(follows), None, record)).await
+}
+
+/// A saved mapping that mentions a person or a firm.
+#[derive(Serialize, ToSchema)]
+pub(super) struct MentioningMapping {
+    /// The kind of import.
+    kind: String,
+    /// Name of the mapping.
+    name: String,
+}
+
+/// Returns the mappings whose name, keys or values mention a person or a firm.
+pub(super) async fn mentioning(
+    state: AppState,
+    query: Mention,
+) -> Result<Vec<MentioningMapping>, ApiError> {
+    let search = move || {
+        let (directory, mut found) = (&state.mappings.directory, Vec::new());
+        let failure = |error| json_file::failure(directory, &error);
+        if !directory.try_exists().map_err(failure)? {
+            return Ok(found);
+        }
+        for file in directory.read_dir().map_err(failure)? {
+            let file = file.map_err(failure)?.file_name();
+            let Some(kind) = file.to_str().and_then(|it| it.strip_suffix(".json")) else {
+                continue;
+            };
+            for SavedMapping { name, mapping, .. } in state.mappings.read(kind)?.mappings {
+                if !query.places(&json!([name, with_keys(json!(mapping))])).is_empty() {
+                    found.push(MentioningMapping { kind: kind.into(), name });
+                }
+            }
+        }
+        Ok(found)
+    };
+    spawn_blocking(search)
+        .await
+        .map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))?
+}
+
+/// Turns each object into a list of its keys and values, because a table of codes has a file's texts as its keys.
+fn with_keys(value: Value) -> Value {
+    match value {
+        Value::Object(it) => {
+            it.into_iter().flat_map(|(key, it)| [key.into(), with_keys(it)]).collect()
+        }
+        Value::Array(it) => it.into_iter().map(with_keys).collect(),
+        other => other,
+    }
 }
 
 /// Returns the function that writes the request's line into the audit trail.

@@ -156,7 +156,7 @@ fn record_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(records::approving::decline))
         .routes(routes!(records::proving::prove))
         .routes(routes!(records::opening::show))
-        .routes(routes!(records::mentions::list))
+        .routes(routes!(records::mentions::list, records::mentions::find))
         .routes(routes!(files::read))
         .routes(routes!(tables::read))
         .routes(routes!(table_contents::rows))

@@ -109,3 +109,17 @@ async fn invalid_and_excess_mappings_are_refused() {
     save(&api, OFFICER, "A", None).await.problem(413, "too-many-items");
     assert_eq!(save(&api, OFFICER, &"海".repeat(31), Some(1)).await.status, StatusCode::OK);
 }
+
+#[tokio::test]
+async fn a_persons_request_finds_a_name_in_the_keys_of_a_mapping() {
+    let api = api();
+    let mapping = json!({ "fields": { "number": { "column": "Nº", "codes": { "Driver\nZebulón Krastnik": "1" } } } });
+    let saved = api.post(PATH, json!({ "name": NAME, "mapping": mapping })).await;
+    assert_eq!(saved.status, StatusCode::OK, "{}", saved.json());
+    for (text, found) in
+        [("krastnik zebulon", json!([{ "kind": "table", "name": NAME }])), ("Vrunkel", json!([]))]
+    {
+        let answer = api.post_as(SUPERVISOR, "/v1/mentions", json!({ "text": text })).await.json();
+        assert_eq!(answer["mappings"], found, "{answer}");
+    }
+}

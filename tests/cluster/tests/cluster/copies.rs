@@ -52,7 +52,8 @@ const COUNTS: [(&str, &str, &str); 3] = [
 
 /// The other operations about records, by the reason for which the table has no row.
 #[rustfmt::skip]
-const WITHOUT_ROW: [(&str, &str); 4] = [
+const WITHOUT_ROW: [(&str, &str); 5] = [
+    ("is the handler of list_mentions", "find_mentions"),
     ("writes", "file_records approve_records decline_record withdraw_record erase_replaced_versions erase_copies \
       agree_with_annotations annotate_scan adjudicate_scan activate_model retire_model add_chunk remove_upload \
       rotate_vault_key start_training cancel_training"),
@@ -348,7 +349,7 @@ async fn replaced_versions_are_erased_everywhere(network: &mut Network, case: &C
     let answer = fs::read_to_string(answer).unwrap();
     assert!(
         answer.contains(&format!("/author/remarks,{}", case.word))
-            && answer.contains("delivered to,\"br-rfb"),
+            && answer.contains("possibly delivered earlier to,\"br-rfb"),
         "{answer}"
     );
 

@@ -2,6 +2,7 @@
 //! searches own and received ones. Handlers check the caller's role, and then call `RecordsPort` (`ports::records`).
 
 pub(crate) mod agreeing;
+mod answering;
 pub(crate) mod answers;
 pub(crate) mod approving;
 pub(crate) mod comparison;

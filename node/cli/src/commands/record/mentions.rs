@@ -1,7 +1,7 @@
 //! `record mentions`: the answer to a person's request for access.
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
 };
 
@@ -11,9 +11,8 @@ use precinto_client::{
     Client, Request,
     types::{self, Mention},
 };
-use serde_json::{Value, json};
+use serde_json::{Value, from_value, json};
 
-use super::holders;
 use crate::{
     commands::exchange::RECOVERING,
     exit::Failure,
@@ -41,9 +40,15 @@ pub struct Mentions {
     /// Do not add the firm with this identifier, which only has a similar name; separate several with commas
     #[arg(long, value_name = "SCHEME NUMBER")]
     exclude: Option<String>,
-    /// Write the documents, their holders and the reads to this .xlsx or .csv file, one fact in each row
+    /// Write the answer to this .xlsx or .csv file: your own documents, their holders and the reads, one fact in each row
     #[arg(long, short, value_name = "FILE")]
     output: Option<PathBuf>,
+    /// Add this partner's records to the answer, after the partner has consented; separate several with commas
+    #[arg(long, value_name = "MEMBER", requires = "output")]
+    include_owner: Option<String>,
+    /// Add the reasons for which consignments were selected to the answer
+    #[arg(long, requires = "output")]
+    include_selection: bool,
 }
 
 impl Mentions {
@@ -63,22 +68,24 @@ impl Mentions {
         let text = Some(self.text.join(" ")).filter(|it| !it.is_empty());
         let mut found = Vec::new();
         let mut added = BTreeSet::<Vec<String>>::new();
+        let (mut mappings, mut columns) = (Vec::<Value>::new(), Vec::<String>::new());
         let mut damaged = 0;
         let mut cursor = None;
         let mut progress = Progress::new("Searching", None, !json);
         loop {
-            let query = [
-                ("text", &text),
-                ("identifier", &self.identifier),
-                ("exclude", &self.exclude),
-                ("cursor", &cursor),
-            ];
+            let body = json!({
+                "text": text, "identifier": self.identifier, "exclude": self.exclude, "cursor": cursor,
+                "include_owners": self.include_owner, "include_selection": self.include_selection,
+            });
             let page =
-                client.call::<(), types::Mentions>(Request::Get, &["v1", "mentions"], &query);
+                client.call::<_, types::Mentions>(Request::Post(&body), &["v1", "mentions"], &());
             let Received { value: page, json: mut sent } = page.received().await?;
             progress.add(page.mentions.len());
-            let firms: Option<Vec<_>> = serde_json::from_value(sent["added"].take())?;
-            added.extend(firms.unwrap_or_default());
+            added.extend(from_value::<Vec<_>>(sent["added"].take())?);
+            mappings.extend(from_value::<Vec<_>>(sent["mappings"].take())?);
+            if columns.is_empty() {
+                columns = from_value(sent["columns"].take())?;
+            }
             let with_json = |(at, value): (usize, Mention)| Received {
                 value,
                 json: sent["mentions"][at].take(),
@@ -99,20 +106,30 @@ impl Mentions {
         found.sort_by_cached_key(|it| {
             (it.record_type.clone(), it.member.clone(), it.id.clone(), it.version)
         });
+        let rows = rows(&found)?;
         if let Some(file) = self.output.as_ref().filter(|_| damaged == 0) {
-            write(file, &found)?;
+            write(file, &columns, &rows)?;
             output::notice(format_args!(
                 "Wrote {}. Remove other people's data before you send it",
                 file.display()
             ));
+            notify_left_out(&found);
         }
         output::notice(format_args!(
             "The search omits the fields of partners' records that an agreement withholds"
         ));
         if json {
-            output::json(&json!({ "mentions": found, "added": added, "damaged": damaged }));
+            output::json(
+                &json!({ "mentions": found, "added": added, "mappings": mappings, "damaged": damaged }),
+            );
         } else {
-            print(&found);
+            print(&found, &rows);
+            for it in &mappings {
+                let (name, kind) = (&it["name"], &it["kind"]);
+                output::line(format_args!(
+                    "The saved mapping {name} of the import {kind} matches too. Have an officer change or delete it on that import's page."
+                ));
+            }
             print_added(&added);
         }
         let message = format!(
@@ -138,41 +155,40 @@ fn state(it: &Mention) -> String {
     }
 }
 
-/// Returns the deliveries and the reads of a record, each as an item and its value.
-fn deliveries(it: &Received<Mention>) -> Vec<(&'static str, String)> {
-    let mut facts = Vec::new();
-    for (at, holder) in it.holders.iter().enumerate() {
-        let erased = holder
-            .destroyed_ms
-            .map(output::time)
-            .or_else(|| holders::replaced(&it.json["holders"][at]));
-        let erased = erased.map(|it| format!("; erased: {it}")).unwrap_or_default();
-        let (member, time) = (&holder.member, output::time(holder.given_ms));
-        facts.push((
-            "last delivered to",
-            format!(
-                "{member}, node {}, under {}, {time} UTC{erased}",
-                holder.node, holder.agreement
-            ),
-        ));
-        for reader in &holder.readers {
-            let [by, content, purposes, count] = holders::cells(&reader.reads);
-            let until = output::time(reader.until_ms);
-            facts.push((
-                "read at",
-                format!(
-                    "{member}, by {by}, for {purposes}: {count} x {content}, before {until} UTC"
-                ),
-            ));
-        }
+/// Returns the rows of the answer, each once.
+fn rows(found: &[Received<Mention>]) -> serde_json::Result<Vec<Vec<String>>> {
+    let (mut rows, mut seen) = (Vec::<Vec<String>>::new(), BTreeSet::new());
+    for it in found {
+        rows.extend(from_value::<Vec<_>>(it.json["answer"]["rows"].clone())?);
     }
-    facts
+    rows.retain(|it| seen.insert(it.clone()));
+    Ok(rows)
 }
 
-fn print(found: &[Received<Mention>]) {
+fn notify_left_out(found: &[Received<Mention>]) {
+    let mut counts = BTreeMap::new();
+    for it in found {
+        let (owner, answer) = (&it.member, &it.json["answer"]);
+        let rules = answer["onward"].as_array().into_iter().flatten().filter_map(Value::as_str);
+        let rule = Some(Vec::from_iter(rules).join(", ")).filter(|it| !it.is_empty());
+        let what = match answer["left_out"].as_str() {
+            Some("record") => format!(
+                "the records of {owner} (onward transfer: {}). Consult {owner} before you add --include-owner {owner}",
+                rule.as_deref().unwrap_or("not allowed")
+            ),
+            Some(_) => "the reasons for selection. --include-selection adds them".into(),
+            None => continue,
+        };
+        *counts.entry(what).or_insert(0) += 1;
+    }
+    for (what, count) in counts {
+        output::notice(format_args!("Left out, in {count} of the documents: {what}"));
+    }
+}
+
+fn print(found: &[Received<Mention>], rows: &[Vec<String>]) {
     let mut documents =
         Table::new(["TYPE", "OWNER", "RECORD", "REFERENCE", "VERSION", "STATE", "FIELDS"]);
-    let (mut holders, mut previous) = (Table::new(["RECORD", "", "HOLDERS AND READS"]), None);
     for it in found {
         let reference =
             ["reference", "number", "name"].iter().find_map(|name| it.record[name].as_str());
@@ -185,10 +201,13 @@ fn print(found: &[Received<Mention>]) {
             state(it),
             it.places.join(" "),
         ]);
-        if previous.replace(&it.id) != Some(&it.id) {
-            deliveries(it)
-                .into_iter()
-                .for_each(|(item, value)| holders.row([it.id.clone(), item.into(), value]));
+    }
+    let mut holders = Table::new(["RECORD", "", "HOLDERS AND READS"]);
+    for row in rows {
+        if let [_, _, record, _, state, _, item, value] = &row[..]
+            && state.is_empty()
+        {
+            holders.row([record, item, value].map(String::clone));
         }
     }
     output::table(&documents);
@@ -213,54 +232,11 @@ fn print_added(firms: &BTreeSet<Vec<String>>) {
     }
 }
 
-/// Adds each value of a document with its JSON pointer.
-fn fields(pointer: String, value: &Value, all: &mut Vec<(String, String)>) {
-    match value {
-        Value::Object(it) => {
-            it.iter().for_each(|(name, it)| fields(format!("{pointer}/{name}"), it, all))
-        }
-        Value::Array(it) => {
-            it.iter().enumerate().for_each(|(at, it)| fields(format!("{pointer}/{at}"), it, all))
-        }
-        Value::Null => {}
-        Value::String(text) => all.push((pointer, text.clone())),
-        other => all.push((pointer, other.to_string())),
-    }
-}
-
-fn write(file: &Path, found: &[Received<Mention>]) -> anyhow::Result<()> {
+fn write(file: &Path, columns: &[String], rows: &[Vec<String>]) -> anyhow::Result<()> {
     let (destination, out) = Destination::open(Some(file), is_xlsx(file))?;
-    let columns = ["type", "owner", "record", "version", "state", "recorded", "item", "value"];
-    let mut table = TableWriter::new(out, is_xlsx(file), columns.map(|it| (it, it == "version")))?;
-    for (at, it) in found.iter().enumerate() {
-        let version = it.version.map(|it| it.to_string()).unwrap_or_default();
-        let recorded = it.recorded_ms.map(|it| output::time(it) + " UTC").unwrap_or_default();
-        let mut facts = Vec::from_iter(it.withdrawn.clone().map(|it| ("withdrawn".to_owned(), it)));
-        fields(String::new(), &it.record, &mut facts);
-        for (item, value) in &facts {
-            table.row([
-                &it.record_type,
-                &it.member,
-                &it.id,
-                &version,
-                &it.state,
-                &recorded,
-                item,
-                value,
-            ])?;
-        }
-        // Deliveries and reads are of the record, not of one version.
-        let is_last =
-            found.get(at + 1).is_none_or(|next| (&next.member, &next.id) != (&it.member, &it.id));
-        let of_record = found[..=at]
-            .iter()
-            .rev()
-            .take_while(|other| other.id == it.id)
-            .find(|it| !it.holders.is_empty());
-        for (item, value) in of_record.filter(|_| is_last).map(deliveries).unwrap_or_default() {
-            table.row([&*it.record_type, &it.member, &it.id, "", "", "", item, &value])?;
-        }
-    }
+    let columns = columns.iter().map(|it| (it.as_str(), it == "version"));
+    let mut table = TableWriter::new(out, is_xlsx(file), columns)?;
+    rows.iter().try_for_each(|it| table.row(it))?;
     table.finish()?;
     destination.publish_privately()
 }

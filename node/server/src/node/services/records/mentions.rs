@@ -3,12 +3,16 @@
 
 use std::time::{Duration, Instant};
 
-use precinto_api::{Mentioning, Mentions, NodeError};
+use precinto_api::{Holder, Mentioning, Mentions, NodeError};
 use precinto_exchange::{Entry, VaultError};
-use precinto_protocol::{agreements::RecordRef, hash::Hash};
+use precinto_protocol::{agreements::RecordRef, hash::Hash, records::Version};
+use precinto_records::Facts;
 use precinto_register::Mention;
 
-use super::Parts;
+use super::{
+    Parts,
+    recipients::{Fields, Received},
+};
 use crate::node::services::exchange::{Agreed, Subject, vault_error};
 
 /// Time after which a page ends.
@@ -78,10 +82,53 @@ impl Parts {
         if places.is_empty() || (notarized.is_none() && !is_own) {
             return Ok(None);
         }
-        let holders = match notarized.is_some() && is_own {
-            true => self.exchange.holders(record_type, record.id)?,
-            false => Vec::new(),
+        let holders = match (&notarized, &newest) {
+            (Some((filing, ..)), Some(newest)) if is_own => {
+                self.recipients(agreed, &record, (filing, newest), &places)?
+            }
+            _ => Vec::new(),
         };
-        Ok(Some(Mentioning { record, newest, notarized, document: entry.text, places, holders }))
+        let sharing = notarized.iter().flat_map(|it| &it.2).flat_map(|it| &it.agreements);
+        let covering = sharing.flat_map(|id| agreed.agreements.iter().find(|it| it.id == *id));
+        let onward = covering.map(|it| it.terms.onward).collect();
+        Ok(Some(Mentioning {
+            record,
+            newest,
+            notarized,
+            document: entry.text,
+            places,
+            holders,
+            onward,
+        }))
+    }
+
+    /// Returns the holders that may have received any of these fields of an own document, and whether that is certain.
+    fn recipients(
+        &self,
+        agreed: &Agreed,
+        record: &RecordRef,
+        (filing, newest): (&Version<Facts>, &Version<Facts>),
+        places: &[String],
+    ) -> Result<Vec<(Holder, bool)>, NodeError> {
+        let last_with =
+            |commitment| agreed.ledger.version_with((record.record_type, newest), commitment);
+        let version = last_with(&filing.commitment)?.map_or(filing.number, |it| it.number);
+        let next = (version < newest.number).then(|| agreed.ledger.numbered(record, version + 1));
+        let replaced_ms = next.transpose()?.flatten().map_or(u64::MAX, |it| it.0.recorded_ms);
+        let fields =
+            Fields { record, version, current_ms: filing.recorded_ms..replaced_ms, places };
+        let releases =
+            self.exchange.vault.holders(record.record_type, &record.id).map_err(vault_error)?;
+        let mut recipients = Vec::new();
+        for holder in self.exchange.holders(record.record_type, record.id)? {
+            let release = releases.iter().find(|it| it.node == holder.node);
+            let delivered =
+                release.map(|it| last_with(&it.record.commitment)).transpose()?.flatten();
+            match fields.received(&agreed.agreements, &holder, delivered.map(|it| it.number)) {
+                Received::No => {}
+                received => recipients.push((holder, received == Received::Yes)),
+            }
+        }
+        Ok(recipients)
     }
 }

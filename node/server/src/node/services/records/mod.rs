@@ -20,6 +20,7 @@ mod filing;
 mod finding;
 mod mentions;
 mod publishing;
+mod recipients;
 mod sending;
 mod table_reading;
 pub(in crate::node) mod tables;

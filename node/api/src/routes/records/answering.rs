@@ -1,0 +1,111 @@
+//! The answer to a person's request for access: the rows of the file that is sent to that person.
+
+use jiff::Timestamp;
+use precinto_protocol::agreements::Onward;
+use serde::Serialize;
+use serde_json::Value;
+use utoipa::ToSchema;
+
+use crate::{Holder, ports::records::Mentioning};
+
+pub(super) const COLUMNS: [&str; 8] =
+    ["type", "owner", "record", "version", "state", "recorded", "item", "value"];
+
+/// The field of a control result with the reasons for the selection.
+const SELECTION: &str = "selection";
+
+/// What the supervisor has chosen to add to the member's own records.
+pub(super) struct Scope<'a> {
+    pub(super) member: &'a str,
+    pub(super) owners: Vec<&'a str>,
+    pub(super) selection: bool,
+}
+
+/// The part of the answer that one document contributes.
+#[derive(Serialize, ToSchema)]
+pub(super) struct AnswerPart {
+    /// The rows, with the cells of `columns`. The rows about holders repeat for each version of a record: write them once.
+    rows: Vec<Vec<String>>,
+    /// What the rows omit: `record` for a partner's record, or `selection` for the reasons for a control.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    left_out: Option<&'static str>,
+    /// For a partner's record: the onward transfers that its agreements permit, `with-consent` or `national-authorities`.
+    /// Empty if they forbid any.
+    onward: Vec<&'static str>,
+}
+
+impl Scope<'_> {
+    pub(super) fn part(&self, found: &Mentioning, state: &str, mut document: Value) -> AnswerPart {
+        let Mentioning { record, notarized, newest, holders, .. } = found;
+        let mut onward: Vec<_> = found.onward.iter().flatten().copied().map(Onward::name).collect();
+        onward.sort_unstable();
+        onward.dedup();
+        if record.owner != self.member && !self.owners.contains(&record.owner.as_str()) {
+            return AnswerPart { rows: Vec::new(), left_out: Some("record"), onward };
+        }
+        let reasons = document.as_object_mut().filter(|_| !self.selection);
+        let left_out = reasons.and_then(|it| it.remove(SELECTION)).map(|_| SELECTION);
+
+        let withdrawn = newest.as_ref().and_then(|it| it.withdrawn);
+        let mut facts = Vec::from_iter(withdrawn.map(|it| ("withdrawn".into(), it.name().into())));
+        add_fields(String::new(), &document, &mut facts);
+        let start = [record.record_type.name().into(), record.owner.clone(), record.id.to_string()];
+        let row =
+            |version: &[String; 3], (item, value)| [&start[..], version, &[item, value]].concat();
+        let filing = notarized.as_ref().map(|it| (it.0.number.to_string(), time(it.0.recorded_ms)));
+        let (number, recorded) = filing.unwrap_or_default();
+        let version = [number, state.into(), recorded];
+        let mut rows: Vec<_> = facts.into_iter().map(|it| row(&version, it)).collect();
+        // Deliveries and reads are of the record, not of one version.
+        rows.extend(holders.iter().flat_map(delivery).map(|it| row(&Default::default(), it)));
+        AnswerPart { rows, left_out, onward }
+    }
+}
+
+fn time(time_ms: u64) -> String {
+    let time = Timestamp::from_millisecond(time_ms.try_into().unwrap_or_default());
+    time.unwrap_or_default().strftime("%F %T UTC").to_string()
+}
+
+/// Adds each value of a document with its JSON pointer.
+fn add_fields(pointer: String, value: &Value, all: &mut Vec<(String, String)>) {
+    match value {
+        Value::Object(it) => {
+            it.iter().for_each(|(name, it)| add_fields(format!("{pointer}/{name}"), it, all))
+        }
+        Value::Array(it) => {
+            (0..).zip(it).for_each(|(at, it)| add_fields(format!("{pointer}/{at}"), it, all))
+        }
+        Value::Null => {}
+        Value::String(text) => all.push((pointer, text.clone())),
+        other => all.push((pointer, other.to_string())),
+    }
+}
+
+/// Returns a delivery and its reads, each as an item and its value.
+fn delivery((holder, is_certain): &(Holder, bool)) -> Vec<(String, String)> {
+    let Holder { member, node, agreement, given_ms, destroyed_ms, replaced, readers, .. } = holder;
+    let replaced = replaced.map(|it| {
+        format!("versions before {}: {}", it.before, it.destroyed_ms.map_or("not yet".into(), time))
+    });
+    let erased = destroyed_ms.map(time).or(replaced).map(|it| format!("; erased: {it}"));
+    let given = format!("{member}, node {node}, under {agreement}, {}", time(*given_ms));
+    let (item, value) = match is_certain {
+        true => ("last delivered to", given),
+        false => ("possibly delivered earlier to", format!("{member}, node {node}")),
+    };
+    let mut facts = vec![(item.into(), value + &erased.unwrap_or_default())];
+    for reader in readers {
+        let (reads, until) = (&reader.reads, time(reader.until_ms));
+        let roles = Vec::from_iter(reads.roles.iter().map(|it| it.name())).join(", ");
+        let by = if reads.is_training() { "model training" } else { &roles };
+        let purposes = Vec::from_iter(reads.purposes.iter().map(|it| it.name())).join(", ");
+        let why = if purposes.is_empty() { "none agreed" } else { &purposes };
+        let read = format!(
+            "{member}, by {by}, for {why}: {} x {}, before {until}",
+            reads.count, reads.content
+        );
+        facts.push(("read at".into(), read));
+    }
+    facts
+}

@@ -1,0 +1,146 @@
+//! Whether a holder of a record received given fields of one version.
+//!
+//! A node keeps only its last delivery to each holder. It infers the earlier ones from the agreements, and then cannot be certain.
+
+use std::ops::Range;
+
+use precinto_api::Holder;
+use precinto_protocol::agreements::{Agreement, RecordRef};
+
+/// Fields of a version of an own record.
+pub(super) struct Fields<'a> {
+    pub(super) record: &'a RecordRef,
+    pub(super) version: u32,
+    /// From the version's filing to its replacement, in ledger time.
+    pub(super) current_ms: Range<u64>,
+    /// JSON pointers.
+    pub(super) places: &'a [String],
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Received {
+    No,
+    Possibly,
+    Yes,
+}
+
+impl Fields<'_> {
+    /// `delivered` is the number of the version that the holder last received, if that is known.
+    pub(super) fn received(
+        &self,
+        agreements: &[Agreement],
+        holder: &Holder,
+        delivered: Option<u32>,
+    ) -> Received {
+        let shares = |it: &&Agreement| {
+            let mut shares =
+                it.terms.shares.iter().filter(|it| it.record_type == self.record.record_type);
+            shares.any(|share| self.places.iter().any(|it| !share.withholds(it)))
+        };
+        let mut sharing = agreements.iter().filter(shares);
+        if delivered == Some(self.version) && sharing.clone().any(|it| it.id == holder.agreement) {
+            return Received::Yes;
+        }
+        // An erased version may have had the same fields.
+        let has_erased = holder.replaced.is_some();
+        if !has_erased && delivered.is_some_and(|it| it < self.version) {
+            return Received::No;
+        }
+        let from_ms = if has_erased { 0 } else { self.current_ms.start };
+        let pair = [&*self.record.owner, &holder.member];
+        match sharing.any(|it| applied(agreements, it, pair, from_ms..self.current_ms.end)) {
+            true => Received::Possibly,
+            false => Received::No,
+        }
+    }
+}
+
+/// Whether an agreement between two members began before the end of a period, and had not ended at its start.
+fn applied(all: &[Agreement], agreement: &Agreement, pair: [&str; 2], period: Range<u64>) -> bool {
+    let began_ms = |it: &Agreement| {
+        let [one, other] = pair.map(|member| it.party(member)?.signed_ms);
+        Some(one?.max(other?).max(it.terms.valid_from.start_ms()))
+    };
+    let successors = all.iter().filter(|it| it.terms.replaces.as_ref() == Some(&agreement.id));
+    let left = pair.into_iter().filter_map(|it| agreement.party(it)?.left_ms);
+    let expiry = agreement.terms.valid_until.map(|it| it.end_ms());
+    let mut ends = left.chain(expiry).chain(successors.filter_map(began_ms));
+    began_ms(agreement).is_some_and(|it| it < period.end) && ends.all(|it| it > period.start)
+}
+
+#[cfg(test)]
+mod tests {
+    use precinto_api::ReplacedErasure;
+    use precinto_protocol::{
+        aeo::Date,
+        agreements::{Party, Share, Terms},
+        commitment::RecordType::ControlResult,
+        records::RecordId,
+    };
+
+    use super::*;
+
+    fn agreement(id: &str, signed_ms: u64, withheld: &[&str], replaces: Option<&str>) -> Agreement {
+        let share = Share {
+            record_type: ControlResult,
+            withheld: withheld.iter().map(|it| (*it).into()).collect(),
+            chapters: vec![],
+            categories: vec![],
+            aeo_types: vec![],
+            aeo_roles: vec![],
+        };
+        let terms = Terms {
+            shares: vec![share],
+            purposes: vec![],
+            valid_from: Date(0),
+            valid_until: None,
+            text: None,
+            keep_days: None,
+            replaces: replaces.map(Into::into),
+            onward: None,
+            two_persons: None,
+        };
+        let party =
+            |member: &str| Party { signed_ms: Some(signed_ms), ..Party::new(member.into()) };
+        Agreement { id: id.into(), terms, parties: ["br", "uy"].map(party).into() }
+    }
+
+    #[test]
+    fn a_holder_is_ruled_out_only_by_the_versions_and_the_agreements() {
+        let agreements = [
+            agreement("whole", 10, &[], None),
+            agreement("part", 20, &["/operators"], Some("whole")),
+        ];
+        let record =
+            RecordRef { owner: "uy".into(), record_type: ControlResult, id: RecordId([1; 16]) };
+        let erasure = ReplacedErasure { before: 2, ordered_ms: 40, destroyed_ms: None };
+        let (hidden, shown) = ("/operators/0/value", "/author/remarks");
+        // The holder last received version 2, under the agreement that withholds the operators.
+        for (version, current_ms, place, replaced, expected) in [
+            (2, 25..u64::MAX, shown, None, Received::Yes),
+            (2, 25..u64::MAX, hidden, None, Received::No),
+            (2, 25..u64::MAX, hidden, Some(erasure), Received::Possibly),
+            (2, 15..u64::MAX, hidden, None, Received::Possibly),
+            (3, 35..u64::MAX, shown, None, Received::No),
+            (1, 5..8, shown, None, Received::No),
+            (1, 5..25, hidden, None, Received::Possibly),
+        ] {
+            let holder = Holder {
+                member: "br".into(),
+                node: 2,
+                agreement: "part".into(),
+                given_ms: 30,
+                verified: true,
+                destroyed_ms: None,
+                replaced,
+                readers: vec![],
+            };
+            let fields = Fields { record: &record, version, current_ms, places: &[place.into()] };
+            assert_eq!(
+                fields.received(&agreements, &holder, Some(2)),
+                expected,
+                "{version} {place}"
+            );
+        }
+    }
+}
