@@ -24,14 +24,12 @@ story("an extract and a checked list can be filed, and verified later", async ({
   const page = await open("br-rfb", "officer", `/operators/uy-dna/${number}?on=2026-01-02`);
   const fact = (label: string) => page.locator(`dt:text-is("${label}") + dd`).innerText();
 
-  await step("the sheet has its times, its network, its limits and numbered codes", async () => {
+  await step("the sheet has its times, its limits and numbered codes", async () => {
     await see(page, /Not covered by the signatures: .*name/);
-    const { channel } = await (await page.request.get("/v1/trust")).json();
     const controls = page.getByRole("region", { name: "Controls of this operator" });
     await controls.waitFor();
     await page.emulateMedia({ media: "print" });
     assert(await controls.isHidden(), "the sheet has no control results");
-    assert.equal(await fact("Network fingerprint"), channel);
     assert.equal(await fact("Status on (UTC)"), "2 Jan 2026");
     assert.match(await fact("Ledger as of (signed time)"), /\d\d:\d\d UTC$/);
     assert.match(await fact("Not proven"), /name.*eligibility/);

@@ -101,7 +101,7 @@ story("each guide's page shows what the guide promises", async ({ open, step }) 
   await guide("verify-proof", brazil, "/audit", async () => {
     const drop = brazil.getByRole("group", { name: "Proof file or exported record" });
     await drop.locator("input").setInputFiles(file("UY-OEA-0060.precinto", proof));
-    for (const text of ["Pesquera Guayacán Boreal", "Network fingerprint"]) await see(brazil, text);
+    for (const text of ["Pesquera Guayacán Boreal", "Trust fingerprint"]) await see(brazil, text);
   });
 
   await step("write-report", async () => {

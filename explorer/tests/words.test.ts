@@ -29,7 +29,7 @@ story("an officer's pages use plain words and local days", async ({ open, step }
     await press(page, /Verified in this browser/);
     await isPlain(page, "Download the proof");
     await page.getByRole("dialog").getByText("Technical details").click();
-    await see(page, "Network fingerprint");
+    await see(page, "Trust fingerprint");
     await page.goto("/documents");
     await isPlain(page, "Export all matching rows");
     await first("/documents/");

@@ -1,6 +1,6 @@
 /** The printed form of a seal: what was checked and when, how to verify it, and the proof as QR codes. */
 import { sha256 } from "@noble/hashes/sha2";
-import { type Proven, shorten, toHex, toQrText, toQrTexts, type Trust } from "precinto";
+import { type Proven, shorten, toHex, toQrText, toQrTexts } from "precinto";
 import { type ReactElement, useEffect, useMemo } from "react";
 import { createPortal } from "react-dom";
 import { encode } from "uqr";
@@ -61,7 +61,6 @@ export function QrCodes({ proof }: { proof: Uint8Array }): ReactElement {
 interface ExtractProps {
   bytes: Uint8Array<ArrayBuffer>;
   proven: Proven;
-  trust: Trust;
   /** When this browser verified the proof. */
   checkedMs: number;
   /** Name of the proof's download. */
@@ -73,7 +72,7 @@ interface ExtractProps {
 
 /** Prints the facts of the check below the seal, and the proof at the end of the page. */
 export function Extract(props: ExtractProps): ReactElement {
-  const { bytes, proven, trust, checkedMs, file, covers, limits, aboutMs } = props;
+  const { bytes, proven, checkedMs, file, covers, limits, aboutMs } = props;
   const [t, c, format, members] = [useText("proof"), useText("common"), useFormat(), useMembers()];
   const count = useMemo(() => codesOf(bytes).texts.length, [bytes]);
   useEffect(() => {
@@ -119,7 +118,6 @@ export function Extract(props: ExtractProps): ReactElement {
             [t("checkedAt"), <Time at={checkedMs} />],
             [t("provenAt"), time],
             [t("signers"), format.list(proven.signedBy.map((it) => members.name(it.member)))],
-            [t("fingerprint"), <Hash value={toHex(trust.channel)} whole />],
           ]}
         />
         {proven.epoch > 0n && <p>{t("recovered", { epoch: Number(proven.epoch) })}</p>}

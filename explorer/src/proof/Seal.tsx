@@ -101,14 +101,7 @@ export function Seal(props: SealProps): ReactElement {
             {!query.isPending && <small>{t(data ? "verified" : "why")}</small>}
           </span>
         </button>
-        {data && pinned && (
-          <Extract
-            {...data}
-            {...{ covers, limits, aboutMs, file }}
-            trust={pinned.trust}
-            checkedMs={query.dataUpdatedAt}
-          />
-        )}
+        {data && <Extract {...data} {...{ covers, limits, aboutMs, file }} checkedMs={query.dataUpdatedAt} />}
         {open && (
           <Dialog title={`${t("proof")}: ${summary}`} onClose={() => setOpen(false)}>
             {error && <Refusal error={error} retry={query.refetch} />}

@@ -1,5 +1,5 @@
-/** The fingerprints of a trust file, and the download of the one that this browser keeps current. */
-import { toHex, type Trust, trustFingerprint } from "precinto";
+/** The fingerprint of a trust file, and the download of the one that this browser keeps current. */
+import { type Trust, trustFingerprint } from "precinto";
 import type { ReactElement, ReactNode } from "react";
 import { useText } from "../text";
 import { Button } from "../ui/fields";
@@ -10,19 +10,14 @@ import { pinnedTrust } from "./trust";
 /** Returns items for `Facts`. */
 export function useFingerprints(trust: Trust | undefined): [string, ReactNode][] {
   const t = useText("proof");
-  return [
-    [t("fingerprint"), trust && <Hash value={toHex(trust.channel)} whole />],
-    [
-      t("trustFingerprint"),
-      trust?.seals && (
-        <>
-          <Hash value={trustFingerprint(trust)} whole />
-          <br />
-          <small>{t("compareTrust", { version: trust.seals.length + 1 })}</small>
-        </>
-      ),
-    ],
-  ];
+  const value = trust && (
+    <>
+      <Hash value={trustFingerprint(trust)} whole />
+      <br />
+      <small>{t("compareTrust")}</small>
+    </>
+  );
+  return [[t("trustFingerprint"), value]];
 }
 
 export function DownloadTrust(): ReactElement {

@@ -65,7 +65,7 @@ export function description(
     ...(it.problem ? [problem(w, it.problem)] : []),
     ...(it.asks.effectiveMs !== undefined || it.asksScope ? [form(w, it, ask)] : []),
     sections,
-    element("section.limits", ...limits(w, it.limits), facts([...it.fingerprints, ...fingerprints])),
+    element("section.limits", ...limits(w, it.limits), facts(fingerprints)),
   );
 }
 

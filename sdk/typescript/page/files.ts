@@ -1,6 +1,7 @@
 /** The chosen files: their paths, their digests and their results. */
 import { sha256 } from "../src/bytes.js";
-import { type Checked, checkFile, MAX_LIST_BYTES, toHex, type Trust } from "../src/index.js";
+import { type Checked, checkFile, MAX_LIST_BYTES, type Proven, toHex, type Trust } from "../src/index.js";
+import type { Row } from "../src/rows.js";
 
 export const MAX_FILES = 5_000;
 const HASHED_AT_ONCE = 1024 * 1024;
@@ -15,6 +16,8 @@ export interface Item {
   /** SHA-256, in hex; empty if the file is unreadable, or larger than any proof. */
   digest: string;
   checked: Checked;
+  /** The verified bundles of a list, with their rows. */
+  parts?: { proven: Proven; rows: Row[] }[];
 }
 
 export const chosenOf = (file: File): Chosen => ({ path: file.webkitRelativePath || file.name, file });
@@ -82,9 +85,11 @@ export async function checkAll(
   const onProgress = (done: number, total: number): void =>
     report((items.length + done / total) / chosen.length);
   for (const { path, file } of chosen) {
-    const checked = await checkFile(file, trust, { signal, onProgress });
+    const parts: Item["parts"] = [];
+    const onPart = (proven: Proven, rows: Row[]): void => void parts.push({ proven, rows });
+    const checked = await checkFile(file, trust, { signal, onProgress, onPart });
     // `checked` has the cause if the file is unreadable.
-    items.push({ path, checked, digest: await digestOf(file).catch(() => "") });
+    items.push({ path, checked, parts, digest: await digestOf(file).catch(() => "") });
     signal.throwIfAborted();
     onProgress(0, 1);
   }

@@ -9,17 +9,18 @@ import {
   newestSigners,
   readTrust,
   Refused,
-  toHex,
   type Trust,
   trustFingerprint,
   Words,
 } from "../src/index.js";
 import { unlessRefused } from "../src/refused.js";
+import { signerSetHash } from "../src/signers.js";
 import { description, facts, problem } from "./description.js";
 import { element } from "./dom.js";
 import { addDirectory, checkAll, type Chosen, chosenOf, type Item, MAX_FILES } from "./files.js";
 import { formerMembers, type Member, memberNames, readNames } from "./members.js";
-import { report } from "./report.js";
+import { notesOf } from "./notes.js";
+import { report, summary } from "./report.js";
 
 /** The files of `src/locales/` by language tag. `build.ts` inserts them. */
 declare const LOCALES: Record<string, Messages> & { en: Messages };
@@ -94,8 +95,14 @@ async function check(signal: AbortSignal): Promise<void> {
   }
   const all = (): void =>
     showResult((w) => [report(w, { items, trust, checkedMs, network: network(w) }, one)]);
-  const one = ({ path, digest, checked }: Item): void =>
+  function cutOff(w: Words, item: Item): HTMLElement[] {
+    const list = item.checked.result === "verified" && item.checked.list;
+    const text = list && list.knownMs < list.timeMs && summary(w, item, notesOf([item], trust, w));
+    return text ? [element("p.problem", text)] : [];
+  }
+  const one = (item: Item, { path, digest, checked } = item): void =>
     showResult((w) => [
+      ...cutOff(w, item),
       ...(items.length > 1 ? [Object.assign(element("button", w.t("report.back")), { onclick: all })] : []),
       description(w, (asked) => describe(checked, trust, w, asked), [
         ...factsOf([w.t("file"), inert(path)], ["SHA-256", code(digest)]),
@@ -111,24 +118,24 @@ function useTrust(files: Uint8Array[]): { trust: Trust; network: (w: Words) => F
   try {
     const main = files.find((it) => !readNames(it)) ?? (files[0] as Uint8Array);
     const trust = readTrust(main);
-    const { version, signers } = newestSigners(trust);
+    const { signers } = newestSigners(trust);
     const genesis = files.find((it) => equal(tagged("precinto/genesis", it), trust.channel));
     if (files.length > 2 || files.some((it) => it !== main && it !== genesis)) {
       throw new Refused("trust", "choose one trust file, the genesis of its network, or both");
+    }
+    if (genesis && !equal(signerSetHash(readTrust(genesis).signers), signerSetHash(trust.signers))) {
+      throw new Refused("trust", "the trust file has other keys than the genesis");
     }
     const names = genesis && readNames(genesis);
     members = names?.founders ?? [];
     const ids = [...new Set(signers.map((it) => it.member))].sort();
     show(trustState, (w) => {
-      const values = { version, members: w.list(ids.map((id) => w.member(id))) };
-      return [element("p.hint", w.t(trust.seals ? "signerSet" : "founders", values))];
+      const values = { members: w.list(ids.map((id) => w.member(id))) };
+      const hint = w.t(trust.seals ? "signerSet" : "founders", values);
+      return [element("p.hint", names ? hint : `${hint} ${w.t("addGenesis")}`)];
     });
     const network = (w: Words): Fact[] =>
-      factsOf(
-        [w.t("network"), names?.network],
-        [w.t("fingerprint"), code(toHex(trust.channel))],
-        [w.t("trustFingerprint"), main !== genesis ? code(trustFingerprint(trust)) : null],
-      );
+      factsOf([w.t("network"), names?.network], [w.t("trustFingerprint"), code(trustFingerprint(trust))]);
     return { trust, network };
   } catch (error) {
     if (!(error instanceof Refused)) throw error;

@@ -1,83 +1,95 @@
-/** What the verified files of a set show about each other: corrections, withdrawals, ended documents and changed answers. */
-import { inert } from "../src/describe/model.js";
-import { fateOf, recordsOf, type ShownRecord } from "../src/describe/records.js";
-import type { Authorization, RecordVersion, Trust, Words } from "../src/index.js";
-import { authorizationsOf } from "../src/question.js";
+/** The rule for overtaken files: each question is asked again with the newest signed data of all files. */
+import { toHex } from "../src/bytes.js";
+import { oneLine, sectionsOf } from "../src/describe/index.js";
+import { rowAnswer } from "../src/describe/list.js";
+import { inert, joined } from "../src/describe/model.js";
+import { fateOf, recordsOf } from "../src/describe/records.js";
+import {
+  benefits,
+  type Exported,
+  type Proven,
+  type ProvenListing,
+  type ProvenRow,
+  type Trust,
+  type Words,
+} from "../src/index.js";
+import { rowDecider } from "../src/rows.js";
+import { stateKey } from "../src/state.js";
 import type { Item } from "./files.js";
+import { listingsOf, Newest, operatorKey } from "./newest.js";
 
-const recordKey = ({ type, version }: ShownRecord): string => `${type} ${version.id} ${version.member}`;
-const numberKey = (issuer: string, number: string): string => JSON.stringify([issuer, number]);
+/** For each question of a file, or each entry of a list: the note on its changed answer, or else null. */
+export type Notes = Map<Item, (string | null)[]>;
 
-export function notesOf(items: Item[], trust: Trust, w: Words): Map<Item, string[]> {
-  const verified = items.flatMap((item) => {
+/** Identifies the content of a listing. A record log only grows. */
+const contentOf = ({ records }: ProvenListing): string =>
+  records.map((it) => `${toHex(it.key)} ${it.value ? toHex(it.value) : it.entries?.length}`).join();
+
+export function notesOf(items: Item[], trust: Trust, w: Words): Notes {
+  const partsOf = ({ checked, parts = [] }: Item): NonNullable<Item["parts"]> =>
+    checked.result !== "verified" ? [] : checked.proven ? [{ proven: checked.proven, rows: [] }] : parts;
+  const bundles = items.flatMap((it) =>
+    partsOf(it).map(({ proven }) => ({ proven, file: inert(it.path) })),
+  );
+  const newest = new Newest(bundles, trust);
+  const aeo = trust.contracts.get("aeo");
+
+  function notes(item: Item): (string | null)[] {
     const { checked } = item;
     if (checked.result !== "verified") return [];
-    const { proven, exported, list } = checked;
-    const records = proven ? recordsOf(proven, exported, trust) : [];
-    const documents =
-      proven?.claims.flatMap((it) => (it.kind === "listing" && it.documents?.found) || []) ?? [];
-    return {
-      item,
-      file: inert(item.path),
-      proven,
-      list,
-      records,
-      documents,
-      timeMs: (proven ?? list).timeMs,
-    };
-  });
-  // The newest proof of each record and authorization comes last, and stays.
-  verified.sort((a, b) => Number(a.timeMs - b.timeMs));
-  const versions = new Map<string, { newest: RecordVersion; file: string }>();
-  const histories = new Map<string, { newest: Authorization; file: string; timeMs: bigint }>();
-  const ended = new Map<string, { status: string; file: string }>();
-  for (const { file, proven, records, documents, timeMs } of verified) {
-    for (const { digest, status } of documents) {
-      if (status !== "valid") ended.set(digest, { status: w.t(`document.${status}`), file });
-    }
-    for (const it of records)
-      versions.set(recordKey(it), { newest: it.versions.at(-1) ?? it.version, file });
-    for (const newest of proven ? authorizationsOf(proven) : []) {
-      histories.set(numberKey(newest.member, newest.number), { newest, file, timeMs });
-    }
-  }
-
-  return new Map(
-    verified.map(({ item, proven, list, records, documents, timeMs }) => {
-      const notes = records.flatMap((it) => {
-        const later = versions.get(recordKey(it));
-        const fate = later && fateOf(it.version, later.newest);
-        const isKnown = fate === fateOf(it.version, it.versions.at(-1) ?? it.version);
-        return later && fate && !isKnown ? w.t(`note.${fate}`, { file: later.file }) : [];
+    const { list, exported } = checked;
+    let index = 0;
+    return partsOf(item).flatMap(({ proven: own, rows }) => {
+      const known = new Set(["", ...listingsOf(own).map(contentOf)]);
+      function note(before: string, prefixes: Uint8Array[], ask: (it: Proven) => string): string | null {
+        const { proven, files } = newest.refreshed(own, prefixes);
+        const answer = ask(proven);
+        const newer = new Set([...files].filter(([it]) => !known.has(contentOf(it))).map((it) => it[1]));
+        const values = { answer, files: w.list(newer) };
+        return answer === before ? null : w.t(newer.size > 0 ? "note.changed" : "note.cutOff", values);
+      }
+      if (!list) {
+        const ask = (it: Proven): string => answerLine(w, own, it, exported, trust);
+        // The proof of a status omits the aliases of an identifier that has none.
+        const subject = own.question?.subject;
+        const aliases = subject && "tag" in subject ? [operatorKey(trust, "i", subject.tag)] : [];
+        return note(ask(own), [...listingsOf(own).map((it) => it.prefix), ...aliases], ask);
+      }
+      return rows.map((row) => {
+        const tags = row.subjects.flatMap(({ tag }) => [
+          operatorKey(trust, "h", tag),
+          operatorKey(trust, "i", tag),
+        ]);
+        const ask = (it: Proven): string =>
+          rowAnswer(w, rowDecider(it, { ...list, knownMs: it.timeMs }, aeo, false)(row));
+        return note(rowAnswer(w, list.rows[index++] as ProvenRow), [...tags, stateKey(aeo ?? 0, "m")], ask);
       });
-      // An end is final, so a proof that lacks the end is the older proof.
-      for (const { digest, status } of documents) {
-        const later = status === "valid" && ended.get(digest);
-        if (later) notes.push(w.t("note.ended", later));
-      }
-      const { effectiveMs, knownMs } = list ?? proven?.question ?? { effectiveMs: timeMs, knownMs: timeMs };
-      const answered = proven
-        ? (proven.answer ? [proven.answer.authorization] : authorizationsOf(proven)).map(
-            (it) =>
-              it && {
-                issuer: it.member,
-                number: it.number,
-                standing: it.standing(effectiveMs, knownMs)?.standing,
-              },
-          )
-        : (list?.rows.map((it) => it.authorization) ?? []);
-      for (const it of answered) {
-        const later = it && histories.get(numberKey(it.issuer, it.number));
-        const now =
-          later && later.timeMs > timeMs && later.newest.standing(effectiveMs, later.timeMs)?.standing;
-        if (!it || !later || !now || now === it.standing) continue;
-        notes.push(
-          w.t("note.changed", { file: later.file, number: it.number, status: w.t(`standing.${now}`) }),
-        );
-      }
-      return [item, [...new Set(notes)]];
-    }),
+    });
+  }
+  return new Map(items.map((it) => [it, notes(it)]));
+}
+
+/** Answers the question of the proof `own` from the listings of `data`. */
+function answerLine(
+  w: Words,
+  own: Proven,
+  data: Proven,
+  exported: Exported | undefined,
+  trust: Trust,
+): string {
+  const { effectiveMs = own.timeMs, knownMs = own.timeMs, subject } = own.question ?? {};
+  const times = { effectiveMs, knownMs: data === own ? knownMs : data.timeMs };
+  if (subject) return oneLine(w, data, { subject, ...times });
+  const now = recordsOf(data, exported, trust);
+  const fates = recordsOf(own, exported, trust).map(({ version }, at) => {
+    return w.t(fateOf(version, now[at]?.versions.at(-1) ?? version) ?? "notarized");
+  });
+  const claims = listingsOf(data).filter((it) => !it.versions);
+  const sections = sectionsOf(w, { ...data, claims, disclosed: null }, undefined, trust, times).all;
+  const reasons = benefits(data, times).flatMap((it) =>
+    it.reason === "due" ? [] : w.t(`reason.${it.reason}`),
   );
+  return joined([...fates, ...sections.map((it) => it.verdict?.text), ...reasons], "; ");
 }
 
 /** What needs the reader's attention, the most urgent first. */
@@ -86,11 +98,11 @@ const FINDINGS = ["refused", "other-network", "not-checked", "overtaken"] as con
 /** Returns the files of each finding that occurs, and then the other files. Each group is sorted by path. */
 export function grouped(
   items: Item[],
-  notes: Map<Item, string[]>,
+  notes: Notes,
 ): { findings: [(typeof FINDINGS)[number], Item[]][]; others: Item[] } {
   const sorted = [...items].sort((a, b) => (a.path < b.path ? -1 : 1));
   const of = (finding: string): Item[] =>
-    sorted.filter((it) => (notes.get(it)?.length ? "overtaken" : it.checked.result) === finding);
+    sorted.filter((it) => (notes.get(it)?.some(Boolean) ? "overtaken" : it.checked.result) === finding);
   return {
     findings: FINDINGS.flatMap((it) => (of(it).length > 0 ? [[it, of(it)]] : [])),
     others: of("verified"),

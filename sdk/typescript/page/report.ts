@@ -1,11 +1,11 @@
 /** The working paper: who checked which files, when, against which network, and with which results. */
 import { inert, joined } from "../src/describe/model.js";
-import { type Cell, describe, type Fact, type Trust, type Words } from "../src/index.js";
+import { type Cell, describe, type Description, type Fact, type Trust, type Words } from "../src/index.js";
 import type { ProvenHead } from "../src/list.js";
 import { cell, facts, limits, titled } from "./description.js";
 import { element } from "./dom.js";
 import type { Item } from "./files.js";
-import { grouped, notesOf } from "./notes.js";
+import { grouped, type Notes, notesOf } from "./notes.js";
 
 /** `build.ts` inserts the package's version. */
 declare const VERSION: string;
@@ -35,7 +35,7 @@ export interface Run {
   items: Item[];
   trust: Trust;
   checkedMs: bigint;
-  /** The network's name and fingerprints. */
+  /** The network's name, and the trust fingerprint. */
   network: Fact[];
 }
 
@@ -55,7 +55,7 @@ export function report(
   ];
   const named = flagged.map((it) => {
     const { result } = it.checked;
-    const why = result === "verified" ? joined(notes.get(it) ?? [], " ") : w.t(`result.${result}`);
+    const why = result === "verified" ? summary(w, it, notes) : w.t(`result.${result}`);
     return element("li", element("strong", inert(it.path)), ` – ${why}`);
   });
   const print = Object.assign(element("button", w.t("report.print")), { onclick: () => window.print() });
@@ -78,7 +78,7 @@ export function report(
       ...network,
     ]),
     element("p", print),
-    table(w, [...flagged, ...others], (it) => row(w, it, trust, notes.get(it) ?? [], open)),
+    table(w, rows(w, [...flagged, ...others], trust, notes, open)),
     element(
       "section.limits",
       ...limits(
@@ -89,19 +89,50 @@ export function report(
   );
 }
 
+/** Says how the newest data changes a file's answers; empty if it does not. */
+export function summary(w: Words, item: Item, notes: Notes): string {
+  const all = notes.get(item)?.filter(Boolean) ?? [];
+  return item.checked.kind === "list" && all.length > 0
+    ? w.t("note.entries", { count: w.count(all.length) })
+    : joined(all, " ");
+}
+
+/** Yields a row for each file, and after a list a row for each entry. */
+function* rows(
+  w: Words,
+  items: Item[],
+  trust: Trust,
+  notes: Notes,
+  open: (item: Item) => void,
+): Generator<HTMLElement> {
+  for (const item of items) {
+    const it = describe(item.checked, trust, w);
+    yield row(w, item, it, summary(w, item, notes), open);
+    const entries = item.checked.kind === "list" ? (it.sections[0]?.table?.rows ?? []) : [];
+    for (const [at, [entry, answer, subject, tie]] of entries.entries()) {
+      const note = notes.get(item)?.[at];
+      const cells = [entry, tie, subject, { text: note ?? "", tone: "suspended" as const }, answer];
+      yield element(
+        "tbody",
+        element("tr", ...cells.map((value) => titled("", ...cell(value ?? { text: "" })))),
+      );
+    }
+  }
+}
+
 /** Adds the rows in steps, so that the page takes input meanwhile. Printing adds all that remain. */
-function table(w: Words, items: Item[], rowOf: (item: Item) => HTMLElement): HTMLElement {
+function table(w: Words, remaining: Generator<HTMLElement>): HTMLElement {
   const made = element(
     "table",
     element("thead", element("tr", ...COLUMNS.map((it) => element("th", w.t(it))))),
   );
-  const remaining = [...items];
-  const add = (count: number): void => made.append(...remaining.splice(0, count).map(rowOf));
-  function step(): void {
-    add(ROWS_AT_ONCE);
-    if (remaining.length > 0) setTimeout(() => made.isConnected && step());
+  function step(count = ROWS_AT_ONCE): void {
+    for (let next = remaining.next(); !next.done; next = remaining.next()) {
+      made.append(next.value);
+      if (--count === 0) return void setTimeout(() => made.isConnected && step());
+    }
   }
-  window.onbeforeprint = () => add(remaining.length);
+  window.onbeforeprint = () => step(Infinity);
   step();
   return made;
 }
@@ -123,9 +154,8 @@ function signatures(w: Words, { signedBy, height, timeMs }: ProvenHead): string 
   return joined([`${w.t("signer")} ${members}`, `${w.t("block")} ${w.count(height)}`, w.time(timeMs)]);
 }
 
-function row(w: Words, item: Item, trust: Trust, notes: string[], open: (item: Item) => void): HTMLElement {
+function row(w: Words, item: Item, it: Description, note: string, open: (item: Item) => void): HTMLElement {
   const { path, digest, checked } = item;
-  const it = describe(checked, trust, w);
   const name = Object.assign(element("button", inert(path)), { onclick: () => open(item) });
   const result = w.t(`result.${checked.result}`);
   const head = checked.result === "verified" && (checked.proven ?? checked.list);
@@ -139,7 +169,7 @@ function row(w: Words, item: Item, trust: Trust, notes: string[], open: (item: I
     titled(head || at === 0 ? w.t(COLUMNS[at + 1] ?? "file") : "", ...cell(value)),
   );
   if (!head) cells.at(-1)?.setAttribute("colspan", "3");
-  const remarks = [...notes.map((text) => element("strong.suspended", text)), ...it.notices];
+  const remarks = note ? [element("strong.suspended", note), ...it.notices] : it.notices;
   const below = titled(
     "",
     ...remarks.map((text) => element("div.notice", text)),

@@ -93,7 +93,13 @@ export function verify(file: Uint8Array, trust: Trust, options: { lookupKey?: Ui
     throw new Refused("unproven", "the question's recorded time is later than the proof");
   }
   if (lookupKey && "tag" in subject) checkTag(lookupKey, subject.tag, subject.identifier);
-  return { ...proven, question, answer: answerOf(proven, question, lookupKey !== undefined) };
+  const answer = answerOf(proven, question, lookupKey !== undefined);
+  const { authorization: of, tie } = answer;
+  const isOwn = "tag" in subject && of?.operator === subject.tag && tie !== "published" && !lookupKey;
+  if (isOwn && of.standing(question.effectiveMs, question.knownMs)?.terms.identifier) {
+    throw new Refused("unproven", "the question names another identifier than the authorization publishes");
+  }
+  return { ...proven, question, answer };
 }
 
 export function checkBundle(bundle: Bundle, details: Disclosure[], trust: Trust): Proven {

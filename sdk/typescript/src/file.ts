@@ -64,8 +64,8 @@ export async function checkFile(
       return { kind, result: "verified", ...verifyExported(text, trust) };
     }
     const proof = unscanned(bytes);
-    // A file with the name of a proof is a damaged proof.
-    if (kind === "unknown" && proof === bytes && !/\.precinto$/i.test(file.name ?? "")) {
+    // A file with the name of a proof is a damaged proof. macOS stores a file's attributes under the prefix "._".
+    if (kind === "unknown" && proof === bytes && !/^(?!\._).*\.precinto$/is.test(file.name ?? "")) {
       return { kind, result: "not-checked", cause: "unknown" };
     }
     kind = "proof";

@@ -37,6 +37,8 @@ export interface ListOptions {
   lookupKey?: Uint8Array;
   /** Called after each part of the file. */
   onProgress?: (done: number, total: number) => void;
+  /** Called with each verified part, for a report that asks its rows again. */
+  onPart?: (proven: Proven, rows: Row[]) => void;
   signal?: AbortSignal;
 }
 
@@ -53,7 +55,7 @@ export function isListProof(file: Uint8Array): boolean {
 export async function verifyList(
   file: Uint8Array,
   trust: Trust,
-  { lookupKey, onProgress, signal }: ListOptions = {},
+  { lookupKey, onProgress, onPart, signal }: ListOptions = {},
 ): Promise<ProvenList> {
   const pause = pacer(signal);
   const { body, hasDetails } = await readBody(file, pause);
@@ -75,6 +77,7 @@ export async function verifyList(
     rows.push(...part.map(rowDecider(proven, asked, trust.contracts.get("aeo"), lookupKey !== undefined)));
     head.removals.forEach((removal, member) => removals.set(member, removal));
     heads.push(head);
+    onPart?.(proven, part);
     onProgress?.(heads.length, total);
     await pause();
   }

@@ -136,6 +136,15 @@ export function checkListing(
   if (!proven) throw new Refused("unproven", `the listing of ${toHex(prefix)} does not match the state`);
   const records =
     "absence" in found ? [] : found.records.map(({ key, value, entries }) => ({ key, value, entries }));
+  return listingOf(prefix, records, contracts);
+}
+
+/** Interprets the records under a prefix. */
+export function listingOf(
+  prefix: Uint8Array,
+  records: StateRecord[],
+  contracts: ReadonlyMap<string, number>,
+): ProvenListing {
   const aeo = contracts.get("aeo");
   return {
     kind: "listing",

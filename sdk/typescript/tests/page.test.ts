@@ -9,7 +9,7 @@ import { chromium, type Page } from "playwright-core";
 import { toQrTexts } from "../src/index.js";
 import { changed } from "./forging.js";
 import { fileOf, lists, repeated, trustFile } from "./lists.js";
-import { type Bundle, bundle, chain, governance, governed, type Json } from "./vectors.js";
+import { type Bundle, bundle, chain, governance, governed, type Json, vectors } from "./vectors.js";
 
 const PAGE = new URL("../verify.html", import.meta.url).href;
 const BROWSERS = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
@@ -134,7 +134,7 @@ test("the page says what is proven, and what is refused", { skip, timeout: 300_0
       /^REVOKED Revoked since 6 Jan 2026, 00:00 UTC Subject UY-REVOKED, issued by uy-dna .* No question in this file/,
     );
 
-    assert.doesNotMatch(genuine, /Epoch/);
+    assert.doesNotMatch(genuine, /recovered|lookup tag|Log root/);
 
     await page.click("#result summary");
     await page.getByLabel("Status on (UTC)").fill("2026-01-04T12:00");
@@ -167,7 +167,7 @@ test("the page says what is proven, and what is refused", { skip, timeout: 300_0
 
     const recovered = governed(governance.accepted.find((it: Json) => it.proves.epoch === 1));
     await drop(page, recovered, recovered.bytes);
-    await page.getByText(/Epoch 1: .* just before a recovery may be missing/).waitFor();
+    await page.getByText(/recovered this network .* just before a recovery may be missing/).waitFor();
 
     for (const [name, text] of [
       ["a short proof", chain.trusts.current.fingerprint],
@@ -210,6 +210,19 @@ test("the page says what is proven, and what is refused", { skip, timeout: 300_0
     assert.match(await page.innerText("tbody tr"), /Not eligible/);
     assert.equal(await page.locator(".valid").count(), 0);
 
+    const set: Json[] = vectors("report").sets.find((it: Json[]) => it.some((file) => file.overtaken[1]));
+    await choose(page, "#trust", Buffer.from(JSON.stringify(vectors("report").trust)));
+    const named = (it: Json): Json => ({
+      name: it.name,
+      mimeType: "text/plain",
+      buffer: Buffer.from(it.file, "base64"),
+    });
+    await page.setInputFiles("#proof", set.map(named));
+    assert.match(
+      await answer(page, "overtaken by newer data"),
+      /Entries whose answer .* 2\. two .* the answer/,
+    );
+
     await checkReport(page);
     assert.deepEqual(complaints, []);
 
@@ -224,6 +237,20 @@ test("the page says what is proven, and what is refused", { skip, timeout: 300_0
     assert.equal(await spanish.getAttribute("html", "lang"), "fr");
     await choose(spanish, "#proof", revoked.bytes);
     assert.match(await answer(spanish, "AUTRE RÉSEAU"), /Il appartient à un autre réseau/);
+
+    const signers = governance.trust.signers.map((it: Json) => ({
+      ...it,
+      key: governance.trust.signers[0].key,
+    }));
+    await spanish.setInputFiles("#trust", [
+      { name: "genesis.cbor", mimeType: "text/plain", buffer: Buffer.from(governance.genesis, "base64") },
+      {
+        name: "trust.json",
+        mimeType: "text/plain",
+        buffer: Buffer.from(JSON.stringify({ ...governance.trust, signers })),
+      },
+    ]);
+    await spanish.getByText("the trust file has other keys than the genesis").waitFor();
   } finally {
     await browser.close();
   }

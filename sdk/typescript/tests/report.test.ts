@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import type { Item } from "../page/files.js";
+import { checkAll, chosenOf, type Item } from "../page/files.js";
 import { grouped, notesOf } from "../page/notes.js";
 import { encode } from "../src/cbor.js";
 import { transaction } from "../src/describe/records.js";
 import { answerOf, type Question } from "../src/question.js";
-import { type Checked, describe, verify, Words } from "../src/index.js";
+import { type Checked, describe, readTrust, verify, Words } from "../src/index.js";
 import { documents } from "../src/issued.js";
 import { stateKey } from "../src/state.js";
 import { bundle, hex, type Json, vectors } from "./vectors.js";
@@ -17,10 +17,10 @@ const { bytes, trust } = bundle("no authorization");
 const base = verify(bytes, trust);
 const { document: digest, day } = vectors("documents");
 const DAY_MS = 86_400_000n;
-const [ISSUE, REVOKE, VALID, REVOKED, LOST] = [0, 1, 0, 1, 3];
+const [ISSUE, REVOKE, VALID, REVOKED, FRAUD, LOST] = [0, 1, 0, 1, 2, 3];
 
 /** A proof of a document that was issued and, a day later, revoked, with the first `count` of these changes. */
-function proofOf(path: string, count: number): Item {
+function proofOf(path: string, count: number, reason = LOST): Item {
   const issuedMs = BigInt(day) * DAY_MS;
   const document = (status: number): Json[] => [
     hex(digest),
@@ -35,7 +35,7 @@ function proofOf(path: string, count: number): Item {
   ];
   const changes = [
     [ISSUE, document(VALID)],
-    [REVOKE, [...document(REVOKED), LOST]],
+    [REVOKE, [...document(REVOKED), reason]],
   ].slice(0, count);
   const entries = changes.map((it: Json, at) => ({
     height: 1n,
@@ -53,7 +53,7 @@ function proofOf(path: string, count: number): Item {
     knownMs: timeMs,
     subject: { kind: "document", digest },
   };
-  const proven = { ...base, claims, timeMs, question };
+  const proven = { ...base, claims, height: BigInt(count), timeMs, question };
   const checked = {
     result: "verified",
     kind: "proof",
@@ -62,13 +62,13 @@ function proofOf(path: string, count: number): Item {
   return { path, digest: "", checked: checked as Checked };
 }
 
-test("a newer proof overtakes the proof of a document that has ended, and worse findings come first", () => {
+test("a newer proof overtakes the proof of a forged document, and worse findings come first", () => {
   const failed = (path: string, result: string): Item => ({
     path,
     digest: "",
     checked: { result } as Checked,
   });
-  const [newer, older] = [proofOf("a", 2), proofOf("b", 1)];
+  const [newer, older] = [proofOf("a", 2, FRAUD), proofOf("b", 1)];
   const items = [
     newer,
     older,
@@ -76,14 +76,31 @@ test("a newer proof overtakes the proof of a document that has ended, and worse 
     failed("d", "other-network"),
     failed("e", "refused"),
   ];
-  const notes = notesOf(items, trust, w);
-  assert.deepEqual(notes.get(older), ["The newer proof a shows that this document has ended: Revoked."]);
+  const notes = notesOf(items, { ...trust, contracts: new Map([["documents", 6]]) }, w);
+  assert.deepEqual(notes.get(older), ["With the newer data in a, the answer is: REVOKED"]);
   const { findings, others } = grouped(items, notes);
   assert.deepEqual(
     findings.map(([finding, files]) => `${finding} ${files.map((it) => it.path)}`),
     ["refused e", "other-network d", "not-checked c", "overtaken b"],
   );
   assert.deepEqual(others, [newer]);
+});
+
+test("a report marks exactly the answers that newer data changes", async () => {
+  const { trust: file, sets } = vectors("report");
+  const trust = readTrust(Buffer.from(JSON.stringify(file)));
+  for (const set of sets) {
+    const chosen = set.map((it: Json) => chosenOf(new File([Buffer.from(it.file, "base64")], it.name)));
+    const items = await checkAll(chosen, trust, new AbortController().signal, () => {});
+    const notes = notesOf(items, trust, w);
+    assert.deepEqual(
+      items.map((it) => [
+        notes.get(it)?.map(Boolean),
+        describe(it.checked, trust, w).question.includes("recorded by"),
+      ]),
+      set.map((it: Json) => [it.overtaken, it.cut_off]),
+    );
+  }
 });
 
 test("a later revocation is shown with its reason", () => {

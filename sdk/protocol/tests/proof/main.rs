@@ -14,6 +14,7 @@ mod kept;
 mod lists;
 mod questions;
 mod records;
+mod reports;
 mod vectors;
 mod withholdings;
 mod world;

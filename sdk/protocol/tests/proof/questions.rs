@@ -230,7 +230,17 @@ fn a_file_gives_the_answer_to_its_question() {
         change(&mut file);
         file.encode()
     };
+    let mut published = world.clone();
+    published.certify_with("published", |it| it.terms.identifier = Some(rut("214033020011")));
+    let contradicted = changed(&|it| {
+        let operator = Named::new(operator("published"), rut(RUT));
+        (it.bundle, it.details) = (bundle(&published, of_tag(operator.tag, &[])), vec![]);
+        it.question.as_mut().unwrap().subject =
+            Subject::Operator { operator, party: "br-rfb".into() };
+        it.question.as_mut().unwrap().as_of.recorded_ms = published.now_ms();
+    });
     let refused = [
+        ("another identifier than the authorization publishes", contradicted),
         (
             "a changed name",
             changed(&|it| {

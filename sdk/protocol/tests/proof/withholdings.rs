@@ -62,7 +62,7 @@ pub(crate) fn record(world: &mut World, decision: &Withholding) {
     world.log_append(key.component(WITHHELD).unwrap(), transaction, cbor::encode(decision));
 }
 
-fn decide(world: &mut World, name: &str, is_withheld: bool, from: u64) {
+pub(crate) fn decide(world: &mut World, name: &str, is_withheld: bool, from: u64) {
     let decision = Withholding {
         operator: operator(name),
         party: "br-rfb".into(),

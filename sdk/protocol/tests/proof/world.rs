@@ -299,17 +299,23 @@ impl World {
     }
 
     pub(crate) fn change(&mut self, name: &str, action: Action, status: AeoStatus) {
+        self.change_with(name, action, |it| it.status = status);
+    }
+
+    pub(crate) fn change_with(
+        &mut self,
+        name: &str,
+        action: Action,
+        adjust: impl FnOnce(&mut Authorization),
+    ) {
         let Some(RecordValue::Log(entries)) = self.state.get(&history(name)) else {
             panic!("{name} has no history")
         };
         let last: Transition = cbor::decode(&entries.last().unwrap().payload).unwrap();
         let now_ms = self.now_ms() + self.step_ms;
-        let changed = Authorization {
-            status,
-            effective_ms: now_ms,
-            recorded_ms: now_ms,
-            ..last.authorization
-        };
+        let mut changed =
+            Authorization { effective_ms: now_ms, recorded_ms: now_ms, ..last.authorization };
+        adjust(&mut changed);
         self.record(action, changed);
     }
 

@@ -82,7 +82,7 @@ function ofHead(w: Words, head: ProvenHead, effectiveMs: bigint, limits: Message
       : w.t("memberLeft", { member: w.member(id), time: w.time(removal) }),
   );
   if (signersReplaced) notices.unshift(w.t("signersReplaced", { time: w.time(signersReplaced.timeMs) }));
-  if (epoch > 0n) notices.push(w.t("recovered", { epoch }));
+  if (epoch > 0n) notices.push(w.t("recovered"));
   if (effectiveMs > timeMs) notices.push(w.t("future"));
   const [members, time] = [w.list(signedBy.map((it) => w.member(it.member))), w.time(timeMs)];
   return {
@@ -205,21 +205,23 @@ function stored(w: Words, proven: Proven, question: Question, answer: Answer): L
     question: w.t(isStatus ? "question.status" : `question.${subject.kind}`, values),
     notices: [
       ...(decision?.action === "withhold" ? [operators.withheldText(w, decision)] : []),
-      ...atProof(w, proven, question, answer),
+      ...atProof(w, proven, question),
       ...("tag" in subject && !tie ? [w.t("untied", { identifier: named })] : []),
     ],
   };
 }
 
 /** States the answer to the same question at the time of the proof, if that answer differs. */
-function atProof(w: Words, proven: Proven, { subject }: Question, answer: Answer): string[] {
-  const present = { subject, effectiveMs: proven.timeMs, knownMs: proven.timeMs };
-  const now = answerOf(proven, present);
-  if (now.result === answer.result && now.version?.number === answer.version?.number) return [];
-  const { text, detail } = verdictOf(w, proven, present, now);
+function atProof(w: Words, proven: Proven, question: Question): string[] {
+  const answer = oneLine(w, proven, { ...question, effectiveMs: proven.timeMs, knownMs: proven.timeMs });
+  return answer === oneLine(w, proven, question) ? [] : [w.t("atProof", { answer })];
+}
+
+/** The answer to a question in one line. */
+export function oneLine(w: Words, proven: Proven, question: Question): string {
+  const { text, detail } = verdictOf(w, proven, question, answerOf(proven, question));
   // The detail of a status only repeats the status.
-  const hasReason = subject.kind === "benefit" || subject.kind === "table";
-  return [w.t("atProof", { answer: joined([text, hasReason && detail], " – ") })];
+  return joined([text, ["benefit", "table"].includes(question.subject.kind) && detail], " – ");
 }
 
 /** Whether the subject is a document, and the proof shows that no member issued it. */
@@ -278,7 +280,7 @@ function inferred(w: Words, proven: Proven, answers: Section[]): Lead {
 }
 
 /** Returns the sections of a proof, and those among them that hold its result. */
-function sectionsOf(
+export function sectionsOf(
   w: Words,
   proven: Proven,
   exported: Exported | undefined,
@@ -293,6 +295,8 @@ function sectionsOf(
     if (it.arrangement) return operators.arrangement(w, it.arrangement, asked.knownMs);
     if (it.aliases) return operators.aliases(w, it.aliases, asked.knownMs);
     if (it.authorizations) {
+      // An alias has no authorization of its own, which would seem to contradict the verdict.
+      if (it.authorizations.found.length === 0 && proven.answer?.authorization) return [];
       const issued = operators.authorizations(w, proven, it.authorizations, asked);
       return [...issued, ...operators.withholdings(w, it.authorizations, asked.knownMs)];
     }

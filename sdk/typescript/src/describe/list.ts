@@ -28,6 +28,10 @@ function explanation(w: Words, { reason, withheld }: ProvenRow): string {
   }
 }
 
+/** A row's result in one line. */
+export const rowAnswer = (w: Words, { withheld, ...row }: ProvenRow): string =>
+  joined([w.t(groupOf(row)), explanation(w, row)], " – ");
+
 function tableRow(w: Words, row: ProvenRow, at: number): Cell[] {
   const { entry, authorization: of, holder, tie, identifiers } = row;
   const group = groupOf(row);

@@ -63,7 +63,6 @@ export function withholdings(w: Words, listed: Authorizations, knownMs: bigint):
     return {
       title: w.t("withholding.title"),
       texts: [w.t("withholding.scope")],
-      facts: facts([w.t("tag"), code(operator)]),
       table: { columns: [w.t("history"), w.t("effectiveFrom"), w.t("reason"), w.t("recorded")], rows },
     };
   });
@@ -105,7 +104,6 @@ function authorization(w: Words, proven: Proven, of: Authorization, times: Times
       [w.t("validity"), w.period(stood?.validFrom ?? of.validFrom, terms.validUntil)],
       [w.t("scope"), w.scope(terms)],
       [w.t("consent"), w.t(terms.consent ? "yes" : "no")],
-      [w.t("tag"), code(of.operator)],
     ),
     table: { columns: [w.t("history"), w.t("effectiveFrom"), w.t("reason"), w.t("recorded")], rows },
   };
@@ -129,7 +127,7 @@ function markOf(history: readonly Transition[], at: number): "overridden" | "rep
   return history.slice(0, at).some((it) => repeats(entry, it)) ? "repeats" : null;
 }
 
-export function benefit(w: Words, { mra, tag, reason, complete, results }: Benefit): Section {
+export function benefit(w: Words, { mra, reason, complete, results }: Benefit): Section {
   const parties = new Set(results.filter((it) => it.reason === "due").map((it) => w.member(it.party)));
   const scope = w.t("eligibleAt", { members: w.list(parties) });
   const rows = results.map((it) =>
@@ -143,7 +141,6 @@ export function benefit(w: Words, { mra, tag, reason, complete, results }: Benef
     verdict:
       complete || reason === "due" ? eligibility(w, reason, scope) : w.answer("unproven", "suspended"),
     texts: [...(complete ? [] : [w.t("incomplete")]), w.t("inputs")],
-    facts: facts([w.t("tag"), code(tag)]),
     table: { columns: [w.t("list.party"), w.t("list.result"), w.t("list.authorization")], rows },
   };
 }

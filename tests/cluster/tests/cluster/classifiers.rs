@@ -97,7 +97,8 @@ async fn a_classifier_is_registered_shown_and_traced() {
     );
     json(&network, &["model", "trace", "images/1", &own, "--proof", &outside]);
     let proven = text(&network, &["verify", &inside, "--check"]);
-    assert!(proven.contains(&format!("Scan {theirs} of br-rfb, version 1, IS in")), "{proven}");
+    assert!(proven.starts_with("IN THE SET: version 1"), "{proven}");
+    assert!(proven.contains(&format!("{theirs} of br-rfb")), "{proven}");
     assert_eq!(json(&network, &["verify", &outside])["proves"][0]["record_type"], TYPE);
     assert_fails(&network, &["verify", &outside, "--check"], 5, &[]);
 

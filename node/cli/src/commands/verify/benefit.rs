@@ -230,10 +230,14 @@ impl ShownArrangement {
         }
     }
 
-    /// Sums up the decisions, which hold for any party, role and type.
+    /// Sums up the decisions.
     pub(super) fn answer(&self) -> String {
         let words = |it: &ShownDecision| match (it.due, it.complete) {
-            (true, _) => "ELIGIBLE at some party, in some role".to_owned(),
+            (true, _) => {
+                let due = it.results.iter().filter(|it| it.due);
+                let scopes = due.map(|it| format!("at {} as {}", it.party, it.roles.join("+")));
+                format!("ELIGIBLE {}", Vec::from_iter(scopes).join(", "))
+            }
             (false, true) => format!("NOT ELIGIBLE: {}", it.reason),
             (false, false) => "NOT PROVEN".into(),
         };

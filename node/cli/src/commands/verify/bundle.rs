@@ -4,23 +4,25 @@ use precinto_protocol::{
     aeo::{self, AsOf, Date, PublicIdentifier, Standing, proven::ProvenOperators},
     hash::Hash,
     proof::{
-        ProofBundle, Removals,
+        ProofBundle, Proven, Removals,
         question::{self, Named, ProofFile, ProvenAnswer, Question},
     },
 };
 
 use super::{
-    Form, Verify, Verifying,
+    Verify, Verifying,
     benefit::BenefitArgs,
-    claims, exported,
-    finding::Finding,
-    question::{Answered, operator},
+    claims,
+    description::Description,
+    exported,
+    newest::{About, Ask, Part, key_of},
+    question::{Answered, cut_off, operator},
     shown::{self, Names, Shown},
-    signers::{self, Replaced, refused_with_key},
+    signers::{self, refused_with_key},
     subject::Subject,
     trust,
 };
-use crate::{commands::record::export::ExportedRecord, exit::Negative, output};
+use crate::{commands::record::export::ExportedRecord, output};
 
 /// A verified file.
 struct Opened<'a> {
@@ -31,7 +33,8 @@ struct Opened<'a> {
     operators: ProvenOperators,
 }
 
-fn verify(file: &ProofFile, with: &Verifying<'_>) -> anyhow::Result<ProvenAnswer> {
+/// Answers the question of a file whose bundle is verified.
+fn answer(file: &ProofFile, proven: Proven, with: &Verifying<'_>) -> anyhow::Result<ProvenAnswer> {
     let key = file
         .question
         .as_ref()
@@ -40,12 +43,16 @@ fn verify(file: &ProofFile, with: &Verifying<'_>) -> anyhow::Result<ProvenAnswer
         .transpose()?
         .flatten();
     let contract = |name: &str| with.trusted.contracts.get(name).copied();
-    Ok(file.verify(&with.verifier, contract, key).map_err(refused_with_key)?)
+    Ok(file.answer(proven, contract, key).map_err(refused_with_key)?)
 }
 
 impl<'a> Opened<'a> {
-    fn new(file: &'a ProofFile, with: &'a Verifying<'a>) -> anyhow::Result<Opened<'a>> {
-        let proven = verify(file, with)?;
+    fn new(
+        file: &'a ProofFile,
+        proven: Proven,
+        with: &'a Verifying<'a>,
+    ) -> anyhow::Result<Opened<'a>> {
+        let proven = answer(file, proven, with)?;
         let removals = Removals::proven(&file.bundle, &proven.proven.signers);
         let operators = with
             .trusted
@@ -95,7 +102,7 @@ impl<'a> Opened<'a> {
         }
         let mut file = self.file.clone();
         file.question = Some(question.clone());
-        Ok(Answered::new(question, &verify(&file, self.with)?, &shown))
+        Ok(Answered::new(question, &answer(&file, self.proven.proven.clone(), self.with)?, &shown))
     }
 
     /// Adds the eligibility under each arrangement to `shown`, and returns whether anything that counts is in force.
@@ -139,10 +146,11 @@ impl Verify {
         file: &ProofFile,
         exported: Option<&ExportedRecord>,
         with: &Verifying<'_>,
-    ) -> anyhow::Result<Finding> {
-        let (opened, bundle, trusted) = (Opened::new(file, with)?, &file.bundle, with.trusted);
+    ) -> anyhow::Result<Description> {
+        let (bundle, trusted) = (&file.bundle, with.trusted);
+        let opened =
+            Opened::new(file, with.verifier.bundle(bundle).map_err(refused_with_key)?, with)?;
         let (proven, proven_ms) = (&opened.proven.proven, bundle.head.block.time_ms);
-        let mut finding = signers::finding(&with.verifier, bundle, proven);
         let subject =
             self.subject(with.target, proven.checkpoint.genesis, |it| opened.tag_of(it))?;
         let subject = subject.as_ref();
@@ -167,6 +175,7 @@ impl Verify {
         shown.extend(record.map(Shown::Record));
         let stored = file.question.as_ref().map(|it| opened.answer(it)).transpose()?;
         let about = subject.map_or(Ok(()), |subject| subject.check(&shown));
+        let mut warnings = Vec::new();
         if let Some(id) = trust::unnamed_contract(trusted, bundle) {
             // The answer may be in the records that cannot be interpreted, so "no" would be a guess.
             let is_open = stored
@@ -175,12 +184,11 @@ impl Verify {
             if about.is_err() || is_open {
                 return Err(trust::unknown_contract(&format!("with id {id}")).into());
             }
-            finding.notes.push(format!(
+            warnings.push(format!(
                 "the records of the contract with id {id} are not interpreted: {}",
                 trust::CONTRACT_HINT
             ));
         }
-        with.warn(&finding);
         about?;
 
         let in_force = opened.decide(&mut shown, &asked, as_of)? && is_current;
@@ -200,65 +208,74 @@ impl Verify {
             "The question is about a day after the proof, so the answer can still change."
                 .to_owned()
         });
-        let since: Vec<_> = forecast.into_iter().chain(since).collect();
-        let passes = match last {
-            None => in_force,
-            Some(answer) if subject.is_none() && self.benefit == BenefitArgs::default() => {
-                answer.yes == Some(true)
-            }
-            // Whoever holds the file chooses its time, so that time alone must not pass the verifier's own question.
-            Some(answer) => {
-                let is_timed = self.effective.is_some() || self.known.is_some();
-                answer.yes == Some(true)
-                    && in_force
-                    && (is_timed || opened.decide(&mut opened.shown(now), &asked, now)?)
-            }
-        };
-
-        let replaced = Replaced::of(&with.verifier, &proven.signers);
-        let has_key = asked.tag.is_some() && with.key()?.is_some();
-        match with.form {
-            Form::Json => {
-                let mut report = super::report(bundle, proven, replaced, as_of, subject, &shown);
-                (report.stored, report.asked) = (stored.as_ref(), other.as_ref());
-                output::json(&report);
-            }
-            Form::Text => {
-                unaltered.as_ref().err().iter().for_each(|it| output::line(format_args!("{it}")));
-                let lead = if other.is_some() { "The file's question: " } else { "" };
-                let titles = [
-                    (lead, "Question in the file (not signed)"),
-                    ("Your question: ", "Question of your options"),
-                ];
-                for (title, answer) in titles.into_iter().zip([&stored, &other]) {
-                    answer.iter().for_each(|it| it.print(title, proven_ms, has_key));
-                }
-                since.iter().for_each(|it| output::line(format_args!("  {it}")));
-                super::print(bundle, proven, replaced, if stored.is_some() { now } else { as_of });
-                if stored.is_none() && as_of == now && shown.iter().any(Shown::depends_on_time) {
-                    output::line(format_args!(
-                        "No question in this file; showing the time of the proof."
-                    ));
-                }
-                print_claims(bundle, &shown, &Names::new(&shown, subject));
-            }
-            Form::Row => {
-                claims::describe(&mut finding, &shown, as_of);
-                finding.notes.extend(replaced.map(|it| it.words(&proven.signers)));
-                stored.iter().for_each(|it| it.describe(&mut finding, proven_ms, has_key));
-                finding.notes.extend(since);
-            }
+        let is_own = subject.is_some() || self.benefit != BenefitArgs::default();
+        let mut passes = last.map_or(in_force, |it| it.yes == Some(true) && (in_force || !is_own));
+        // Whoever holds the file chooses its times, so they alone must not pass the verifier's own question.
+        if let Some(answer) =
+            last.filter(|_| passes && self.known.is_none() && (is_own || self.effective.is_some()))
+        {
+            let own = if self.effective.is_some() {
+                AsOf { recorded_ms: proven_ms, ..as_of }
+            } else {
+                now
+            };
+            passes = opened.answer(&at(&answer.asked, own))?.yes == Some(true)
+                && (!is_own || opened.decide(&mut opened.shown(own), &asked, own)?);
+            let cause = "the answer is yes only for the date or the cut-off that the file states";
+            warnings
+                .extend((self.check && !passes).then(|| format!("--check fails, because {cause}")));
         }
-        unaltered?;
         if self.check && last.is_none() && !passes && !shown.iter().any(Shown::has_status) {
-            output::notice(format_args!(
-                "--check fails, because the file has no authorization, document or exported record"
-            ));
+            let cause = "the file has no authorization, document or exported record";
+            warnings.push(format!("--check fails, because {cause}"));
         }
-        if let Some(file) = &self.remember {
-            trust::remember(trusted, &proven.pin(), file)?;
+
+        let has_key = asked.tag.is_some() && with.key()?.is_some();
+        let has_key =
+            has_key || (subject.is_some() && self.lookup_key.is_some() && other.is_none());
+        let rows = claims::all(&shown, |it| subject.is_none_or(|subject| subject.has(it)));
+        let mut finding = stored
+            .as_ref()
+            .map_or_else(|| claims::finding(&rows), |it| it.finding(proven_ms, has_key));
+        if stored.is_none() && shown.iter().any(Shown::depends_on_time) {
+            let (on, cut_off) = (output::time(as_of.effective_ms), cut_off(as_of, proven_ms));
+            finding.question = format!("none; the result is for {on} UTC{cut_off}");
         }
-        if self.check && !passes { Err(Negative.into()) } else { Ok(finding) }
+        if let Err(altered) = &unaltered {
+            finding.answer = altered.to_string();
+        }
+        let mut it = signers::proven(finding, &with.verifier, bundle, proven);
+        it.other =
+            other.as_ref().map(|it| it.finding(proven_ms, has_key || self.lookup_key.is_some()));
+        it.other
+            .as_mut()
+            .unwrap_or(&mut it.finding)
+            .notes
+            .extend(forecast.into_iter().chain(since));
+        it.warnings.extend(warnings);
+        let mut report = super::report(&with.verifier, (bundle, proven), as_of, &shown);
+        (report.about, report.stored, report.asked) =
+            (subject.map(Subject::key), stored.as_ref(), other.as_ref());
+        it.json = serde_json::to_value(report)?;
+        it.limits = "later changes; that the data recorded by members is true";
+        (it.passes, it.altered) = (passes, unaltered.err().map(Into::into));
+
+        let versions = rows.into_iter().filter_map(|it| it.version).map(About::Version);
+        let abouts = match &file.question {
+            Some(question) => vec![About::Stored(question.clone())],
+            None => versions.chain([About::Claims]).collect(),
+        };
+        // The proof of a status omits the aliases of an identifier that has none.
+        let contract = trusted.contracts.get(aeo::CONTRACT);
+        let aliases = contract.zip(asked.tag).and_then(|(id, tag)| key_of(*id, aeo::ALIAS, tag));
+        let prefixes =
+            || bundle.listings().map(|it| it.prefix.clone()).chain(aliases.clone()).collect();
+        let asks =
+            abouts.into_iter().map(|about| Ask { about, as_of, prefixes: prefixes() }).collect();
+        it.parts = vec![Part { bundle: bundle.clone(), proven: proven.clone(), asks }];
+        let (names, has_fields) = (Names::new(&shown, subject), bundle.disclosure.is_some());
+        it.details = Some(Box::new(move || print_claims(&shown, &names, has_fields)));
+        Ok(it)
     }
 
     /// Returns a stored question in which each option replaces its part.
@@ -283,16 +300,41 @@ fn at(question: &Question, as_of: AsOf) -> Question {
     question
 }
 
-fn print_claims(bundle: &ProofBundle, shown: &[Shown], names: &Names) {
+/// Answers a question from listings that are already verified.
+pub(super) fn again(
+    about: &About,
+    as_of: AsOf,
+    (bundle, proven): (ProofBundle, Proven),
+    with: &Verifying<'_>,
+) -> anyhow::Result<String> {
+    let file = ProofFile::from(bundle);
+    let opened = Opened::new(&file, proven, with)?;
+    let mut shown = opened.shown(as_of);
+    let answers = match about {
+        About::Stored(question) => vec![opened.answer(&at(question, as_of))?.verdict()],
+        About::Version(own) => {
+            let versions = shown.iter().flat_map(|it| match it {
+                Shown::Versions { versions } => &versions[..],
+                _ => &[],
+            });
+            vec![own.fate(versions)]
+        }
+        _ => {
+            let operators = &opened.operators;
+            BenefitArgs::default().decide(&mut shown, operators, &operators.identifiers(), as_of);
+            let rows = claims::all(&shown, |it| !matches!(it, Shown::Versions { .. }));
+            rows.into_iter().map(|it| it.answer).collect()
+        }
+    };
+    Ok(output::plain(&answers.join("; ")))
+}
+
+fn print_claims(shown: &[Shown], names: &Names, has_fields: bool) {
     let is_details = |it: &Shown| matches!(it, Shown::Versions { versions } if versions.iter().all(|it| it.contract == precinto_protocol::records::details::CONTRACT));
     // Next to authorizations, the issuer's record only vouches for the holder's name.
-    let names_holder = bundle.disclosure.is_none()
-        && shown.iter().any(|it| matches!(it, Shown::Authorizations(_)));
+    let names_holder = !has_fields && shown.iter().any(|it| matches!(it, Shown::Authorizations(_)));
     shown
         .iter()
         .filter(|it| !(names_holder && is_details(it)))
         .for_each(|it| shown::print(it, names));
-    output::line(format_args!(
-        "Not proven: later changes; that the data recorded by members is true."
-    ));
 }

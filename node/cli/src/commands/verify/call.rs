@@ -10,7 +10,7 @@ use precinto_protocol::{
 };
 use serde::Serialize;
 
-use super::finding::{Fact, RecordVersion, record_type};
+use super::record::record_type;
 use crate::output;
 
 /// The subject of a call.
@@ -81,23 +81,6 @@ impl About {
             _ => return None,
         };
         Some(About::Record { record_type, id: id.to_string(), version, commitment })
-    }
-
-    /// Returns the version that the call notarizes in `contract`.
-    pub(super) fn fact(&self, contract: &str) -> Option<Fact> {
-        let About::Record { id, version: Some(number), commitment: Some(commitment), .. } = self
-        else {
-            return None;
-        };
-        let (id, number, commitment) = (id.clone(), *number, commitment.clone());
-        Some(Fact::Version(RecordVersion {
-            contract: contract.into(),
-            member: None,
-            id,
-            number,
-            commitment,
-            withdrawn: None,
-        }))
     }
 }
 

@@ -11,8 +11,13 @@ use precinto_protocol::{
 use precinto_server::genesis::read_genesis;
 use serde::Serialize;
 
-use super::{Form, Verifying, finding::Finding, refused, signers::refused_by_chain};
-use crate::{exit::Failure, output};
+use super::{
+    Verifying,
+    description::{Description, Finding},
+    refused,
+    signers::refused_by_chain,
+};
+use crate::exit::Failure;
 
 /// What was found, for people and machines.
 #[derive(Serialize)]
@@ -36,8 +41,8 @@ enum Owner {
 /// Verifies evidence and names the accused.
 pub(super) fn show(
     evidence: Result<Evidence, ProofError>,
-    Verifying { trusted, verifier, genesis, form, .. }: &Verifying<'_>,
-) -> anyhow::Result<Finding> {
+    Verifying { trusted, verifier, genesis, .. }: &Verifying<'_>,
+) -> anyhow::Result<Description> {
     let mut evidence = evidence.map_err(|error| refused(&error))?;
     let (channel, owner) = if trusted.seals.is_some() {
         (trusted.channel.clone(), by_chain(&evidence, verifier)?)
@@ -62,9 +67,7 @@ pub(super) fn show(
             }
         },
     };
-    if *form == Form::Json {
-        output::json(&report);
-    }
+    let json = serde_json::json!(report);
     let Report { node, key, shows, does_not_show, .. } = report;
     let who = match owner {
         Some(Owner::RootKey(member)) => format!("the root key of {member}"),
@@ -79,13 +82,10 @@ pub(super) fn show(
         ),
     };
     let is_outvoted = matches!(evidence.misconduct, Misconduct::Outvoted { .. });
-    let finding = if is_outvoted { "Contradiction" } else { "Misconduct" };
-    let limit = format!("Not proven: {does_not_show}.");
-    if *form == Form::Text {
-        output::line(format_args!("{finding} proven: {who} {shows}.\n{limit}"));
-    }
-    let answer = format!("{}: {shows}", finding.to_uppercase());
-    Ok(Finding { kind: "evidence", subject: who, answer, notes: vec![limit], ..Finding::default() })
+    let answer = format!("{}: {shows}", if is_outvoted { "CONTRADICTION" } else { "MISCONDUCT" });
+    let notes = vec![format!("The evidence does not show {does_not_show}.")];
+    let finding = Finding { kind: "evidence", subject: who, answer, notes, ..Finding::default() };
+    Ok(Description { finding, json, ..Description::default() })
 }
 
 /// Verifies evidence against the signer sets that have the accused key. Keys that sign blocks are in no set.

@@ -15,6 +15,7 @@ use precinto_protocol::{
     proof::{DatedSeal, Pin, ProofBundle, ProofError, Verifier, list::ListProof, trace::Trace},
     receipt::SealedStatement,
 };
+use precinto_server::genesis::read_genesis;
 use serde_json::json;
 
 use super::{
@@ -42,7 +43,7 @@ pub struct TrustArgs {
     /// older one; can be repeated
     #[arg(long, value_name = "FILE", conflicts_with = "show")]
     link: Vec<PathBuf>,
-    /// Check the seals of this trust file offline, and print its fingerprint
+    /// Check this trust file or genesis offline, and print its trust fingerprint
     #[arg(long, value_name = "FILE", group = "trust_file")]
     show: Option<PathBuf>,
 }
@@ -53,7 +54,8 @@ impl TrustArgs {
         let file = self.to.as_ref().or(self.show.as_ref()).context("specify --output or --show")?;
         let trusted = match self.to {
             Some(_) => self.updated(&Target::from_args(target)?.client()?, file).await?,
-            None => trust::read_file(file)?,
+            None if read_genesis(file).is_ok() => TrustFile::from(&read_genesis(file)?),
+            None => trust::read(file, &target.genesis_and_keys().0, false)?,
         };
         let verifier = trust::parse(&trusted)?;
         let sets = verifier.signer_sets().context("the trust file has an invalid seal")?;
@@ -78,12 +80,11 @@ impl TrustArgs {
                 "fingerprint": fingerprint, "linked": trusted.linked,
             }),
             format_args!(
-                "trust file   {name}\n\
-                 channel      {channel}\n\
-                 signer set   {version}, with {} members, since {since}\n\
-                 pin          {pin}\n\
-                 fingerprint  {fingerprint}{}\n\
-                 Compare the fingerprint with another member's before you rely on this file.",
+                "trust file         {name}\n\
+                 signer set         {version}, with {} members, since {since}\n\
+                 pin                {pin}\n\
+                 trust fingerprint  {fingerprint}{}\n\
+                 Compare the trust fingerprint with another member's before you rely on this file.",
                 newest.members(),
                 required.unwrap_or_default()
             ),

@@ -27,9 +27,6 @@ pub(super) struct ShownDocument {
     /// `revoked`, `replaced` or `surrendered`, if that happened after the requested time.
     #[serde(skip_serializing_if = "Option::is_none")]
     later_status: Option<&'static str>,
-    /// Its status when the proof was made, whatever its period.
-    #[serde(skip)]
-    pub(super) newest: Option<&'static str>,
     /// By whom it was held, and what ended it, the oldest first; what came after the asked time, too.
     changes: Vec<ShownChange>,
 }
@@ -140,7 +137,6 @@ fn history(
         .map(|(then, last)| (then.document.status, last.document.status));
     Some(ShownDocument {
         document: hex::encode(digest),
-        newest: changes.last().map(|it| it.document.status.name()),
         stood: then.map(|it| stood(&it, removals, as_of)),
         later_status: statuses.and_then(|(then, last)| (then != last).then(|| last.name())),
         changes: entries

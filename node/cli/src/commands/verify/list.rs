@@ -2,29 +2,28 @@
 
 use precinto_client::{Client, types::Identifier};
 use precinto_protocol::{
-    aeo::{self, AeoType, PublicIdentifier, SupplyChainRole},
+    aeo::{self, AeoType, AsOf, PublicIdentifier, SupplyChainRole, verdict::Inquiry},
     proof::{
-        ProofError,
-        list::{ListProof, ListRow, MAX_LIST_BYTES, ProvenRow, Tie},
+        ProofBundle, ProofError, Proven,
+        list::{ListPart, ListProof, ListRow, MAX_LIST_BYTES, ProvenRow, Tie},
     },
     records::details,
+    state::StateKey,
 };
 use serde::Serialize;
 
 use super::{
-    Form, Verify, Verifying,
+    Verify, Verifying,
     benefit::BenefitArgs,
     current,
-    finding::{Fact, Finding},
-    print, refused, report,
-    signers::{self, Replaced, refused_by_chain, refused_with_key},
+    description::{Description, Entry, Finding},
+    newest::{About, Ask, Part, key_of},
+    question::{cut_off, holder},
+    refused, report,
+    signers::{self, refused_by_chain, refused_with_key},
     trust::{self, TrustFile},
 };
-use crate::{
-    commands::aeo::check::clipped,
-    exit::{Failure, Negative},
-    output::{self, Table},
-};
+use crate::{commands::aeo::check::clipped, exit::Failure, output};
 
 /// What a list proof proves.
 #[derive(Serialize)]
@@ -59,7 +58,7 @@ struct ShownRow<'a> {
 
 impl Verify {
     /// Verifies the proof of `precinto aeo check`.
-    pub(super) fn list(&self, file: &[u8], with: &Verifying<'_>) -> anyhow::Result<Finding> {
+    pub(super) fn list(&self, file: &[u8], with: &Verifying<'_>) -> anyhow::Result<Description> {
         let about_more = self.operator.is_some()
             || self.document.is_some()
             || self.benefit != BenefitArgs::default();
@@ -82,9 +81,6 @@ impl Verify {
         let results =
             list.verify_with_details(verifier, contract, details, key).map_err(refused_with_key)?;
         let (bundle, proven) = (&list.parts[results.earliest].bundle, &results.proven);
-        let replaced = Replaced::of(verifier, &proven.signers);
-        let mut finding = signers::finding(verifier, bundle, proven);
-        with.warn(&finding);
         let shown = ShownList {
             kind: "list",
             party: &list.party,
@@ -97,47 +93,48 @@ impl Verify {
                 .map(|(row, result)| ShownRow::new(row, result))
                 .collect(),
         };
-        match with.form {
-            Form::Json => {
-                output::json(&report(bundle, proven, replaced, results.as_of, None, &[shown]))
-            }
-            Form::Text => {
-                output::line(format_args!("{}", shown.totals()));
-                print(bundle, proven, replaced, results.as_of);
-                shown.print();
-            }
-            Form::Row => {
-                let effective_ms = results.as_of.effective_ms;
-                (finding.kind, finding.subject) =
-                    ("list", format!("list of {} entries", shown.rows.len()));
-                finding.question =
-                    format!("{}; on {} UTC", shown.question(), output::time(effective_ms));
-                finding.answer = shown.totals();
-                finding
-                    .notes
-                    .extend(shown.notes().chain(replaced.map(|it| it.words(&proven.signers))));
-                finding.facts.extend(results.rows.iter().filter_map(|row| {
-                    let stood = &row.verdict.as_ref()?.0.authorization;
-                    let (issuer, number) =
-                        (stood.authorization.member.clone(), stood.authorization.number.clone());
-                    Some(Fact::Status {
-                        issuer,
-                        number,
-                        effective_ms,
-                        status: stood.standing.name(),
-                    })
-                }));
-            }
-        }
-        if let Some(file) = &self.remember {
-            trust::remember(trusted, &proven.pin(), file)?;
-        }
-        if self.check && !results.rows.iter().all(ProvenRow::is_due) {
-            Err(Negative.into())
-        } else {
-            Ok(finding)
-        }
+        let finding = shown.finding(results.as_of, bundle.head.block.time_ms);
+        let mut it = signers::proven(finding, verifier, bundle, proven);
+        it.json =
+            serde_json::to_value(report(verifier, (bundle, proven), results.as_of, &[shown]))?;
+        it.limits = "that the list is complete; that an entry has no other reading; later changes; that the data \
+                     recorded by members is true";
+        it.passes = results.rows.iter().all(ProvenRow::is_due);
+        let mut inquiry = Inquiry::new(list.party, list.as_of);
+        (inquiry.aeo_type, inquiry.role) = (list.aeo_type, list.role);
+        let part = |ListPart { rows, bundle, .. }| {
+            let asks = rows.into_iter().map(|row| ask(&inquiry, row, contract)).collect();
+            Part { bundle, proven: proven.clone(), asks }
+        };
+        it.parts = list.parts.into_iter().map(part).collect();
+        Ok(it)
     }
+}
+
+fn ask(inquiry: &Inquiry, row: ListRow, contract: u32) -> Ask {
+    let own = row
+        .subjects
+        .iter()
+        .flat_map(|it| [aeo::HISTORY, aeo::ALIAS].map(|kind| key_of(contract, kind, it.tag)));
+    let prefixes =
+        own.chain([StateKey::new(contract).component(aeo::MRA).ok()]).flatten().collect();
+    Ask { about: About::Row(inquiry.clone(), row), as_of: inquiry.as_of, prefixes }
+}
+
+/// Answers a row from listings that are already verified.
+pub(super) fn again(
+    inquiry: &Inquiry,
+    row: &ListRow,
+    as_of: AsOf,
+    (bundle, proven): (ProofBundle, Proven),
+    with: &Verifying<'_>,
+) -> anyhow::Result<String> {
+    let mut list = ListProof::new(inquiry.clone());
+    list.as_of = as_of;
+    list.push(vec![row.clone()], bundle);
+    let contract = trust::contract_id(&with.trusted.contracts, aeo::CONTRACT)?;
+    let results = list.results(|_| Ok(proven.clone()), contract, None, None)?;
+    Ok(ShownRow::new(row, &results.rows[0]).answer())
 }
 
 /// Returns the results of a list under the node's own trust file, to compare them with the node's response.
@@ -169,12 +166,46 @@ impl<'a> ShownRow<'a> {
             identifiers: result.identifiers.iter().cloned().map(identifier).collect(),
         }
     }
+
+    fn answer(&self) -> String {
+        match self.eligible {
+            Some(true) => "ELIGIBLE".into(),
+            Some(false) => format!("NOT ELIGIBLE: {}", self.reason),
+            None => format!("NOT PROVEN: {}", self.reason),
+        }
+    }
+
+    fn entry(&self) -> Entry {
+        let name = self.name.map(clipped);
+        let deciding = self.issuer.zip(self.number).map(|it| holder(it.0, it.1, name.as_deref()));
+        let identifiers =
+            self.identifiers.iter().map(|it| clipped(&format!("{} {}", it.scheme, it.value)));
+        Entry {
+            entry: clipped(self.entry),
+            subject: Vec::from_iter(deciding.into_iter().chain(identifiers)).join(", "),
+            answer: self.answer(),
+            link: self.tie.or(self.number.map(|_| "officer's claim")).unwrap_or("-"),
+            overtaken: None,
+        }
+    }
 }
 
 impl ShownList<'_> {
-    fn question(&self) -> String {
+    fn finding(&self, as_of: AsOf, proven_ms: u64) -> Finding {
         let (aeo_type, role) = (self.aeo_type.unwrap_or("any"), self.role.unwrap_or("any"));
-        format!("Eligibility at {:?}; type: {aeo_type}; role: {role}", self.party)
+        let (on, cut_off) = (output::time(as_of.effective_ms), cut_off(as_of, proven_ms));
+        let party = output::plain(self.party);
+        Finding {
+            kind: "list",
+            subject: format!("list of {} entries", self.rows.len()),
+            question: format!(
+                "Eligibility at {party} (type: {aeo_type}; role: {role}) on {on} UTC{cut_off}"
+            ),
+            answer: self.totals(),
+            notes: self.notes().collect(),
+            entries: self.rows.iter().map(ShownRow::entry).collect(),
+            ..Finding::default()
+        }
     }
 
     fn count(&self, counts: impl Fn(&ShownRow<'_>) -> bool) -> usize {
@@ -209,51 +240,5 @@ impl ShownList<'_> {
             )
         });
         totals.into_iter().chain(claim)
-    }
-
-    fn print(&self) {
-        output::line(format_args!("Question in the file (not signed): {}", self.question()));
-        // The texts that nobody signed come last, so that they cannot shift or imitate the proven columns.
-        let mut table = Table::new([
-            "ROW",
-            "ELIGIBLE",
-            "REASON",
-            "ISSUED BY",
-            "AUTHORIZATION NO.",
-            "STATUS",
-            "LINK TO ENTRY",
-            "HOLDER",
-            "IDENTIFIER",
-            "ENTRY (NOT SIGNED)",
-        ]);
-        for (at, row) in (1_usize..).zip(&self.rows) {
-            let eligible = row.eligible.map_or("not proven", |it| if it { "yes" } else { "no" });
-            let tie = row.tie.or(row.number.map(|_| "officer's claim"));
-            let proven =
-                [Some(eligible), Some(row.reason), row.issuer, row.number, row.standing, tie];
-            let [eligible, reason, issuer, number, standing, tie] =
-                proven.map(|it| it.unwrap_or("-").to_owned());
-            let identifiers: Vec<_> =
-                row.identifiers.iter().map(|it| format!("{} {}", it.scheme, it.value)).collect();
-            let identifiers = clipped(&identifiers.join(", "));
-            table.row([
-                at.to_string(),
-                eligible,
-                reason,
-                issuer,
-                number,
-                standing,
-                tie,
-                clipped(row.name.unwrap_or_default()),
-                identifiers,
-                clipped(row.entry),
-            ]);
-        }
-        output::table(&table);
-        self.notes().for_each(|it| output::line(format_args!("{it}")));
-        output::line(format_args!(
-            "Not proven: that the list is complete; that an entry has no other reading; later changes; that the data \
-             recorded by members is true."
-        ));
     }
 }

@@ -7,11 +7,12 @@ mod call;
 mod claims;
 mod convicted;
 pub mod current;
+mod description;
 mod documents;
 mod exported;
-mod finding;
 pub(crate) mod list;
 mod lookup;
+mod newest;
 mod note;
 mod question;
 mod receipts;
@@ -52,8 +53,8 @@ use serde::Serialize;
 use zeroize::Zeroizing;
 
 use self::{
-    benefit::BenefitArgs, finding::Finding, note::NoteFile, question::Answered, signers::Replaced,
-    subject::Subject, trust::TrustFile,
+    benefit::BenefitArgs, description::Description, note::NoteFile, question::Answered,
+    signers::Replaced, subject::Subject, trust::TrustFile,
 };
 use super::document::file::digest;
 use crate::{
@@ -62,7 +63,7 @@ use crate::{
     output::{self, qr},
     target::TargetArgs,
 };
-use precinto_server::keyfile;
+use precinto_server::{genesis::read_genesis, keyfile};
 
 /// What is to be verified, and what is believed.
 #[derive(Debug, Args)]
@@ -81,8 +82,8 @@ pub struct Verify {
     /// Genesis file of the channel; default: the genesis in the network directory
     #[arg(long, value_name = "FILE")]
     genesis: Option<PathBuf>,
-    /// Trust file to use instead of a genesis; see `precinto trust` and --remember
-    #[arg(long, value_name = "FILE", conflicts_with = "genesis")]
+    /// Trust file to use instead of a genesis; see `precinto trust` and --remember. It must agree with --genesis
+    #[arg(long, value_name = "FILE")]
     trust: Option<PathBuf>,
     /// Number of members that must have signed the proof and every earlier change of signers; default: more than half
     /// of the members
@@ -153,15 +154,6 @@ struct SignedBy<'a> {
     time_s: u64,
 }
 
-/// The form of a file's result.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Form {
-    Text,
-    Json,
-    /// A row of a report: nothing is printed.
-    Row,
-}
-
 /// What all files of one run are verified with.
 struct Verifying<'a> {
     trusted: &'a TrustFile,
@@ -170,7 +162,6 @@ struct Verifying<'a> {
     target: &'a TargetArgs,
     key_file: Option<PathBuf>,
     key: OnceCell<Zeroizing<[u8; 32]>>,
-    form: Form,
 }
 
 impl Verifying<'_> {
@@ -182,25 +173,23 @@ impl Verifying<'_> {
         }
         Ok(self.key.get().map(|it| &**it))
     }
-
-    /// Prints the notes that a file has so far, unless a report shows them.
-    fn warn(&self, finding: &Finding) {
-        let notes = finding.notes.iter().filter(|_| self.form != Form::Row);
-        notes.for_each(|it| output::notice(format_args!("warning: {it}")));
-    }
 }
 
 impl Verify {
     /// Verifies the file or directory, and says what it proves.
     pub fn run(self, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
         let genesis = self.genesis.clone().unwrap_or_else(|| target.genesis_and_keys().0);
-        let mut trusted = trust::read(self.trust.as_deref(), &genesis)?;
+        let mut trusted = match &self.trust {
+            Some(file) => trust::read(file, &genesis, self.genesis.is_some())?,
+            None => TrustFile::from(&read_genesis(&genesis)?),
+        };
+        let fingerprint = trust::parse(&trusted)?.fingerprint(&trusted.contracts);
         trusted.members = self.members.or(trusted.members);
+        let with = self.verifying(&trusted, &genesis, target)?;
         if self.report.is_some() || self.file.is_dir() {
-            return self.many(&self.verifying(&trusted, &genesis, target, Form::Row)?, json);
+            return self.many(&with, fingerprint, json);
         }
-        let form = if json { Form::Json } else { Form::Text };
-        let (file, with) = (read(&self.file)?, self.verifying(&trusted, &genesis, target, form)?);
+        let file = read(&self.file)?;
         let has_identifiers = ListProof::has_label(&file)
             || ProofFile::decode(&file).is_ok_and(|it| it.question.is_some());
         if self.lookup_key.is_some() && self.operator.is_none() && !has_identifiers {
@@ -212,7 +201,23 @@ impl Verify {
             )
             .into());
         }
-        self.one(&file, &with).map(drop)
+        let mut described = self.one(&file, &with)?;
+        if !described.finding.entries.is_empty() {
+            described
+                .warnings
+                .extend(newest::without_cut_off(std::mem::take(&mut described.parts), &with));
+        }
+        described.print(json);
+        self.conclude(&mut described, &trusted)
+    }
+
+    /// Applies the options that act on a file's description.
+    fn conclude(&self, it: &mut Description, trusted: &TrustFile) -> anyhow::Result<()> {
+        it.altered.take().map_or(Ok(()), Err)?;
+        if let Some((file, pin)) = self.remember.as_ref().zip(it.pin) {
+            trust::remember(trusted, &pin, file)?;
+        }
+        if self.check && !it.passes { Err(Negative.into()) } else { Ok(()) }
     }
 
     fn verifying<'a>(
@@ -220,7 +225,6 @@ impl Verify {
         trusted: &'a TrustFile,
         genesis: &'a Path,
         target: &'a TargetArgs,
-        form: Form,
     ) -> anyhow::Result<Verifying<'a>> {
         let verifier = trust::parse(trusted)?;
         // A key that the user cannot read is as good as none, unless the user named it.
@@ -228,14 +232,14 @@ impl Verify {
             || self.own_key(target, verifier.trust.channel).filter(|it| keyfile::read(it).is_ok());
         // With --operator, the key may be of another channel, and its refusal says so.
         let key_file = self.lookup_key.clone().filter(|_| self.operator.is_none()).or_else(own);
-        Ok(Verifying { trusted, verifier, genesis, target, key_file, key: OnceCell::new(), form })
+        Ok(Verifying { trusted, verifier, genesis, target, key_file, key: OnceCell::new() })
     }
 
     /// Verifies one file of any kind.
-    fn one(&self, file: &[u8], with: &Verifying<'_>) -> anyhow::Result<Finding> {
+    fn one(&self, file: &[u8], with: &Verifying<'_>) -> anyhow::Result<Description> {
         if let Some(note) = NoteFile::read(file)? {
             self.refuse_questions("a signed note proves only the state of the log")?;
-            return Ok(note.verify(&with.verifier, &self.witnesses, with.form)?);
+            return Ok(note.verify(&with.verifier, &self.witnesses)?);
         }
         if !self.witnesses.is_empty() {
             let message = "only signed notes and tlog-proofs have cosignatures of witnesses";
@@ -254,7 +258,7 @@ impl Verify {
         }
         if let Ok(receipts) = SealedStatement::decode(file) {
             self.refuse_questions("receipts prove only that a transaction was committed")?;
-            return Ok(receipts::verify(&receipts, &with.verifier, with.form)?);
+            return Ok(receipts::verify(&receipts, &with.verifier)?);
         }
         match Trace::decode(file) {
             Err(ProofError::UnknownFormat) => {}
@@ -295,7 +299,7 @@ impl Verify {
     }
 
     /// Verifies the proof of `precinto model trace`.
-    fn trace(&self, trace: &Trace, with: &Verifying<'_>) -> anyhow::Result<Finding> {
+    fn trace(&self, trace: &Trace, with: &Verifying<'_>) -> anyhow::Result<Description> {
         let about_more = self.operator.is_some() || self.document.is_some();
         if about_more || self.effective.is_some() || self.known.is_some() {
             let message = "the file is a proof about a model's training set";
@@ -304,23 +308,18 @@ impl Verify {
         }
         self.benefit.refuse()?;
         let (traced, proven) = trace::verify(trace, &with.verifier, with.trusted)?;
-        let replaced = Replaced::of(&with.verifier, &proven.signers);
         let as_of = self.as_of(trace.model.head.block.time_ms, None)?;
-        let mut finding = signers::finding(&with.verifier, &trace.model, &proven);
-        match with.form {
-            Form::Json => {
-                output::json(&report(&trace.model, &proven, replaced, as_of, None, &[&traced]))
-            }
-            Form::Text => {
-                print(&trace.model, &proven, replaced, as_of);
-                traced.print(trace);
-            }
-            Form::Row => traced.describe(trace, &mut finding),
-        }
-        if let Some(file) = &self.remember {
-            trust::remember(with.trusted, &proven.pin(), file)?;
-        }
-        if self.check && !traced.included { Err(Negative.into()) } else { Ok(finding) }
+        let mut it = signers::proven(traced.finding(trace), &with.verifier, &trace.model, &proven);
+        it.json = serde_json::to_value(report(
+            &with.verifier,
+            (&trace.model, &proven),
+            as_of,
+            &[&traced],
+        ))?;
+        it.limits = "that the trainer used only the records in the model's manifest";
+        it.passes = traced.included;
+        it.details = Some(Box::new(move || traced.print()));
+        Ok(it)
     }
 
     /// What the proof must be about, if that is said. Without a lookup key, `in_file` finds an identifier's tag.
@@ -467,40 +466,6 @@ fn refused(error: &ProofError) -> Failure {
         .because(error.clone())
 }
 
-/// Tells people that the channel was recovered, if it was.
-fn print_epoch(epoch: u64) {
-    if epoch > 0 {
-        output::line(format_args!(
-            "Epoch {epoch}: the members recovered this channel after a loss of nodes. Transactions acknowledged just \
-             before a recovery may be missing."
-        ));
-    }
-}
-
-fn print(bundle: &ProofBundle, proven: &Proven, replaced: Option<Replaced>, as_of: AsOf) {
-    let block = &bundle.head.block;
-    let members: Vec<&str> = signed_by(bundle, proven).map(|it| it.member).collect();
-    let all = proven.signers.members();
-    output::line(format_args!(
-        "Proven by {} of {all} members ({}), as of height {}, {} UTC",
-        members.len(),
-        members.join(", "),
-        block.height,
-        output::time(block.time_ms)
-    ));
-    print_epoch(proven.checkpoint.epoch);
-    if let Some(replaced) = replaced {
-        replaced.print(&proven.signers);
-    }
-    if as_of != (AsOf { effective_ms: block.time_ms, recorded_ms: block.time_ms }) {
-        let (effective, known) =
-            (output::time(as_of.effective_ms), output::time(as_of.recorded_ms));
-        output::line(format_args!(
-            "Status on {effective} UTC, according to data recorded by {known} UTC"
-        ));
-    }
-}
-
 fn signed_by<'a>(
     bundle: &'a ProofBundle,
     proven: &'a Proven,
@@ -512,11 +477,9 @@ fn signed_by<'a>(
 }
 
 fn report<'a, T>(
-    bundle: &'a ProofBundle,
-    proven: &'a Proven,
-    signers_replaced: Option<Replaced>,
+    verifier: &Verifier,
+    (bundle, proven): (&'a ProofBundle, &'a Proven),
     as_of: AsOf,
-    subject: Option<&'a Subject>,
     shown: &'a [T],
 ) -> Report<'a, T> {
     let block = &bundle.head.block;
@@ -529,10 +492,10 @@ fn report<'a, T>(
         log_root: proven.checkpoint.root.to_hex(),
         epoch: proven.checkpoint.epoch,
         signer_set: proven.signers.version,
-        signers_replaced,
+        signers_replaced: Replaced::of(verifier, &proven.signers),
         effective_ms: as_of.effective_ms,
         known_ms: as_of.recorded_ms,
-        about: subject.map(Subject::key),
+        about: None,
         stored: None,
         asked: None,
         proves: shown,

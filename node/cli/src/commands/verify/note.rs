@@ -12,9 +12,8 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::{
-    Form,
-    finding::Finding,
-    receipts::{self, committed},
+    description::{Description, Finding},
+    receipts::committed,
     refused,
     signers::{self, refused_signatures},
 };
@@ -69,13 +68,12 @@ impl NoteFile {
         Ok(Some(NoteFile { note, included }))
     }
 
-    /// Checks the signatures of the members and of all `witnesses`, and prints what they prove.
+    /// Checks the signatures of the members and of all `witnesses`.
     pub(super) fn verify(
         &self,
         verifier: &Verifier,
         witnesses: &[VerifierKey],
-        form: Form,
-    ) -> Result<Finding, Failure> {
+    ) -> Result<Description, Failure> {
         let (checkpoint, attested) = verifier.note(&self.note).map_err(refused_signatures)?;
         let Checkpoint { size, root, .. } = checkpoint;
         if let Some(Included { statement, index, path }) = &self.included {
@@ -89,50 +87,37 @@ impl NoteFile {
         let unchecked: Vec<_> = names
             .filter(|name| !name.starts_with(&own) && witnesses.iter().all(|it| it.name != *name))
             .collect();
-        let (proves, text) = self.included.as_ref().map(|it| committed(&it.statement)).unzip();
-        let mut finding = signers::attested(verifier, &attested);
-        finding = match &self.included {
-            Some(it) => receipts::describe(&it.statement, finding),
-            None => Finding {
-                kind: "checkpoint",
-                subject: "the log".into(),
-                answer: format!("{size} entries, with the root {root}"),
-                ..finding
-            },
+        let log = format!("{size} entries, with the root {root}");
+        let (mut finding, proves) = match &self.included {
+            Some(it) => {
+                let (finding, proves) = committed(&it.statement);
+                (Finding { notes: vec![format!("The log had {log}.")], ..finding }, vec![proves])
+            }
+            None => {
+                let subject = "the log".into();
+                (Finding { kind: "checkpoint", subject, answer: log, ..Finding::default() }, vec![])
+            }
         };
-        if form == Form::Json {
-            let mut report = signers::report(verifier, &attested);
-            report["log_size"] = size.into();
-            report["log_root"] = root.to_hex().into();
-            report["witnesses"] = json!(witnessed);
-            report["unchecked_witnesses"] = json!(unchecked);
-            report["proves"] = proves.into_iter().collect();
-            output::json(&report);
-        }
-        if form != Form::Text {
-            return Ok(finding);
-        }
-        signers::print(verifier, &attested);
-        output::line(format_args!("The log had {size} entries, with the root {root}"));
-        text.iter().for_each(|text| output::line(format_args!("{text}")));
-        for Witnessed { name, time_s } in witnessed {
-            output::line(format_args!(
+        finding.notes.extend(witnessed.iter().map(|Witnessed { name, time_s }| {
+            format!(
                 "Witness {name} states that this log existed by {} UTC, and extends every log of this channel and \
-                 epoch that the witness cosigned before",
+                 epoch that the witness cosigned before.",
                 output::time(time_s.saturating_mul(1000))
-            ));
-        }
-        for name in unchecked {
+            )
+        }));
+        finding.notes.extend(unchecked.iter().map(|name| {
             let name = name.escape_debug();
-            output::line(format_args!(
-                "Not checked: the signature of {name}; specify its key with --witness"
-            ));
-        }
-        output::line(format_args!(
-            "Not proven: the status of any authorization or record; that this is the newest log. Witnesses do not see \
-             or check the entries."
-        ));
-        Ok(finding)
+            format!("Not checked: the signature of {name}; specify its key with --witness.")
+        }));
+        let mut it = signers::attested(finding, verifier, &attested);
+        it.json["log_size"] = size.into();
+        it.json["log_root"] = root.to_hex().into();
+        it.json["witnesses"] = json!(witnessed);
+        it.json["unchecked_witnesses"] = json!(unchecked);
+        it.json["proves"] = proves.into();
+        it.limits = "the status of any authorization or record; that this is the newest log. Witnesses do not see or \
+                     check the entries";
+        Ok(it)
     }
 
     fn witnessed<'k>(
@@ -194,7 +179,7 @@ mod tests {
         let verify = |signatures, witnesses: &[VerifierKey]| {
             let text = Note { text: checkpoint.body(), signatures }.to_string();
             let file = NoteFile::read(text.as_bytes()).unwrap().unwrap();
-            file.verify(&verifier, witnesses, Form::Row).map(drop).map_err(|it| it.to_string())
+            file.verify(&verifier, witnesses).map(drop).map_err(|it| it.to_string())
         };
         assert_eq!(verify(vec![line(1), as_witness(2)], &[witness(2)]), Ok(()));
         for (signatures, witnesses, cause) in [

@@ -10,10 +10,7 @@ use precinto_protocol::{
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{
-    finding::{Fact, Finding},
-    shown::Shown,
-};
+use super::{description::Finding, shown::Shown};
 use crate::output::{self, plain};
 
 const UNPROVEN: &str = "unproven";
@@ -36,8 +33,6 @@ pub(super) struct Answered {
     /// The identifier that the authorization publishes.
     #[serde(skip)]
     published: Option<String>,
-    #[serde(skip)]
-    status: Option<&'static str>,
 }
 
 /// Names an authorization by its number, its issuer and its holder's disclosed name.
@@ -45,7 +40,15 @@ pub(super) fn holder(issuer: &str, number: &str, name: Option<&str>) -> String {
     plain(&format!("{number} of {issuer}{}", name.map(|it| format!(" ({it})")).unwrap_or_default()))
 }
 
-pub(super) fn identifier(operator: &Named) -> String {
+/// Returns the clause of a question that leaves out data which the proof may have.
+pub(super) fn cut_off(AsOf { recorded_ms, .. }: AsOf, proven_ms: u64) -> String {
+    match recorded_ms < proven_ms {
+        true => format!(", according to data recorded by {} UTC", output::time(recorded_ms)),
+        false => String::new(),
+    }
+}
+
+fn identifier(operator: &Named) -> String {
     plain(&format!("{} {}", operator.identifier.scheme, operator.identifier.value))
 }
 
@@ -112,7 +115,6 @@ impl Answered {
                 .and_then(|it| it.terms.identifier.as_ref())
                 .map(|it| format!("{} {}", it.scheme, it.value)),
             asked: asked.clone(),
-            status: proven.authorization.as_ref().map(|it| it.standing.name()),
         }
     }
 
@@ -131,13 +133,16 @@ impl Answered {
         }
     }
 
-    /// Puts the question into words. The recorded time appears if it is more than a minute before the proof.
+    /// Puts the question into words.
     fn words(&self, proven_ms: u64) -> String {
-        let AsOf { effective_ms, recorded_ms } = self.asked.as_of;
+        let effective_ms = self.asked.as_of.effective_ms;
         let on = format!("on {} UTC", output::time(effective_ms));
         let words = match &self.asked.subject {
-            Subject::Operator { operator, .. } => {
-                format!("Does {} have a valid authorization {on}", identifier(operator))
+            Subject::Operator { operator, party } => {
+                format!(
+                    "Does {} have a valid authorization {on}, asked by {party}",
+                    identifier(operator)
+                )
             }
             Subject::Authorization { issuer, number } => {
                 format!("Is {number} of {issuer} valid {on}")
@@ -153,9 +158,7 @@ impl Answered {
             ),
             _ => format!("A question that this release cannot show, {on}"),
         };
-        let known = (recorded_ms + 60_000 < proven_ms)
-            .then(|| format!(", according to data recorded by {} UTC", output::time(recorded_ms)));
-        plain(&format!("{words}{}?", known.unwrap_or_default()))
+        plain(&format!("{words}{}?", cut_off(self.asked.as_of, proven_ms)))
     }
 
     fn subject(&self) -> String {
@@ -171,52 +174,38 @@ impl Answered {
         }
     }
 
-    /// Says what remains the officer's claim, if nothing ties the question's identifier to the answer.
-    fn claim(&self, has_key: bool) -> Option<String> {
+    /// States what ties the question's identifier to the answer, or else what remains the officer's claim.
+    fn link(&self, has_key: bool) -> Option<String> {
         let identifier = identifier(operator(&self.asked.subject)?);
-        let claim = match self.number {
-            Some(_) => format!("that {identifier} belongs to the holder of this authorization"),
-            None => format!("that the node looked up {identifier}, and no other identifier"),
-        };
-        (self.tie.is_none() && !has_key)
-            .then(|| format!("The officer's claim, not proven: {claim}."))
-    }
-
-    /// Prints the verdict after `lead`, and then the question, whose origin `title` states.
-    pub(super) fn print(&self, (lead, title): (&str, &str), proven_ms: u64, has_key: bool) {
-        let (verdict, words, subject) = (self.verdict(), self.words(proven_ms), self.subject());
-        output::line(format_args!("{lead}{verdict}\n  {title}: {words}\n  About: {subject}"));
-        let link = match self.tie {
-            Some("published") => Some("The authorization publishes this identifier.".into()),
-            Some("issuer-record") => {
-                Some("The issuer's notarized record lists this identifier.".into())
+        let claim = match (self.tie, &self.number) {
+            (Some("published"), _) => {
+                return Some("The authorization publishes this identifier.".into());
             }
-            Some("lookup-key") => Some("The lookup key confirms this identifier.".into()),
-            _ => self.claim(has_key),
+            (Some("issuer-record"), _) => {
+                return Some("The issuer's notarized record lists this identifier.".into());
+            }
+            _ if has_key => return Some("The lookup key confirms this identifier.".into()),
+            (_, Some(_)) => {
+                format!("that {identifier} belongs to the holder of this authorization")
+            }
+            (_, None) => format!("that the node looked up {identifier}, and no other identifier"),
         };
-        link.iter().for_each(|it| output::line(format_args!("  {it}")));
+        Some(format!("The officer's claim, not proven: {claim}."))
     }
 
-    pub(super) fn describe(&self, finding: &mut Finding, proven_ms: u64, has_key: bool) {
-        finding.kind = match self.asked.subject {
-            Subject::Benefit { .. } => "benefit",
-            Subject::Document(_) => "document",
-            Subject::Table { .. } => "table",
-            _ => "status",
-        };
-        (finding.subject, finding.question, finding.answer) =
-            (self.subject(), self.words(proven_ms), self.verdict());
-        finding.notes.extend(self.claim(has_key));
-        finding.facts.retain(|it| !matches!(it, Fact::Status { .. }));
-        if let (Some(issuer), Some(number), Some(status)) =
-            (self.issuer.clone(), self.number.clone(), self.status)
-        {
-            finding.facts.push(Fact::Status {
-                issuer,
-                number,
-                effective_ms: self.asked.as_of.effective_ms,
-                status,
-            });
+    pub(super) fn finding(&self, proven_ms: u64, has_key: bool) -> Finding {
+        Finding {
+            kind: match self.asked.subject {
+                Subject::Benefit { .. } => "benefit",
+                Subject::Document(_) => "document",
+                Subject::Table { .. } => "table",
+                _ => "status",
+            },
+            subject: self.subject(),
+            question: self.words(proven_ms),
+            answer: self.verdict(),
+            notes: Vec::from_iter(self.link(has_key)),
+            ..Finding::default()
         }
     }
 }

@@ -4,57 +4,32 @@ use precinto_protocol::{proof::Verifier, receipt::SealedStatement, statement::St
 use serde_json::{Value, json};
 
 use super::{
-    Form,
     call::About,
-    finding::Finding,
+    description::{Description, Finding},
     signers::{self, refused_signatures},
 };
 use crate::{exit::Failure, output};
 
-/// Checks the receipts against the chain of signer sets, and prints what they prove.
-pub(super) fn verify(
-    file: &SealedStatement,
-    verifier: &Verifier,
-    form: Form,
-) -> Result<Finding, Failure> {
+/// Checks the receipts against the chain of signer sets.
+pub(super) fn verify(file: &SealedStatement, verifier: &Verifier) -> Result<Description, Failure> {
     let attested = verifier.receipts(file).map_err(refused_signatures)?;
-    let (proves, text) = committed(&file.transparent.statement);
-    if form == Form::Json {
-        let mut report = signers::report(verifier, &attested);
-        report["unknown_signers"] =
-            (file.transparent.receipts.len() - attested.signed.len()).into();
-        report["proves"] = json!([proves]);
-        output::json(&report);
-    } else if form == Form::Text {
-        signers::print(verifier, &attested);
-        output::line(format_args!(
-            "{text}\nNot proven: when it was committed; later changes; that the data recorded by members is true."
-        ));
-    }
-    Ok(describe(&file.transparent.statement, signers::attested(verifier, &attested)))
+    let (finding, proves) = committed(&file.transparent.statement);
+    let mut it = signers::attested(finding, verifier, &attested);
+    it.json["unknown_signers"] = (file.transparent.receipts.len() - attested.signed.len()).into();
+    it.json["proves"] = json!([proves]);
+    it.limits = "when it was committed; later changes; that the data recorded by members is true";
+    Ok(it)
 }
 
-/// Adds a statement that is in the log to a finding.
-pub(super) fn describe(statement: &Statement, finding: Finding) -> Finding {
-    let (id, call) = (statement.id(), statement.call());
-    let about = About::of(call);
-    Finding {
-        kind: "receipt",
-        subject: about.as_ref().map_or_else(|| format!("transaction {id}"), ToString::to_string),
-        answer: output::plain(&format!("COMMITTED: {}.{}", call.contract, call.method)),
-        facts: Vec::from_iter(about.and_then(|it| it.fact(&call.contract))),
-        ..finding
-    }
-}
-
-/// Describes a statement that is in the log, for machines and for people.
-pub(super) fn committed(statement: &Statement) -> (Value, String) {
+/// Describes a statement that is in the log, for people and for machines.
+pub(super) fn committed(statement: &Statement) -> (Finding, Value) {
     let (id, call) = (statement.id().to_string(), statement.call());
     let mut value = json!({ "kind": "transaction", "id": id, "contract": call.contract, "method": call.method, "status": "committed" });
-    let mut text = format!("{}.{} was committed: transaction {id}", call.contract, call.method);
+    let mut subject = format!("transaction {id}");
     if let Some(about) = About::of(call) {
-        text = format!("{text}\n  About: {about}");
+        subject = format!("{about}, in {subject}");
         value["about"] = json!(about);
     }
-    (value, text)
+    let answer = output::plain(&format!("COMMITTED: {}.{}", call.contract, call.method));
+    (Finding { kind: "receipt", subject, answer, ..Finding::default() }, value)
 }

@@ -13,13 +13,12 @@ use precinto_protocol::{
 };
 use serde::Serialize;
 
-use super::finding::RecordVersion;
 use crate::output;
 
 type Facts = BTreeMap<&'static str, String>;
 
 /// A version of a record that its owner keeps.
-#[derive(Debug, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 pub(super) struct ShownVersion {
     #[serde(skip)]
     pub(super) contract: String,
@@ -35,17 +34,23 @@ pub(super) struct ShownVersion {
     pub(super) withdrawn: Option<&'static str>,
 }
 
-impl From<&ShownVersion> for RecordVersion {
-    fn from(it: &ShownVersion) -> RecordVersion {
-        RecordVersion {
-            contract: it.contract.clone(),
-            member: Some(it.member.clone()),
-            id: it.id.clone(),
-            number: it.number,
-            commitment: it.commitment.clone(),
-            withdrawn: it.withdrawn,
+impl ShownVersion {
+    /// Says whether this version is current, given all known versions of its record.
+    pub(super) fn fate<'a>(&'a self, all: impl Iterator<Item = &'a ShownVersion>) -> String {
+        let same = all.filter(|it| (&it.member, &it.id) == (&self.member, &self.id));
+        let newest = same.max_by_key(|it| it.number).unwrap_or(self);
+        match newest.withdrawn {
+            Some(reason) => format!("NOT CURRENT: WITHDRAWN ({reason})"),
+            None if newest.commitment == self.commitment => "NOTARIZED, and current".into(),
+            None => format!("NOT CURRENT: CORRECTED by version {}", newest.number),
         }
     }
+}
+
+/// Returns the name of the record type that a contract notarizes.
+pub(super) fn record_type(contract: &str) -> Option<&'static str> {
+    let mut all = precinto_records::NOTARIZED.into_iter();
+    all.find(|it| precinto_records::contract(*it) == Some(contract)).map(|it| it.name())
 }
 
 /// Fields of a record, and of which version.

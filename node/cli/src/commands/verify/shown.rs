@@ -6,7 +6,6 @@ use precinto_protocol::{
     aeo::{
         self, AsOf,
         proven::read_history,
-        standing::Recorded,
         withholding::{concerns_withholding, read_log},
     },
     cbor, documents,
@@ -118,8 +117,6 @@ pub(super) struct ShownAuthorization {
     /// The identifier that the authorization publishes, after its scheme.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) identifier: Option<String>,
-    #[serde(skip)]
-    pub(super) history: Vec<Recorded>,
     types: Vec<String>,
     roles: Vec<String>,
     consent: bool,
@@ -343,7 +340,6 @@ fn history(
     });
     Some(Some(ShownAuthorization {
         changes: changes.collect(),
-        history: all,
         name: None,
         identifier: authorization.terms.identifier.map(|it| format!("{} {}", it.scheme, it.value)),
         issuer_left_ms: removals.removed_ms(&authorization.member, as_of.recorded_ms),

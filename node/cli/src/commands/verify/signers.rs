@@ -1,13 +1,17 @@
 //! Reports and refusals that concern the chain of signer sets.
 
 use precinto_protocol::{
+    leaf::BlockLeaf,
     proof::{Attested, ChainError, ProofBundle, ProofError, Proven, Verifier, list::WRONG_TAG},
     registry::SignerSet,
 };
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
-use super::{finding::Finding, print_epoch, refused, signed_by};
+use super::{
+    description::{Description, Finding},
+    refused, signed_by,
+};
 use crate::{commands::tx::receipt::Signed, exit::Failure, output};
 
 const CURRENT_HINT: &str = "use --trust with a current trust file, which any member writes with `precinto trust --output \
@@ -26,15 +30,7 @@ impl Replaced {
         Some(Replaced { height: Some(seal.height), time_ms: Some(seal.time_ms) })
     }
 
-    fn of_attested(verifier: &Verifier, attested: &Attested) -> Option<Replaced> {
-        attested.replaced.then(|| Replaced::of(verifier, &attested.signers).unwrap_or_default())
-    }
-
-    pub(super) fn print(self, signers: &SignerSet) {
-        output::line(format_args!("{}", self.words(signers)));
-    }
-
-    pub(super) fn words(self, signers: &SignerSet) -> String {
+    fn words(self, signers: &SignerSet) -> String {
         let when = self.height.zip(self.time_ms);
         let when =
             when.map(|(height, ms)| format!(" at height {height}, {} UTC", output::time(ms)));
@@ -46,41 +42,45 @@ impl Replaced {
     }
 }
 
-/// Describes the signers of receipts or of a note for machines.
-pub(super) fn report(verifier: &Verifier, attested: &Attested) -> Value {
+/// Describes a finding with its signers, who signed in `epoch`.
+fn describe(
+    mut finding: Finding,
+    members: Vec<String>,
+    (signers, epoch): (&SignerSet, u64),
+    replaced: Option<Replaced>,
+) -> Description {
+    if epoch > 0 {
+        finding.notes.push(format!(
+            "Epoch {epoch}: the members recovered this channel after a loss of nodes. Transactions acknowledged just \
+             before a recovery may be missing."
+        ));
+    }
+    finding.notes.extend(replaced.map(|it| it.words(signers)));
+    let (count, all) = (members.len(), signers.members());
+    let signed = Some(format!("Proven by {count} of {all} members ({})", members.join(", ")));
+    Description {
+        finding: Finding { signers: members, ..finding },
+        signed,
+        ..Description::default()
+    }
+}
+
+/// Describes the finding of receipts or of a note.
+pub(super) fn attested(finding: Finding, verifier: &Verifier, attested: &Attested) -> Description {
     let signed: Vec<_> = attested.signed.iter().map(|(by, it)| Signed::new(by, it)).collect();
-    let mut report = json!({
+    let mut json = json!({
         "channel": verifier.trust.channel.to_hex(), "epoch": attested.epoch(),
         "signed_by": signed, "signer_set": attested.signers.version,
     });
-    if let Some(replaced) = Replaced::of_attested(verifier, attested) {
-        report["signers_replaced"] = json!(replaced);
+    let replaced =
+        attested.replaced.then(|| Replaced::of(verifier, &attested.signers).unwrap_or_default());
+    if let Some(replaced) = replaced {
+        json["signers_replaced"] = json!(replaced);
     }
-    report
-}
-
-/// Prints the signers of receipts or of a note.
-pub(super) fn print(verifier: &Verifier, attested: &Attested) {
-    let (members, all) = (Vec::from_iter(attested.members()), attested.signers.members());
-    output::line(format_args!(
-        "Proven by {} of {all} members ({})",
-        members.len(),
-        members.join(", ")
-    ));
-    print_epoch(attested.epoch());
-    if let Some(replaced) = Replaced::of_attested(verifier, attested) {
-        replaced.print(&attested.signers);
-    }
-}
-
-/// Starts the finding of receipts or of a note.
-pub(super) fn attested(verifier: &Verifier, attested: &Attested) -> Finding {
-    Finding {
-        signers: attested.members().into_iter().map(Into::into).collect(),
-        notes: Vec::from_iter(
-            Replaced::of_attested(verifier, attested).map(|it| it.words(&attested.signers)),
-        ),
-        ..Finding::default()
+    let members = attested.members().into_iter().map(Into::into).collect();
+    Description {
+        json,
+        ..describe(finding, members, (&attested.signers, attested.epoch()), replaced)
     }
 }
 
@@ -126,9 +126,15 @@ pub(super) fn refused_signatures(error: ChainError) -> Failure {
     Failure::failed("proof-refused", format!("PROVES NOTHING: {error}"), hint)
 }
 
-/// Starts the finding of a bundle, with a note on each issuer or party that is no longer among the trust file's newest signers.
-pub(super) fn finding(verifier: &Verifier, bundle: &ProofBundle, proven: &Proven) -> Finding {
-    let (then, mut notes) = (&proven.signers, Vec::new());
+/// Describes the finding of a bundle, with a warning about each issuer or party that is no longer among the trust file's
+/// newest signers.
+pub(super) fn proven(
+    finding: Finding,
+    verifier: &Verifier,
+    bundle: &ProofBundle,
+    proven: &Proven,
+) -> Description {
+    let (then, mut warnings) = (&proven.signers, Vec::new());
     for member in bundle.named_members() {
         let signs = |set: &SignerSet| set.signers.iter().any(|it| it.member == member);
         let later = verifier
@@ -137,17 +143,18 @@ pub(super) fn finding(verifier: &Verifier, bundle: &ProofBundle, proven: &Proven
             .rev()
             .take_while(|it| it.seal.next.version > then.version && !signs(&it.seal.next));
         if let Some(first) = later.last().filter(|_| signs(then)) {
-            notes.push(format!(
+            warnings.push(format!(
                 "{member} has not been a signer since {} UTC, and may have left the network. Request a new proof",
                 output::time(first.time_ms)
             ));
         }
     }
-    Finding {
-        signers: signed_by(bundle, proven).map(|it| it.member.into()).collect(),
-        height: Some(bundle.head.block.height),
-        time_ms: Some(bundle.head.block.time_ms),
-        notes,
-        ..Finding::default()
-    }
+    let BlockLeaf { height, time_ms, .. } = bundle.head.block;
+    let finding = Finding { height: Some(height), time_ms: Some(time_ms), ..finding };
+    let members = signed_by(bundle, proven).map(|it| it.member.into()).collect();
+    let replaced = Replaced::of(verifier, then);
+    let mut it = describe(finding, members, (then, proven.checkpoint.epoch), replaced);
+    it.signed =
+        it.signed.map(|by| format!("{by}, as of height {height}, {} UTC", output::time(time_ms)));
+    Description { warnings, pin: Some(proven.pin()), ..it }
 }

@@ -2,13 +2,14 @@
 
 use precinto_admin::audit::{Summary, Verdict};
 use precinto_protocol::proof::ProofError;
+use serde_json::json;
 
-use super::{Form, Verifying, finding::Finding, refused};
-use crate::{
-    commands::audit::ledger,
-    exit::Failure,
-    output::{self, plain},
+use super::{
+    Verifying,
+    description::{Description, Finding},
+    refused,
 };
+use crate::{commands::audit::ledger, exit::Failure, output::plain};
 
 /// Error code of a summary without a signature.
 pub(super) const UNSIGNED: &str = "unsigned-summary";
@@ -28,8 +29,8 @@ fn outcome(summary: &Summary) -> String {
     format!("{verdict} in {} transactions up to height {}", summary.transactions, summary.height)
 }
 
-/// Checks the auditor's signature and the network, and shows the summary.
-pub(super) fn verify(file: &[u8], with: &Verifying<'_>) -> Result<Finding, Failure> {
+/// Checks the auditor's signature and the network.
+pub(super) fn verify(file: &[u8], with: &Verifying<'_>) -> Result<Description, Failure> {
     let unsigned = serde_json::from_slice::<Summary>(file).ok();
     let summary = unsigned
         .clone()
@@ -59,15 +60,7 @@ pub(super) fn verify(file: &[u8], with: &Verifying<'_>) -> Result<Finding, Failu
         "Signed by the key {}, and by no member: compare the key with the auditor's.",
         key.key_id()
     );
-    match with.form {
-        Form::Json => ledger::print(&summary, true),
-        Form::Text => {
-            ledger::print(&summary, false);
-            output::line(format_args!("Not proven: whose key this is. No member signs a summary."));
-        }
-        Form::Row => {}
-    }
-    Ok(Finding {
+    let finding = Finding {
         kind: "audit summary",
         subject: plain(&format!("the ledger from {}", summary.source)),
         answer: outcome(&summary),
@@ -75,5 +68,12 @@ pub(super) fn verify(file: &[u8], with: &Verifying<'_>) -> Result<Finding, Failu
         time_ms: Some(summary.time_ms),
         notes: vec![note],
         ..Finding::default()
+    };
+    Ok(Description {
+        finding,
+        json: json!(summary),
+        details: Some(Box::new(move || ledger::print(&summary, false))),
+        limits: "whose key this is",
+        ..Description::default()
     })
 }

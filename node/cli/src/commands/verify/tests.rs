@@ -11,7 +11,7 @@ use precinto_server::keyfile;
 use serde_json::Value;
 
 use super::{
-    Form, Verify, current, finding::Finding, signers::refused_by_chain, trust, trust::TrustFile,
+    Verify, current, description::Finding, signers::refused_by_chain, trust, trust::TrustFile,
 };
 use crate::{exit::Negative, target::TargetArgs};
 
@@ -19,6 +19,7 @@ const GOVERNANCE: &str = include_str!("../../../../../schemas/vectors/governance
 const CHAIN: &str = include_str!("../../../../../schemas/vectors/chain.json");
 const LISTS: &str = include_str!("../../../../../schemas/vectors/list.json");
 const QUESTIONS: &str = include_str!("../../../../../schemas/vectors/question.json");
+const REPORTS: &str = include_str!("../../../../../schemas/vectors/report.json");
 const PROOFS: &str = include_str!("../../../../../schemas/vectors/proof.json");
 
 #[derive(Parser)]
@@ -32,7 +33,8 @@ struct Command {
 /// Runs `precinto verify` with options on the content of a file.
 fn verify(file: &[u8], trusted: &TrustFile, options: &[&str]) -> anyhow::Result<Finding> {
     let Command { verify, target } = Command::parse_from([&["verify", "-"], options].concat());
-    verify.one(file, &verify.verifying(trusted, "".as_ref(), &target, Form::Row)?)
+    let mut it = verify.one(file, &verify.verifying(trusted, "".as_ref(), &target)?)?;
+    verify.conclude(&mut it, trusted).map(|()| it.finding)
 }
 
 fn bytes(base64: &Value) -> Vec<u8> {
@@ -189,6 +191,23 @@ fn the_time_in_a_file_does_not_pass_the_question_of_the_options() {
 }
 
 #[test]
+fn the_cut_off_in_a_file_does_not_pass_the_question_of_the_options() {
+    let (vectors, trusted) = questions();
+    let read = |name| ProofFile::decode(&file_named(&vectors, name)).unwrap();
+    let before = read("the same number before its suspension").question.unwrap().as_of.effective_ms;
+    let mut file = read("a number now");
+    let now = file.bundle.head.block.time_ms.to_string();
+    file.question.as_mut().unwrap().as_of.recorded_ms = before;
+    let passes =
+        |more: &[&str]| verify(&file.encode(), &trusted, &[&["--check"], more].concat()).is_ok();
+    let (effective, before) = (["--effective", &now], before.to_string());
+    assert_eq!(
+        [passes(&[]), passes(&effective), passes(&[effective, ["--known", &before]].concat())],
+        [true, false, true]
+    );
+}
+
+#[test]
 fn a_report_sorts_its_files_and_keeps_their_text_as_text() {
     let ((vectors, trusted), directory) = (questions(), tempfile::tempdir().unwrap());
     let at = |name: &str| directory.path().join(name);
@@ -204,6 +223,7 @@ fn a_report_sorts_its_files_and_keeps_their_text_as_text() {
         ("other.precinto", &other.encode()),
         ("later.precinto", &later),
         ("notes.txt", b"TO DO"),
+        ("._other.precinto", b"\0\x05\x16\x07"),
         ("trust.json", &serde_json::to_vec(&trusted).unwrap()),
     ] {
         std::fs::write(at(name), content).unwrap();
@@ -228,6 +248,7 @@ fn a_report_sorts_its_files_and_keeps_their_text_as_text() {
             "altered.bin refused",
             "empty.precinto refused",
             "other.precinto other-network",
+            "._other.precinto not-checked",
             "later.precinto not-checked",
             "notes.txt not-checked",
             "sub/<i>good.precinto verified"
@@ -260,4 +281,67 @@ fn an_operator_that_the_issuer_disclosed_needs_no_lookup_key() {
     assert!(!check("a status with the issuer's details", "214033020011"));
     assert!(!check("the same without them", "217770250014"));
     assert!(!check("another identifier than the record lists", "214033020011"));
+}
+
+/// Returns the report on the files of a directory.
+fn report_on(directory: &std::path::Path, trust: &std::path::Path) -> anyhow::Result<Value> {
+    let out = directory.with_extension("json");
+    let [directory, trust, report] = [directory, trust, &out].map(|it| it.to_str().unwrap());
+    let Command { verify, target } =
+        Command::parse_from(["verify", directory, "--trust", trust, "--report", report]);
+    verify.run(&target, false)?;
+    Ok(serde_json::from_slice(&std::fs::read(out)?)?)
+}
+
+#[test]
+fn a_report_marks_exactly_the_answers_that_newer_data_changes() {
+    let (vectors, root) =
+        (serde_json::from_str::<Value>(REPORTS).unwrap(), tempfile::tempdir().unwrap());
+    let trust = root.path().join("trust.json");
+    std::fs::write(&trust, vectors["trust"].to_string()).unwrap();
+    for (at, set) in vectors["sets"].as_array().unwrap().iter().enumerate() {
+        let (directory, files) = (root.path().join(at.to_string()), set.as_array().unwrap());
+        std::fs::create_dir(&directory).unwrap();
+        for it in files {
+            std::fs::write(directory.join(it["name"].as_str().unwrap()), bytes(&it["file"]))
+                .unwrap();
+        }
+        let report = report_on(&directory, &trust).unwrap();
+        for it in files {
+            let rows = report["files"].as_array().unwrap();
+            let row = rows.iter().find(|row| row["path"] == it["name"]).unwrap();
+            let marks = match row["entries"].as_array() {
+                Some(entries) => entries.iter().map(|it| it["overtaken"].is_string()).collect(),
+                None => vec![row["overtaken"] == true],
+            };
+            assert_eq!(Value::from(marks.clone()), it["overtaken"], "set {at}: {row}");
+            assert_eq!(row["overtaken"], marks.contains(&true));
+            let has_cut_off = row["question"].as_str().unwrap().contains("recorded by");
+            assert_eq!(has_cut_off, it["cut_off"] == true, "{row}");
+        }
+    }
+}
+
+#[test]
+fn the_fingerprint_covers_the_keys_and_a_genesis_exposes_other_keys() {
+    let (vectors, root) =
+        (serde_json::from_str::<Value>(GOVERNANCE).unwrap(), tempfile::tempdir().unwrap());
+    let genesis = bytes(&vectors["genesis"]);
+    let mut trusted = TrustFile::from(&cbor::decode::<Genesis>(&genesis).unwrap());
+    let (directory, trust) = (root.path().join("files"), root.path().join("trust.json"));
+    std::fs::create_dir(&directory).unwrap();
+    std::fs::write(directory.join("a.precinto"), bytes(&vectors["accepted"][0]["bundle"])).unwrap();
+    let fingerprint =
+        |it: &TrustFile| trust::parse(it).unwrap().fingerprint(&it.contracts).to_hex();
+    let genuine = fingerprint(&trusted);
+    trust::write(&trusted, &trust).unwrap();
+    std::fs::write(root.path().join("genesis.cbor"), genesis).unwrap();
+    assert_eq!(report_on(&directory, &trust).unwrap()["fingerprint"], genuine);
+
+    trusted.signers[0].key = trusted.signers[1].key.clone();
+    assert_ne!(fingerprint(&trusted), genuine);
+    trust::write(&trusted, &trust).unwrap();
+    assert!(
+        report_on(&directory, &trust).unwrap_err().to_string().contains("contradicts the genesis")
+    );
 }

@@ -7,7 +7,7 @@ use precinto_protocol::{
 use serde::Serialize;
 
 use super::{
-    finding::Finding,
+    description::Finding,
     record::{self, ShownVersion},
     refused,
     signers::refused_by_chain,
@@ -133,23 +133,24 @@ fn versions(
 }
 
 impl Traced {
-    pub(super) fn describe(&self, trace: &Trace, finding: &mut Finding) {
-        let record = &trace.membership;
-        finding.kind = "training set";
-        finding.subject = format!("{} {} of {}", self.record_type, record.id, record.owner);
-        finding.question = format!(
-            "Is the record in the training set of model {} of {}?",
-            self.model, self.model_versions[0].member
-        );
-        finding.answer =
-            self.version.map_or("NOT IN THE SET".into(), |it| format!("IN THE SET: version {it}"));
+    pub(super) fn finding(&self, trace: &Trace) -> Finding {
+        let (record, trainer) = (&trace.membership, &self.model_versions[0].member);
+        Finding {
+            kind: "training set",
+            subject: format!("{} {} of {}", self.data.noun, record.id, record.owner),
+            question: format!(
+                "Is the record in the training set of model {} of {trainer}?",
+                self.model
+            ),
+            answer: self
+                .version
+                .map_or("NOT IN THE SET".into(), |it| format!("IN THE SET: version {it}")),
+            ..Finding::default()
+        }
     }
 
-    pub(super) fn print(&self, trace: &Trace) {
-        let (record, model) = (&trace.membership, &self.model);
-        let model = format!("model {model} of {}", self.model_versions[0].member);
-        let verdict = self.data.describe(&record.owner, &record.id, self.version, &model);
-        output::line(format_args!("{verdict}"));
+    /// Prints the versions of the model and of the record.
+    pub(super) fn print(&self) {
         let mut table = Table::new(["RECORD", "VERSION", "RECORDED (UTC)", "STATUS"]);
         let kinds = [("model", &self.model_versions), (self.data.noun, &self.record_versions)];
         for (kind, it) in
@@ -160,8 +161,5 @@ impl Traced {
             table.row([kind.into(), it.number.to_string(), output::time(it.recorded_ms), status]);
         }
         output::table(&table);
-        output::line(format_args!(
-            "Not proven: that the trainer used only the records in the model's manifest."
-        ));
     }
 }

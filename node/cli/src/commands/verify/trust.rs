@@ -12,7 +12,7 @@ use precinto_protocol::{
     proof::{DatedSeal, Pin, ProofBundle, Trust, Verifier},
     registry::{SYSTEM_CONTRACT, Signer, SignerSet},
 };
-use precinto_server::genesis::read_genesis;
+use precinto_server::genesis::{GENESIS_FILE, read_genesis};
 
 use crate::exit::Failure;
 
@@ -37,9 +37,29 @@ pub(super) fn unknown_contract(contract: &str) -> Failure {
     Failure::failed("unknown-contract", message, CONTRACT_HINT)
 }
 
-/// Reads a trust file, or the genesis of a channel.
-pub(super) fn read(trust: Option<&Path>, genesis: &Path) -> anyhow::Result<TrustFile> {
-    trust.map_or_else(|| Ok(TrustFile::from(&read_genesis(genesis)?)), read_file)
+/// Reads a trust file, and refuses it if it contradicts a genesis of its channel: the one beside it, or `genesis`. A
+/// genesis that the user has named must be of that channel.
+pub(super) fn read(file: &Path, genesis: &Path, is_named: bool) -> anyhow::Result<TrustFile> {
+    let trusted = read_file(file)?;
+    let verifier = parse(&trusted)?;
+    for (place, is_named) in [(genesis, is_named), (&file.with_file_name(GENESIS_FILE), false)] {
+        let found = if is_named { Some(read_genesis(place)?) } else { read_genesis(place).ok() };
+        let Some(found) = found.filter(|it| is_named || it.hash() == verifier.trust.channel) else {
+            continue;
+        };
+        if (found.hash(), found.signer_set())
+            != (verifier.trust.channel, verifier.trust.signers.clone())
+        {
+            let message = format!(
+                "the trust file {} contradicts the genesis {}",
+                file.display(),
+                place.display()
+            );
+            let hint = "do not rely on this trust file: request it from another administration";
+            return Err(Failure::failed("trust-conflict", message, hint).into());
+        }
+    }
+    Ok(trusted)
 }
 
 /// Reads a trust file.

@@ -12,7 +12,7 @@ use crate::{
         proven::{ProvenOperators, read_arrangements},
         verdict::{Inquiry, Verdict},
     },
-    proof::{ChainError, ProofError, Proven, Removals, Verifier, details::Details},
+    proof::{ChainError, ProofBundle, ProofError, Proven, Removals, Verifier, details::Details},
 };
 
 /// Maximum number of subjects in a row. A node states at most a tax number and its TIN.
@@ -122,12 +122,23 @@ impl ListProof {
         details: Option<u32>,
         lookup_key: Option<&[u8; 32]>,
     ) -> Result<ProvenList, ChainError> {
+        self.results(|it| verifier.bundle(it), contract, details, lookup_key)
+    }
+
+    /// Derives the results from the bundles that `verify` accepts.
+    #[doc(hidden)]
+    pub fn results(
+        &self,
+        verify: impl Fn(&ProofBundle) -> Result<Proven, ChainError>,
+        contract: u32,
+        details: Option<u32>,
+        lookup_key: Option<&[u8; 32]>,
+    ) -> Result<ProvenList, ChainError> {
         self.check_limits()?;
         let mut rows = Vec::new();
         let mut heads = Vec::new();
         for (index, part) in self.parts.iter().enumerate() {
-            let (proven, time_ms) =
-                (verifier.bundle(&part.bundle)?, part.bundle.head.block.time_ms);
+            let (proven, time_ms) = (verify(&part.bundle)?, part.bundle.head.block.time_ms);
             let as_of = AsOf { recorded_ms: self.as_of.recorded_ms.min(time_ms), ..self.as_of };
             let removals = Removals::proven(&part.bundle, &proven.signers);
             let inputs = Inputs {

@@ -10,7 +10,7 @@ use crate::{
     },
     cbor,
     proof::{
-        ChainError, Listing, Proven, RecordValue, Removals, Verifier,
+        ChainError, Listing, ProofError, Proven, RecordValue, Removals, Verifier,
         details::Details,
         list::{Tie, WRONG_TAG},
     },
@@ -19,6 +19,9 @@ use crate::{
 
 const UNPROVEN: &str = "unproven";
 const NO_AUTHORIZATION: &str = "no-authorization";
+
+const OTHER_IDENTIFIER: ProofError =
+    ProofError::Mismatch("the question names another identifier than the authorization publishes");
 
 /// A verified file.
 #[derive(Clone, Debug)]
@@ -60,7 +63,17 @@ impl ProofFile {
         contract: impl Fn(&str) -> Option<u32>,
         lookup_key: Option<&[u8; 32]>,
     ) -> Result<ProvenAnswer, ChainError> {
-        let proven = verifier.bundle(&self.bundle)?;
+        self.answer(verifier.bundle(&self.bundle)?, contract, lookup_key)
+    }
+
+    /// Answers the question from listings that the caller has verified.
+    #[doc(hidden)]
+    pub fn answer(
+        &self,
+        proven: Proven,
+        contract: impl Fn(&str) -> Option<u32>,
+        lookup_key: Option<&[u8; 32]>,
+    ) -> Result<ProvenAnswer, ChainError> {
         let details = Details::read(
             &self.bundle,
             &self.details,
@@ -85,6 +98,13 @@ impl ProofFile {
         let decided =
             contract(aeo::CONTRACT).and_then(|id| self.decide(id, subject, *as_of, removals));
         let (reason, authorization) = decided.unwrap_or((UNPROVEN, None));
+        if let (None, Some(named), Some(StandingAuthorization { authorization: it, .. })) =
+            (lookup_key, named, &authorization)
+            && it.operator == named.tag
+            && it.terms.identifier.as_ref().is_some_and(|it| *it != named.identifier)
+        {
+            return Err(OTHER_IDENTIFIER.into());
+        }
         answer.tie = authorization.as_ref().and_then(
             |StandingAuthorization { authorization: it, .. }| {
                 let Some(Named { tag, identifier }) = named else { return Some(Tie::Number) };

@@ -78,10 +78,11 @@ def _passes(
 ) -> bool:
     if not report.is_yes():
         return False
-    if isinstance(report, ListReport) or asked.effective or asked.known or not given_parts(question):
+    if isinstance(report, ListReport) or asked.known or not (asked.effective or given_parts(question)):
         return True
-    # Whoever holds the file chooses its time, so that time alone must not pass the verifier's own question.
-    return Report.of(report.proof, report.proof.time, report.proof.time, question, key).is_yes()
+    # Whoever holds the file chooses its times, so they alone must not pass the verifier's own question.
+    effective = report.effective if asked.effective else report.proof.time
+    return Report.of(report.proof, effective, report.proof.time, question, key).is_yes()
 
 
 def _refusal(error: ProofError) -> str:

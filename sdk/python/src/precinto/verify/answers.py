@@ -10,6 +10,7 @@ from precinto.verify._withholdings import governing_tags
 from precinto.verify.details import Holder
 from precinto.verify.eligibility import BenefitQuestion, Inputs, arrangements
 from precinto.verify.question import Answer, Question, Subject, check_tag
+from precinto.verify.reader import ProofError
 
 if TYPE_CHECKING:
     from precinto.verify.bundle import Proof
@@ -21,7 +22,8 @@ def answer(proof: Proof, question: Question, lookup_key: bytes | None = None) ->
     """Answers a question, such as a changed copy of `proof.question`; `None` for a document or a table.
 
     Raises:
-        ProofError: the lookup key gives the question's identifier another tag.
+        ProofError: the lookup key gives the question's identifier another tag; without the key, the
+            authorization publishes another identifier.
 
     """
     if lookup_key is not None and question.identifier:
@@ -31,6 +33,9 @@ def answer(proof: Proof, question: Question, lookup_key: bytes | None = None) ->
     found = derive(proof, question)
     if (stood := found.authorization) is None:
         return found
+    is_own = lookup_key is None and stood.operator == question.tag
+    if is_own and stood.identifier not in (None, question.identifier):
+        raise ProofError("the question names another identifier than the authorization publishes")
     holder = next(
         (it for it in proof.holders if (it.member, it.number) == (stood.member, stood.number)), None
     )

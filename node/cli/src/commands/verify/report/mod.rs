@@ -1,6 +1,5 @@
 //! The auditor's working paper: which files were checked, by whom, when, against which network, and with which result.
 
-mod notes;
 mod page;
 mod rows;
 
@@ -13,12 +12,12 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use precinto_protocol::hash::sha256;
+use precinto_protocol::hash::{Hash, sha256};
 use precinto_server::genesis::read_genesis;
 use serde::Serialize;
 
 use self::rows::{Outcome, Row};
-use super::{Verify, Verifying};
+use super::{Verify, Verifying, newest::Newest};
 use crate::{
     exit::{Failure, Found},
     input,
@@ -70,6 +69,8 @@ struct Report {
     directory: String,
     network: Option<String>,
     channel: String,
+    /// The value of `precinto trust`, which covers the keys.
+    fingerprint: String,
     trust_file_sha256: Option<String>,
     /// The value of `--members`.
     required_members: Option<usize>,
@@ -103,7 +104,12 @@ fn files(root: &Path) -> anyhow::Result<Vec<PathBuf>> {
 
 impl Verify {
     /// Verifies each file of a directory, or one file, and reports the results.
-    pub(super) fn many(&self, with: &Verifying<'_>, json: bool) -> anyhow::Result<()> {
+    pub(super) fn many(
+        &self,
+        with: &Verifying<'_>,
+        fingerprint: Hash,
+        json: bool,
+    ) -> anyhow::Result<()> {
         let refusal = "a directory or a report answers only the questions that the files store";
         let hint = "to ask another question, verify one file without --report";
         let is_plain = self.refuse_questions(refusal).is_ok() && self.witnesses.is_empty();
@@ -127,18 +133,19 @@ impl Verify {
         paths.retain(|it| it.canonicalize().map_or(true, |it| !own.contains(&Some(it))));
         let target = self.report.as_deref().map(open).transpose()?;
         with.key()?;
+        paths.sort();
 
         let mut progress = Progress::new("Verifying files", Some(paths.len()), !json);
+        let mut newest = Newest::default();
         let row = |path: &PathBuf| {
             progress.add(1);
-            self.row(path, path.strip_prefix(root).unwrap_or(path), with)
+            self.row(path, path.strip_prefix(root).unwrap_or(path), &mut newest, with)
         };
         let mut rows: Vec<Row> = paths.iter().map(row).collect();
         drop(progress);
-        rows.sort_by(|a, b| a.path.cmp(&b.path));
-        notes::add(&mut rows);
+        rows.iter_mut().for_each(|it| it.ask_again(&newest, with));
         rows.sort_by_key(|it| (it.result, !it.is_overtaken));
-        let report = self.describe(rows, with)?;
+        let report = self.describe(rows, with, fingerprint)?;
         if let Some((format, (destination, out))) = target {
             report.write(format, out)?;
             destination.publish()?;
@@ -153,7 +160,12 @@ impl Verify {
         if is_clean && report.counts[&Outcome::Verified] > 0 { Ok(()) } else { Err(Found.into()) }
     }
 
-    fn describe(&self, files: Vec<Row>, with: &Verifying<'_>) -> anyhow::Result<Report> {
+    fn describe(
+        &self,
+        files: Vec<Row>,
+        with: &Verifying<'_>,
+        fingerprint: Hash,
+    ) -> anyhow::Result<Report> {
         // A trust file has no names, but a genesis of the same channel may be at hand.
         let genesis =
             read_genesis(with.genesis).ok().filter(|it| it.hash() == with.verifier.trust.channel);
@@ -167,6 +179,7 @@ impl Verify {
             directory: plain(&self.file.to_string_lossy()),
             network: genesis.as_ref().map(|it| plain(&it.name)),
             channel: with.trusted.channel.clone(),
+            fingerprint: fingerprint.to_hex(),
             trust_file_sha256: self.trust.as_deref().map(digest).transpose()?,
             required_members: with.trusted.members,
             members: genesis
@@ -192,7 +205,7 @@ impl Report {
             self.counts.iter().filter(|(it, count)| **it != Outcome::Verified && **count > 0);
         parts.extend(others.map(|(it, count)| format!("{count} {}", it.words())));
         let overtaken = self.files.iter().filter(|it| it.is_overtaken).count();
-        parts.extend((overtaken > 0).then(|| format!("{overtaken} overtaken by a newer proof")));
+        parts.extend((overtaken > 0).then(|| format!("{overtaken} overtaken by newer data")));
         parts.join("; ")
     }
 
@@ -205,7 +218,7 @@ impl Report {
         self.files.iter().filter_map(move |it| Some((it, reason(it)?)))
     }
 
-    /// Returns the circumstances of the check, fingerprints last.
+    /// Returns the circumstances of the check.
     fn head(&self) -> Vec<(&'static str, String)> {
         let required = self
             .required_members
@@ -217,8 +230,7 @@ impl Report {
             ("Program", Some(self.program.clone())),
             ("Network", self.network.clone()),
             ("Required signatures", Some(required)),
-            ("Genesis hash", Some(self.channel.clone())),
-            ("Trust file, SHA-256", self.trust_file_sha256.clone()),
+            ("Trust fingerprint", Some(self.fingerprint.clone())),
         ];
         all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
     }
@@ -235,6 +247,7 @@ impl Report {
             Format::Xlsx => {
                 let own = [
                     "File",
+                    "Entry",
                     "Result",
                     "Reason",
                     "Kind",
@@ -253,6 +266,7 @@ impl Report {
                         (&row.finding, |it: &Option<String>| it.clone().unwrap_or_default());
                     table.row([
                         &*row.path,
+                        "",
                         row.result_words(),
                         &text(&row.reason),
                         it.kind,
@@ -265,6 +279,20 @@ impl Report {
                         &text(&it.time_ms.map(output::time)),
                         &text(&row.sha256),
                     ])?;
+                    for entry in &it.entries {
+                        let (result, notes) = (entry.result_words(), entry.notes().join(" "));
+                        let cells = [
+                            &*entry.entry,
+                            result,
+                            "",
+                            "list entry",
+                            &entry.subject,
+                            &it.question,
+                            &entry.answer,
+                            &notes,
+                        ];
+                        table.row([&*row.path].into_iter().chain(cells))?;
+                    }
                 }
                 let about = [("Result", self.lead())]
                     .into_iter()

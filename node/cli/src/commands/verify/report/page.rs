@@ -67,5 +67,13 @@ fn row(report: &Report, row: &Row) -> Markup {
                 }
             }
         }
+        @for (at, entry) in (1_usize..).zip(&it.entries) {
+            tr.overtaken[entry.overtaken.is_some()] {
+                td { small { (row.path) ", entry " (at) } (entry.entry) }
+                td { (entry.result_words()) }
+                td { (entry.subject) }
+                td colspan="2" { b { (entry.answer) } @for note in entry.notes() { div.note { (note) } } }
+            }
+        }
     }
 }

@@ -11,7 +11,12 @@ use precinto_protocol::proof::ProofError;
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 
-use super::super::{Verify, Verifying, finding::Finding, read};
+use super::super::{
+    Verify, Verifying,
+    description::{Entry, Finding},
+    newest::{Asked, Newest},
+    read,
+};
 use crate::{
     exit::Failure,
     input,
@@ -53,7 +58,7 @@ pub(super) struct Row {
     pub(super) result: Outcome,
     /// Why the file is not verified.
     pub(super) reason: Option<String>,
-    /// Whether a newer proof in the set changes this file's result. The first note says how.
+    /// Whether the newest data in the set changes this file's result. The first note says how.
     #[serde(rename = "overtaken")]
     pub(super) is_overtaken: bool,
     /// Whether the file does not claim to prove anything, so that it does not fail the run.
@@ -61,11 +66,42 @@ pub(super) struct Row {
     pub(super) is_foreign: bool,
     #[serde(flatten)]
     pub(super) finding: Finding,
+    /// The file's questions; in a list, one for each entry.
+    #[serde(skip)]
+    asked: Vec<Asked>,
+}
+
+const OVERTAKEN: &str = "verified, but overtaken";
+
+impl Entry {
+    pub(super) fn result_words(&self) -> &'static str {
+        if self.overtaken.is_some() { OVERTAKEN } else { Outcome::Verified.words() }
+    }
+
+    pub(super) fn notes(&self) -> Vec<String> {
+        let link = (self.link != "-").then(|| format!("Link to the entry: {}.", self.link));
+        self.overtaken.clone().into_iter().chain(link).collect()
+    }
 }
 
 impl Row {
     pub(super) fn result_words(&self) -> &'static str {
-        if self.is_overtaken { "verified, but overtaken" } else { self.result.words() }
+        if self.is_overtaken { OVERTAKEN } else { self.result.words() }
+    }
+
+    /// Marks each answer that the newest data changes, and puts the note about it first.
+    pub(super) fn ask_again(&mut self, newest: &Newest, with: &Verifying<'_>) {
+        let changes = Vec::from_iter(self.asked.iter().map(|it| newest.change(it, with)));
+        let mut notes = Vec::from_iter(changes.iter().flatten().cloned());
+        self.is_overtaken = !notes.is_empty();
+        if self.is_overtaken && !self.finding.entries.is_empty() {
+            notes = vec![format!(
+                "The newest data changes the answer of {} of its entries.",
+                notes.len()
+            )];
+            self.finding.entries.iter_mut().zip(changes).for_each(|(it, note)| it.overtaken = note);
+        }
+        self.finding.notes.splice(0..0, notes);
     }
 }
 
@@ -80,7 +116,9 @@ pub(super) fn is_evidence(path: &Path) -> bool {
         .iter()
         .any(|it| text.trim_start().starts_with(it));
     let is_json = ["\"precinto/record/", "\"precinto/audit/"].iter().any(|it| text.contains(it));
-    path.extension().is_some_and(|it| it == "precinto")
+    // macOS stores a file's attributes under that file's name with this prefix.
+    let is_attributes = path.file_name().is_some_and(|it| it.as_encoded_bytes().starts_with(b"._"));
+    (path.extension().is_some_and(|it| it == "precinto") && !is_attributes)
         || start.starts_with(RECEIPT)
         || is_labelled
         || starts
@@ -120,7 +158,13 @@ fn sorted(error: &anyhow::Error) -> (Outcome, String) {
 }
 
 impl Verify {
-    pub(super) fn row(&self, path: &Path, name: &Path, with: &Verifying<'_>) -> Row {
+    pub(super) fn row(
+        &self,
+        path: &Path,
+        name: &Path,
+        newest: &mut Newest,
+        with: &Verifying<'_>,
+    ) -> Row {
         let mut row = Row {
             path: plain(&name.to_string_lossy()),
             sha256: None,
@@ -129,21 +173,29 @@ impl Verify {
             is_overtaken: false,
             is_foreign: false,
             finding: Finding::default(),
+            asked: Vec::new(),
         };
         let checked = digest(path).and_then(|digest| {
             row.sha256 = Some(digest);
-            self.one(&read(path)?, with)
+            let mut it = self.one(&read(path)?, with)?;
+            self.conclude(&mut it, with.trusted).map(|()| it)
         });
         match checked {
-            Ok(finding) => row.finding = finding,
+            Ok(it) => {
+                row.finding = it.finding;
+                row.finding.notes.extend(it.warnings);
+                row.asked =
+                    it.parts.into_iter().flat_map(|it| newest.add(&row.path, it, with)).collect();
+            }
             Err(error) => {
                 let code = error.downcast_ref::<Failure>().map(Failure::code);
                 let is_unknown =
                     row.sha256.is_some() && code != Some("record-altered") && !is_evidence(path);
                 let (result, reason) = match sorted(&error) {
-                    (Outcome::Refused, _) if is_unknown => {
-                        (Outcome::NotChecked, "not a file that Precinto can verify".into())
-                    }
+                    (Outcome::Refused, _) if is_unknown => (
+                        Outcome::NotChecked,
+                        "skipped, because it is not a file of Precinto".into(),
+                    ),
                     sorted => sorted,
                 };
                 row.is_foreign = is_unknown && result == Outcome::NotChecked

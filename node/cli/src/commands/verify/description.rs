@@ -1,0 +1,99 @@
+//! The one description of a verified file, from which the terminal's text, the JSON and a report's row are rendered.
+
+use precinto_protocol::proof::Pin;
+use serde::Serialize;
+use serde_json::Value;
+
+use super::newest::Part;
+use crate::output::{self, Table};
+
+/// A question with its answer.
+#[derive(Debug, Default, Serialize)]
+pub(super) struct Finding {
+    pub(super) kind: &'static str,
+    pub(super) subject: String,
+    pub(super) question: String,
+    pub(super) answer: String,
+    /// Ids of the members that signed.
+    pub(super) signers: Vec<String>,
+    pub(super) height: Option<u64>,
+    pub(super) time_ms: Option<u64>,
+    pub(super) notes: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) entries: Vec<Entry>,
+}
+
+/// A row of a checked list.
+#[derive(Debug, Serialize)]
+pub(super) struct Entry {
+    /// The officer's text, which no member signed.
+    pub(super) entry: String,
+    pub(super) subject: String,
+    pub(super) answer: String,
+    /// The evidence that the entry means the subject.
+    pub(super) link: &'static str,
+    /// In a report: the answer with the newest data, if that differs.
+    pub(super) overtaken: Option<String>,
+}
+
+#[derive(Default)]
+pub(super) struct Description {
+    pub(super) finding: Finding,
+    /// The answer to the file's question after the options changed it.
+    pub(super) other: Option<Finding>,
+    /// Who signed, and as of when.
+    pub(super) signed: Option<String>,
+    /// What the verifier lacks, whatever the form of its output.
+    pub(super) warnings: Vec<String>,
+    /// Prints the records from which the answer follows.
+    pub(super) details: Option<Box<dyn FnOnce()>>,
+    /// What is not proven.
+    pub(super) limits: &'static str,
+    pub(super) json: Value,
+    /// Whether `--check` succeeds.
+    pub(super) passes: bool,
+    /// The failure that follows the description of an altered record.
+    pub(super) altered: Option<anyhow::Error>,
+    pub(super) pin: Option<Pin>,
+    /// The signed data, with the questions that a report asks again.
+    pub(super) parts: Vec<Part>,
+}
+
+impl Description {
+    pub(super) fn print(&mut self, json: bool) {
+        self.warnings.iter().for_each(|it| output::notice(format_args!("warning: {it}")));
+        if json {
+            return output::json(&self.json);
+        }
+        self.other.iter().for_each(|it| it.print("Your question: ", "Question of your options"));
+        let lead = if self.other.is_some() { "The file's question: " } else { "" };
+        self.finding.print(lead, "Question in the file (not signed)");
+        self.signed.iter().for_each(|it| output::line(format_args!("{it}")));
+        self.details.take().into_iter().for_each(|print| print());
+        if !self.limits.is_empty() {
+            output::line(format_args!("Not proven: {}.", self.limits));
+        }
+    }
+}
+
+impl Finding {
+    fn print(&self, lead: &str, title: &str) {
+        output::line(format_args!("{lead}{}", self.answer));
+        if !self.question.is_empty() {
+            output::line(format_args!("  {title}: {}", self.question));
+        }
+        output::line(format_args!("  About: {}", self.subject));
+        self.notes.iter().for_each(|it| output::line(format_args!("  {it}")));
+        // The text that nobody signed comes last, so that it cannot shift or imitate the proven columns.
+        let mut table =
+            Table::new(["ROW", "ANSWER", "LINK TO ENTRY", "AUTHORIZATION", "ENTRY (NOT SIGNED)"]);
+        for (at, it) in (1_usize..).zip(&self.entries) {
+            table.row(
+                [&*at.to_string(), &it.answer, it.link, &it.subject, &it.entry].map(Into::into),
+            );
+        }
+        if !table.is_empty() {
+            output::table(&table);
+        }
+    }
+}
