@@ -150,8 +150,12 @@ type Searched = { found: Found; person: Person; onStart: (person: Person) => voi
 
 /** What the answer leaves out, unless the supervisor includes it. A choice repeats the search. */
 function LeftOut({ found: { mentions }, person, onStart }: Searched): ReactElement {
-  const [t, sharing, format, members] = [useText("request"), useText("sharing"), useFormat(), useMembers()];
-  const [{ member }, { owners = [], selection = false }] = [useSession(), person];
+  const t = useText("request");
+  const sharing = useText("sharing");
+  const format = useFormat();
+  const members = useMembers();
+  const { member } = useSession();
+  const { owners = [], selection = false } = person;
   const partners = [...new Set(mentions.map((it) => it.member))].filter((it) => it !== member);
   function label(owner: string): string {
     const own = mentions.filter((it) => it.member === owner);

@@ -2,6 +2,8 @@
 import { useQuery } from "@tanstack/react-query";
 import { checkFile, newestSigners, readTrust, Refused, toHex, type Trust } from "precinto";
 import { type ReactElement, useEffect, useId, useMemo, useRef, useState } from "react";
+import { baseUrl } from "../../api/client";
+import { useSession } from "../../api/session";
 import { pinnedTrust, useTrust } from "../../proof/trust";
 import { DownloadTrust, useFingerprints } from "../../proof/TrustFile";
 import { useFormat, useText } from "../../text";
@@ -60,6 +62,7 @@ export function Verify(): ReactElement {
   const [trustFile, setTrustFile] = useState<Choice>();
   const draft = useDraft("scanned", { text: "" });
   const pinned = useTrust();
+  const { can } = useSession();
   const chosen = useQuery({
     queryKey: ["chosen-trust", trustFile?.serial],
     queryFn: () => (trustFile ? readChosenTrust(trustFile.file) : null),
@@ -83,6 +86,11 @@ export function Verify(): ReactElement {
         <div>
           <DownloadTrust />
         </div>
+      )}
+      {can("auditor") && (
+        <a href={`${baseUrl}/v1/ledger/genesis`} download="genesis.cbor">
+          {p("downloadGenesis")}
+        </a>
       )}
       {trustFile && (
         <Button kind="link" onClick={() => setTrustFile(undefined)}>
