@@ -57,7 +57,7 @@ story("proofs and records are verified in the browser, and an auditor reads the 
     assert.equal(await page.getByRole("link", { name: "Read trail" }).count(), 0);
     await verify(
       proof,
-      "signed the ledger’s content as of",
+      "signed its data as of",
       `${number}, issued by Peru`,
       "Question (not signed)",
       "does not prove",

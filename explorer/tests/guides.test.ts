@@ -107,12 +107,11 @@ story("each guide's page shows what the guide promises", async ({ open, step }) 
   await step("write-report", async () => {
     const trust = await saved(brazil, brazil.getByText("Download the current trust file"));
     const other = await brazil.request.get("/v1/aeo/operators/uy-rut/229992960011?proof=bundle");
-    const auditing = await open("br-rfb", "auditor", "/audit");
-    const genesis = await saved(auditing, auditing.getByText("Download the genesis"));
+    const names = await saved(brazil, brazil.getByText("Download the members’ names"));
     const verifier = await open("br-rfb", null, "/verify.html");
     await verifier
       .getByLabel("1. Trust file")
-      .setInputFiles([file("trust.json", trust), file("genesis.cbor", genesis)]);
+      .setInputFiles([file("trust.json", trust), file("members.precinto", names)]);
     await verifier
       .getByLabel("2. Files to verify")
       .setInputFiles([
@@ -121,7 +120,7 @@ story("each guide's page shows what the guide promises", async ({ open, step }) 
         file("damaged.precinto", proof.subarray(0, -1)),
       ]);
     await see(verifier, "2 of 3 files verified");
-    assert.doesNotMatch(await verifier.innerText("main"), /uy-dna|br-rfb/);
+    assert.doesNotMatch(await verifier.innerText("main"), /uy-dna|br-rfb|ledger|Block/);
     await verifier.getByLabel("Checked by").fill("Internal audit");
     await see(verifier, "Print the report");
     await shoot(verifier, "guides/images/write-report", verifier.getByText("2 of 3 files verified").first());

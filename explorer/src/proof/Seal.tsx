@@ -130,7 +130,7 @@ export function Seal(props: SealProps): ReactElement {
               </details>
             )}
             <Actions>
-              {pinned && <DownloadTrust />}·
+              {pinned && <DownloadTrust />}
               <a href="/verify.html" download>
                 {t("downloadVerifier")}
               </a>

@@ -1,6 +1,7 @@
 /** The fingerprint of a trust file, and the download of the one that this browser keeps current. */
 import { type Trust, trustFingerprint } from "precinto";
 import type { ReactElement, ReactNode } from "react";
+import { baseUrl } from "../api/client";
 import { useText } from "../text";
 import { Button } from "../ui/fields";
 import { download } from "../ui/files";
@@ -20,10 +21,17 @@ export function useFingerprints(trust: Trust | undefined): [string, ReactNode][]
   return [[t("trustFingerprint"), value]];
 }
 
+/** The two files with which the offline verifier checks a proof and names the members. */
 export function DownloadTrust(): ReactElement {
+  const t = useText("proof");
   return (
-    <Button kind="link" onClick={async () => download("trust.json", (await pinnedTrust()).text)}>
-      {useText("proof")("downloadTrust")}
-    </Button>
+    <>
+      <Button kind="link" onClick={async () => download("trust.json", (await pinnedTrust()).text)}>
+        {t("downloadTrust")}
+      </Button>
+      <a href={`${baseUrl}/v1/members/proof`} download="members.precinto">
+        {t("downloadNames")}
+      </a>
+    </>
   );
 }

@@ -1,4 +1,5 @@
 /** The verifying page: as soon as it has a trust file and other files, it says what they prove. */
+import { readFile } from "../src/bundle.js";
 import { equal, tagged } from "../src/bytes.js";
 import { code, facts as factsOf, inert } from "../src/describe/model.js";
 import {
@@ -11,6 +12,7 @@ import {
   Refused,
   type Trust,
   trustFingerprint,
+  verify,
   Words,
 } from "../src/index.js";
 import { unlessRefused } from "../src/refused.js";
@@ -18,7 +20,7 @@ import { signerSetHash } from "../src/signers.js";
 import { description, facts, problem } from "./description.js";
 import { element } from "./dom.js";
 import { addDirectory, checkAll, type Chosen, chosenOf, type Item, MAX_FILES } from "./files.js";
-import { formerMembers, type Member, memberNames, readNames } from "./members.js";
+import { type Member, memberNames, provenMembers, readNames } from "./members.js";
 import { notesOf } from "./notes.js";
 import { report, summary } from "./report.js";
 
@@ -72,9 +74,11 @@ function translate(wanted: readonly string[]): void {
 const read = async (file: File): Promise<Uint8Array> =>
   new Uint8Array(await file.slice(0, MAX_TRUST_BYTES).arrayBuffer());
 
+const isProof = (file: Uint8Array): boolean => unlessRefused(() => readFile(file)) !== null;
+
 async function check(signal: AbortSignal): Promise<void> {
   for (const area of [trustState, result]) show(area, () => []); // they were about other files
-  const trustFiles = await Promise.all([...(trustInput.files ?? [])].slice(0, 3).map(read));
+  const trustFiles = await Promise.all([...(trustInput.files ?? [])].slice(0, 4).map(read));
   signal.throwIfAborted();
   if (trustFiles.length === 0) {
     return show(trustState, (w) => (chosen.length > 0 ? [element("p.problem", w.t("needsTrust"))] : []));
@@ -91,7 +95,7 @@ async function check(signal: AbortSignal): Promise<void> {
   const items = await checkAll(chosen, trust, signal, (share) => (bar.value = share));
   const checkedMs = BigInt(Date.now());
   for (const { checked } of items) {
-    if (checked.result === "verified" && checked.proven) members.push(...formerMembers(checked.proven));
+    if (checked.result === "verified" && checked.proven) members.push(...provenMembers(checked.proven));
   }
   const all = (): void =>
     showResult((w) => [report(w, { items, trust, checkedMs, network: network(w) }, one)]);
@@ -113,26 +117,28 @@ async function check(signal: AbortSignal): Promise<void> {
   else all();
 }
 
-/** Reads the trust file, and shows its members, or why it is refused. A genesis beside it adds the names. */
+/** Reads the trust file, and shows its members, or why it is refused. A genesis or a proof beside it adds the names. */
 function useTrust(files: Uint8Array[]): { trust: Trust; network: (w: Words) => Fact[] } | null {
   try {
-    const main = files.find((it) => !readNames(it)) ?? (files[0] as Uint8Array);
+    const others = files.filter((it) => !isProof(it));
+    const main = others.find((it) => !readNames(it)) ?? others[0] ?? (files[0] as Uint8Array);
     const trust = readTrust(main);
     const { signers } = newestSigners(trust);
     const genesis = files.find((it) => equal(tagged("precinto/genesis", it), trust.channel));
-    if (files.length > 2 || files.some((it) => it !== main && it !== genesis)) {
-      throw new Refused("trust", "choose one trust file, the genesis of its network, or both");
+    if (files.length > 3 || others.some((it) => it !== main && it !== genesis)) {
+      throw new Refused("trust", "choose one trust file; only its genesis and the members' names may accompany it");
     }
     if (genesis && !equal(signerSetHash(readTrust(genesis).signers), signerSetHash(trust.signers))) {
       throw new Refused("trust", "the trust file has other keys than the genesis");
     }
     const names = genesis && readNames(genesis);
-    members = names?.founders ?? [];
+    const proven = files.filter(isProof).flatMap((it) => provenMembers(verify(it, trust)));
+    members = [...(names?.founders ?? []), ...proven];
     const ids = [...new Set(signers.map((it) => it.member))].sort();
     show(trustState, (w) => {
+      const isNamed = ids.every((id) => members.some((it) => it.id === id));
       const values = { members: w.list(ids.map((id) => w.member(id))) };
-      const hint = w.t(trust.seals ? "signerSet" : "founders", values);
-      return [element("p.hint", names ? hint : `${hint} ${w.t("addGenesis")}`)];
+      return [element("p.hint", isNamed ? w.t("signerSet", values) : w.t("addNames"))];
     });
     const network = (w: Words): Fact[] =>
       factsOf([w.t("network"), names?.network], [w.t("trustFingerprint"), code(trustFingerprint(trust))]);

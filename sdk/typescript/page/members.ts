@@ -2,6 +2,7 @@
 import { Reader } from "../src/cbor.js";
 import type { Proven } from "../src/index.js";
 import { unlessRefused } from "../src/refused.js";
+import { GOVERNANCE, parseKey } from "../src/state.js";
 
 export interface Member {
   id: string;
@@ -28,13 +29,15 @@ export function readNames(file: Uint8Array): { network: string; founders: Member
   });
 }
 
-/** The former members whose registry entries a proof lists. */
-export function formerMembers({ claims }: Proven): Member[] {
-  return claims.flatMap((claim) => {
-    const value = claim.kind === "listing" && claim.formerMember && claim.records[0]?.value;
-    if (!value) return [];
-    const reader = new Reader(value, "a former member", "malformed");
-    reader.array(2);
+/** The present and former members whose registry entries a proof lists. */
+export function provenMembers({ claims }: Proven): Member[] {
+  const records = claims.flatMap((claim) => (claim.kind === "listing" ? claim.records : []));
+  return records.flatMap(({ key, value }) => {
+    const parsed = parseKey(key);
+    const kind = parsed?.contract === GOVERNANCE && new TextDecoder().decode(parsed.components[0]);
+    if (!value || (kind !== "member" && kind !== "former-member")) return [];
+    const reader = new Reader(value, "a member", "malformed");
+    if (kind === "former-member") reader.array(2);
     return unlessRefused(() => [readMember(reader)]) ?? [];
   });
 }

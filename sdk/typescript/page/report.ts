@@ -149,9 +149,9 @@ function checkedBy(w: Words): HTMLElement {
   return element("dl", element("div", element("dt", w.t("report.by")), element("dd", input, printed)));
 }
 
-function signatures(w: Words, { signedBy, height, timeMs }: ProvenHead): string {
+function signatures(w: Words, { signedBy, timeMs }: ProvenHead): string {
   const members = w.list(signedBy.map((it) => w.member(it.member)));
-  return joined([`${w.t("signer")} ${members}`, `${w.t("block")} ${w.count(height)}`, w.time(timeMs)]);
+  return joined([`${w.t("signer")} ${members}`, w.time(timeMs)]);
 }
 
 function row(w: Words, item: Item, it: Description, note: string, open: (item: Item) => void): HTMLElement {

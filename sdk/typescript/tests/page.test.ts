@@ -127,7 +127,7 @@ test("the page says what is proven, and what is refused", { skip, timeout: 300_0
     const genuine = await answer(page, "REVOKED");
     assert.match(
       genuine,
-      /br-rfb, cl-sna and pe-sunat signed the ledger’s content as of 8 Jan 2026, 00:00 UTC/,
+      /br-rfb, cl-sna and pe-sunat signed its data as of 8 Jan 2026, 00:00 UTC/,
     );
     assert.match(
       genuine,

@@ -10,7 +10,7 @@ import { useFormat, useText } from "../../text";
 import { Loaded, Note, Progress } from "../../ui/feedback";
 import { Button, TextArea } from "../../ui/fields";
 import { Form } from "../../ui/forms";
-import { Columns, Facts, Stack } from "../../ui/layout";
+import { Actions, Columns, Facts, Stack } from "../../ui/layout";
 import { useMembers } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
 import css from "./audit.module.css";
@@ -83,9 +83,9 @@ export function Verify(): ReactElement {
         ]}
       />
       {trust && !trustFile && (
-        <div>
+        <Actions>
           <DownloadTrust />
-        </div>
+        </Actions>
       )}
       {can("auditor") && (
         <a href={`${baseUrl}/v1/ledger/genesis`} download="genesis.cbor">

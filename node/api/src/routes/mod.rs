@@ -265,6 +265,7 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(channels::list))
         .routes(routes!(differences::list))
         .routes(routes!(network::members))
+        .routes(routes!(network::prove_members))
         .routes(routes!(network::nodes))
         .routes(routes!(network::status))
         .routes(routes!(problems::list))

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use axum::{Json, extract::State};
+use axum::{Json, extract::State, response::Response};
+use precinto_protocol::governance;
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -13,7 +14,8 @@ use crate::{
     ports::{
         governance::PendingSeal,
         loading::LoadProgress,
-        port::{NodePort, RaftRole},
+        port::{NodePort, ProofOf, RaftRole},
+        proof::{self, ProofParam},
     },
     state::AppState,
 };
@@ -53,6 +55,24 @@ pub(crate) async fn members(
         country: member.country,
     });
     Ok(Json(MembersAnswer { members: members.collect(), as_of }))
+}
+
+/// Returns a proof of the members' names and countries.
+///
+/// A trust file has only the members' ids. With this file beside it, the offline verifier shows their names.
+#[utoipa::path(
+    get, path = "/v1/members/proof", operation_id = "prove_members", tag = "network",
+    responses((status = 200, description = "The proof", body = Vec<u8>, content_type = "application/vnd.precinto.proof")),
+)]
+pub(crate) async fn prove_members(
+    State(node): State<Arc<dyn NodePort>>,
+) -> Result<Response, ApiError> {
+    let listing = |kind: &str| ProofOf::Records {
+        contract: governance::CONTRACT.into(),
+        components: vec![kind.into()],
+    };
+    let what = vec![listing("member"), listing("former-member")];
+    proof::bundle(&*node, ProofParam::Bundle, "members", what).await
 }
 
 /// The channel's nodes.
