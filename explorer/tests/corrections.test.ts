@@ -141,8 +141,8 @@ story("no correction is lost, and no number is misread", async ({ open, step }) 
 
   await step("importing the file again skips the corrected row", async () => {
     await preview(officer, reference, `${reference}-2`, `${reference}-3`);
-    await see(officer, "2 of 3 rows can be imported: 1 new, 1 unchanged.");
-    await see(officer, "Skipped rows: 1 with an earlier version.");
+    await see(officer, "1 of 3 rows can be imported: 1 new.");
+    await see(officer, "Rows that are not imported: 1 unchanged, 1 with an earlier version.");
     await see(officer.getByRole("row", { name: "Earlier version" }), "Quantity: 1,250 62.4");
     await inspect(officer, "import-earlier");
     await press(officer, "Import 1 row");

@@ -54,6 +54,7 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await constant(officer, "Publish the identifier permanently").selectOption("No");
     await officer.getByText("The columns do not fit yet").waitFor({ state: "detached" });
     await constant(officer, "Kind of identifier").selectOption("DUNS");
+    await officer.getByText("Other columns of the file").click();
     await fieldOf(officer, "DUNS").selectOption("identifier");
     await fieldOf(officer, "Certificado").selectOption("number");
     await fieldOf(officer, "Actividad").selectOption("roles");
@@ -80,7 +81,7 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
 
     await press(officer, "Show the preview");
     await see(officer, "52 of 53 rows can be imported: 52 new.");
-    await see(officer, "Skipped rows: 1 with errors.");
+    await see(officer, "Rows that are not imported: 1 with errors.");
     for (const text of [name(0), `PE-${id}-0`, "4 Mar 2026", "AEOC+AEOS"]) await see(rowOf(officer, 4), text);
     for (const text of ["Invalid", "Válido desde", "31/02/2026"]) await see(rowOf(officer, 5), text);
     assert.equal(await officer.locator("main img").count(), 0);
@@ -121,7 +122,7 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await choose(officer, "lista.csv", list);
     await see(officer, "windows-1252");
     await press(officer, "Show the preview");
-    await see(officer, "52 of 53 rows can be imported: 52 unchanged.");
+    await see(officer, "Rows that are not imported: 1 with errors, 52 unchanged.");
     await officer.goto(`/operators/pe-sunat/PE-${id}-0`);
     await officer.getByRole("heading", { name: name(0), exact: true }).waitFor();
   });
@@ -155,7 +156,7 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
       `${id}-2;05/03/2026;10:00;6403.99.90;cn;80;En trámite`,
     ];
     await choose(inspector, "actas.csv", Buffer.from(table.join("\n")));
-    await see(inspector, "Columns of the file");
+    await inspector.getByText("Other columns of the file").click();
     const load = (text: string): Promise<void> =>
       inspector
         .locator("input[accept='.toml']")
@@ -238,6 +239,7 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await constant(inspector, "Selection › Risk rule").fill("R-7");
     await inspect(inspector, "import-draft");
     await press(inspector, "Confirm the proposals and show the preview");
+    await see(inspector, "Country of dispatch: Spain");
     await press(inspector, "Import 4 rows");
     await see(inspector, "4 rows were imported.");
     const found = await inspector.request.get(

@@ -67,7 +67,7 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await pe(`aeo suspend ${number(1)} --reason security`);
     await press(page, "Import another file");
     await choose(page, "list.csv", list(["suspended", "valid", "revoked", "suspended", "revoked"], "2026-03-04"));
-    await see(page, "Columns of the file");
+    await see(page, "Other columns of the file");
     await press(page, "Show the preview");
     await see(page, "No row can be imported.");
     await see(page, "The status differs from the ledger.");

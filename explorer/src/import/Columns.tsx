@@ -1,4 +1,4 @@
-/** The column step: the file's columns, the fields that remain, and the values of coded columns. */
+/** The column step: the open fields, the values of coded columns, the columns to check, and the others folded away. */
 import { type ReactElement, type ReactNode, useState } from "react";
 import { useText } from "../text";
 import { Button } from "../ui/fields";
@@ -20,7 +20,7 @@ interface Props extends Facts {
   /** A field whose errors no longer apply, because an option outside the mapping has changed. */
   outdated?: string;
   onChange: (mapping: Mapping) => void;
-  /** Appears above the columns. */
+  /** Appears below the proposals. */
   children?: ReactNode;
 }
 
@@ -33,6 +33,7 @@ export function Columns({ kind, outdated, onChange, children, ...facts }: Props)
   const words = useFieldWords(kind);
   const cause = useCause();
   const [converting, setConverting] = useState<string>();
+  const [unfolded, setUnfolded] = useState<string[]>([]);
   const { mapping, readWith, reading } = facts;
   const columns = fileColumns(facts);
   const sources = sourcesOf(facts, columns);
@@ -124,40 +125,52 @@ export function Columns({ kind, outdated, onChange, children, ...facts }: Props)
 
   const converted = sources.find((it) => it.field === converting);
   const parts = { sources, words, mapping, onChange: set };
+  const table = (label: string, rows: FileColumn[]): ReactElement => (
+    <div className={css.mapping}>
+      <Table<FileColumn>
+        {...{ label, rows }}
+        empty={t("noRows")}
+        rowKey={(it) => it.name}
+        columns={[
+          { title: t("column"), cell: (it) => <b>{it.label}</b> },
+          {
+            title: t("firstValues"),
+            cell: (it) => (
+              <>
+                <span className={css.samples}>{it.samples.join(" · ")}</span>
+                {refusal(it)}
+              </>
+            ),
+          },
+          {
+            title: t("field"),
+            cell(it) {
+              const [first, ...others] = filledBy(it);
+              return [first, ...others].map((source, at) => choice(it, source, at));
+            },
+          },
+        ]}
+      />
+    </div>
+  );
+  // A column stays in the upper table once it is settled, so that no row moves while the user works.
+  const isOpen = (it: FileColumn): boolean => Boolean(filledBy(it).some((it) => it.isProposed) || refusal(it));
+  const opened = columns.filter((it) => !unfolded.includes(it.name) && isOpen(it)).map((it) => it.name);
+  if (opened.length > 0) setUnfolded([...unfolded, ...opened]);
+  const open = columns.filter((it) => unfolded.includes(it.name));
+  const folded = columns.filter((it) => !open.includes(it));
   return (
     <Stack>
-      <Section title={t("fileColumns")}>
-        {children}
-        <div className={css.mapping}>
-          <Table<FileColumn>
-            label={t("step.columns")}
-            empty={t("noRows")}
-            rows={columns}
-            rowKey={(it) => it.name}
-            columns={[
-              { title: t("column"), cell: (it) => <b>{it.label}</b> },
-              {
-                title: t("firstValues"),
-                cell: (it) => (
-                  <>
-                    <span className={css.samples}>{it.samples.join(" · ")}</span>
-                    {refusal(it)}
-                  </>
-                ),
-              },
-              {
-                title: t("field"),
-                cell(it) {
-                  const [first, ...others] = filledBy(it);
-                  return [first, ...others].map((source, at) => choice(it, source, at));
-                },
-              },
-            ]}
-          />
-        </div>
-      </Section>
       <OtherFields {...parts} columns={columns} conversion={conversion} />
       <Translations {...parts} />
+      {open.length > 0 && <Section title={t("columnsToCheck")}>{table(t("columnsToCheck"), open)}</Section>}
+      {children}
+      {folded.length > 0 && (
+        <details>
+          <summary>{t("otherColumns", { count: folded.length })}</summary>
+          {table(t("step.columns"), folded)}
+        </details>
+      )}
       {converted?.rule && (
         <Conversion
           title={words.title(converted.field)}

@@ -71,11 +71,11 @@ export function Conversion({ title, values, choices, others, onChange, onClose, 
     if (twice) throw new Error(t("twice", { value: twice[0] }));
     onChange({ ...rule, codes: all.length > 0 ? Object.fromEntries(all) : undefined });
   }
-  const count = (step: "pad" | "take" | "round"): ReactElement => (
+  const count = (step: "pad" | "take" | "scale" | "round"): ReactElement => (
     <Input
       type="number"
-      min={step === "round" ? 0 : 1}
-      max={255}
+      min={{ pad: 1, take: 1, scale: -9, round: 0 }[step]}
+      max={step === "scale" ? 9 : 255}
       label={t(`rule.${step}`)}
       value={String(rule[step] ?? "")}
       onChange={(it) => setRule({ ...rule, [step]: it === "" ? undefined : Number(it) })}
@@ -153,6 +153,7 @@ export function Conversion({ title, values, choices, others, onChange, onClose, 
           <Row>
             {count("pad")}
             {count("take")}
+            {count("scale")}
           </Row>
           <Row>
             {count("round")}

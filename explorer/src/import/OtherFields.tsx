@@ -1,5 +1,5 @@
 /** The fields that no column of the file fills: required fields, constants and the derived reference. */
-import { type ReactElement, useState } from "react";
+import { type ReactElement, type ReactNode, useState } from "react";
 import { useFormat, useText } from "../text";
 import { Button, Check, Checks, type Options, Select } from "../ui/fields";
 import { Row, Section } from "../ui/layout";
@@ -65,9 +65,16 @@ export function OtherFields({ sources, columns, words, conversion, onChange }: P
     );
   }
 
-  function constant({ field, rule, isRequired, drafted }: Source): ReactElement | false {
+  function constant({ field, rule, isRequired, drafted }: Source): ReactNode {
     if (rule?.digest) return derivation(field, rule.digest);
-    if (columnsOf(rule).length > 0 || (KEYS.includes(field) && !rule)) return false;
+    if (KEYS.includes(field) && !rule) {
+      return ((drafted?.offers ?? []) as Rule[]).map((it, at) => (
+        <Button key={at} onClick={() => onChange(field, it)}>
+          {it.column ? t("useColumn", { column: it.column }) : t("derive")}
+        </Button>
+      ));
+    }
+    if (columnsOf(rule).length > 0) return false;
     const label = t("constantOf", { field: words.title(field) });
     const options = words.choices(field, drafted?.allowed);
     const value = rule?.value?.toString();

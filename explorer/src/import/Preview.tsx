@@ -14,6 +14,7 @@ import { errorsOf } from "./causes";
 import { Taken, Undated } from "./Conflicts";
 import { useIdentifier } from "./fields";
 import css from "./import.module.css";
+import { columnsOf, fieldKey, type Mapping, ruleOf } from "./mapping";
 import { Missing } from "./Missing";
 import { DownloadErrors, Errors, Notices, Rows } from "./parts";
 import { type Answers, Questions, questionsOf, stopOf } from "./Questions";
@@ -109,25 +110,27 @@ export function Preview({ kind, reading, statuses, answers, onSettle, onBack, on
   const omitted = countRows(tasks.filter((it) => it.omitted && !isOpen(it)));
   const earlier = countRows(rows.filter((it) => isEarlier(it) && !isBad(it)));
   const warnings = new Set(rows.flatMap((row) => row.comparison?.warnings?.map((it) => it.hint) ?? []));
-  const { bad, good, total, taken, left } = useMemo(() => {
-    const [bad, good] = [rows.filter(isBad), rows.filter((it) => !isBad(it))];
-    const isLeftOut = tasks.map((it) => Boolean(it.omitted) && !isOpen(it));
-    const taken = countChanges(rows.filter((it, at) => !isBad(it) && !isLeftOut[at]));
-    const left = countChanges(rows.filter((_, at) => isLeftOut[at]));
-    if (bad.length > 0) left.unshift(["bad", countRows(bad)]);
-    return { bad, good: countRows(good), total: countRows(rows), taken, left };
-  }, [rows, tasks]);
+  // The summary, the button and the result all count the valid rows that change something.
+  const isDue = tasks.map(isOpen);
+  const bad = rows.filter(isBad);
+  const due = rows.filter((it, at) => !isBad(it) && isDue[at]);
+  const total = countRows(rows);
+  const good = total - countRows(bad);
+  const left = countChanges(rows.filter((it, at) => !isBad(it) && !isDue[at]));
+  if (bad.length > 0) left.unshift(["bad", total - good]);
   const list = (counts: Count[]): string =>
     counts.map(([name, count]) => t(`count.${name}` as Key<"import">, { count })).join(", ");
   const hasExample = rows.some((it) => (it.understood?.number ?? textAt(documentOf(it), "/reference")) === EXAMPLE);
   const nameless = rows.filter((it) => it.verdict === "new" && it.understood?.name && !it.document).length;
-  const columns = { authorizations: useAuthorizationColumns(), "control-result": useRecordColumns() }[kind];
+  const columns = { authorizations: useAuthorizationColumns(), "control-result": useRecordColumns(answers, reading) }[
+    kind
+  ];
   return (
     <>
       <Verdict tone={good === 0 ? "ended" : good - omitted < total ? "suspended" : "valid"}>
-        {good === omitted
-          ? t(writes > 0 && good === 0 ? "onlySuspensions" : "noneGood")
-          : t("summary", { good: good - omitted, total, list: list(taken) })}
+        {due.length > 0
+          ? t("summary", { good: countRows(due), total, list: list(countChanges(due)) })
+          : t(writes > 0 ? "onlySuspensions" : good === omitted ? "noneGood" : "nothingToImport")}
       </Verdict>
       {left.length > 0 && <p>{t("summarySkipped", { list: list(left) })}</p>}
       {statuses && <StatusPreview rows={rows} reason={statuses} />}
@@ -158,7 +161,11 @@ export function Preview({ kind, reading, statuses, answers, onSettle, onBack, on
       )}
       {writes > 0 && !changes ? (
         <Form
-          submit={writes > absent ? t("import", { count: writes - absent }) : t("suspendMissing", { count: absent })}
+          submit={
+            writes > absent
+              ? t("import", { count: countRows(due) || writes - absent })
+              : t("suspendMissing", { count: absent })
+          }
           onSubmit={async () => onImport(restore)}
           cancel={t("back")}
           onCancel={onBack}
@@ -187,7 +194,6 @@ export function Preview({ kind, reading, statuses, answers, onSettle, onBack, on
       ) : (
         <Actions>
           <Button onClick={onBack}>{t("back")}</Button>
-          {good > 0 && omitted === 0 && !changes && t("nothingToImport")}
         </Actions>
       )}
       <ReadRows rows={rows} bad={bad} columns={columns} />
@@ -280,6 +286,7 @@ function useAuthorizationColumns(): Understood[] {
         <>
           {text(row, "name")}
           <code>{identifier(row)}</code>
+          {text(row, "city") && <small>{`${text(row, "city")}, ${text(row, "country")}`}</small>}
           {row.amendment && <small>{t.code("amendment", row.amendment)}</small>}
           {row.differences?.map(({ field, from, to }) => (
             <small key={field}>
@@ -317,9 +324,10 @@ function useAuthorizationColumns(): Understood[] {
 }
 
 const MAX_GOODS_SHOWN = 3;
+const SHOWN = /^(reference|controlled|result|lines\/(hs|origin|netmass|value\/.*))$/;
 const documentOf = (row: ReadRow): JsonObject => (row.document ?? {}) as JsonObject;
 
-function useRecordColumns(): Understood[] {
+function useRecordColumns(mapping: Mapping, { fields }: Reading): Understood[] {
   const [t, words] = [useText("import"), useWords()];
   const value = (row: ReadRow, pointer: string): string => words.value(pointer, get(documentOf(row), pointer));
   const field = (pointer: string): Understood => ({ title: words.label(pointer), cell: (row) => value(row, pointer) });
@@ -333,9 +341,16 @@ function useRecordColumns(): Understood[] {
       return <div key={at}>{[hs, origin, mass && `${mass} kg`, worth, more].filter(Boolean).join(" · ")}</div>;
     });
   }
+  // The fields that the mapping takes from columns, except those that the other cells show.
+  const mapped = Object.keys(mapping.fields ?? {})
+    .filter((it) => columnsOf(ruleOf(mapping, it)).length > 0 && !SHOWN.test(fieldKey(it)))
+    .map((it) => `/${fields.find(({ name }) => fieldKey(name) === fieldKey(it))?.name ?? it}`);
+  const others = (row: ReadRow): ReactNode =>
+    mapped.map((it) => value(row, it) && <div key={it}>{`${words.label(it)}: ${value(row, it)}`}</div>);
   return [
     ...["/reference", "/controlled", "/result"].map(field),
     { title: words.label("/lines"), cell: goods },
+    ...(mapped.length > 0 ? [{ title: t("mappedFields"), cell: others }] : []),
     { title: t("differences"), cell: ({ comparison }) => comparison?.changes && <Changes of={comparison} /> },
     { title: t("allFields"), cell: (row) => <WholeRecord document={documentOf(row)} /> },
   ];

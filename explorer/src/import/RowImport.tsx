@@ -2,7 +2,6 @@
 import { useMutation } from "@tanstack/react-query";
 import { type FocusEvent, type ReactElement, useState } from "react";
 import { ApiError } from "../api/client";
-import { useHome } from "../shared/operators";
 import { useFormat, useText } from "../text";
 import { announce, ErrorNote, Loading, Note } from "../ui/feedback";
 import { Button } from "../ui/fields";
@@ -83,7 +82,6 @@ function ColumnProblem({ kind, reading }: { kind: RowKind; reading: Reading }): 
 
 export default function RowImport({ kind, list }: { kind: RowKind; list: string }): ReactElement {
   const [t, s] = [useText("import", "common"), useText("importStatuses")];
-  const home = useHome();
   const stored = useDraft(`import:${kind}`, INITIAL);
   const { mapping } = stored.value;
   // This option changes statuses, so the user chooses it again for each file.
@@ -108,8 +106,8 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
   const { drafted } = drafting;
   const draft = drafted?.reading.draft ?? undefined;
   // The days of authorizations are UTC.
-  const defaults = { ...home, zone: kind === "authorizations" ? undefined : browserZone() };
-  const shown = withProposals(mapping, drafted?.mapping ?? {}, draft, defaults);
+  const zone = kind === "authorizations" ? undefined : browserZone();
+  const shown = withProposals(mapping, drafted?.mapping ?? {}, draft, zone);
 
   function change(mapping: Mapping): void {
     reader.reset();
@@ -213,8 +211,6 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
                   proposed={shown.zone === mapping.zone ? [] : ["zone"]}
                   onChange={answer}
                 />
-                <SavedMappings kind={kind} mapping={shown} onChange={change} />
-                <MappingFile name={`${kind}.toml`} mapping={shown} onChange={change} />
                 {last && (
                   <Columns
                     {...{ kind, draft, mapping, shown }}
@@ -231,6 +227,8 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
                     )}
                   </Columns>
                 )}
+                <SavedMappings kind={kind} mapping={shown} onChange={change} />
+                <MappingFile name={`${kind}.toml`} mapping={shown} onChange={change} />
                 {kind === "authorizations" && (
                   <Section title={s("title")}>
                     <StatusOption kind="apply" value={statuses} onChange={setStatuses} isRefused={lacksReason} />

@@ -72,8 +72,8 @@ export default function TableImport(): ReactElement {
     // A chosen sheet would suppress the question about another workbook's sheets.
     if (file && layout.sheet) setLayout({ ...layout, sheet: "" });
   }
-  /** Requests the preview. `accepted` are the lines of the bad rows that the publisher accepts. */
-  async function check(accepted: string[] = []): Promise<void> {
+  /** Requests the preview. With `skip_bad`, the publisher accepts the bad rows. */
+  async function check(skip_bad = false): Promise<void> {
     const columns = [layout.column, kind === "correlation" ? layout.newer : ""].filter(Boolean);
     const mapping = {
       sheet: layout.sheet || undefined,
@@ -81,7 +81,7 @@ export default function TableImport(): ReactElement {
       encoding: layout.encoding || undefined,
       separator: layout.separator || undefined,
     };
-    const version = { kind, name, label, source: draft.value.source, columns, accept_rows: accepted.map(Number) };
+    const version = { kind, name, label, source: draft.value.source, columns, skip_bad };
     setAccepts(false);
     try {
       setReading(file && (await read("table", file, { table: version, mapping })));
@@ -123,19 +123,9 @@ export default function TableImport(): ReactElement {
             <Verdict tone="ended" then={remedy ? t("correctOrAccept") : t("tableBadRows", { count: countRows(bad) })}>
               {t("tableBad")}
             </Verdict>
-            {remedy?.option === "accept_rows" ? (
-              <Form
-                submit={t("updatePreview")}
-                onSubmit={() => check(remedy.values)}
-                cancel={t("back")}
-                onCancel={back}
-              >
-                <Check
-                  required
-                  label={t("acceptRows", { count: remedy.values.length, lines: format.list(remedy.values) })}
-                  checked={accepts}
-                  onChange={setAccepts}
-                />
+            {remedy ? (
+              <Form submit={t("updatePreview")} onSubmit={() => check(true)} cancel={t("back")} onCancel={back}>
+                <Check required label={t("acceptRows")} checked={accepts} onChange={setAccepts} />
               </Form>
             ) : (
               <Actions>

@@ -12,6 +12,7 @@ export interface Rule {
   codes?: Record<string, string>;
   pad?: number;
   take?: number;
+  scale?: number;
   round?: number;
   prefix?: string;
   when?: string;
@@ -121,7 +122,7 @@ const isTexts: Test = (it) => Array.isArray(it) && it.every(isText);
 const isDecision: Test = (it) => it === "read" || it === "skip";
 const RULE: Record<keyof Rule, Test> = {
   ...{ column: isText, prefix: isText, when: isText, pad: isCount, take: isCount, round: isCount },
-  ...{ columns: isTexts, digest: isTexts, join: isText },
+  ...{ columns: isTexts, digest: isTexts, join: isText, scale: Number.isInteger },
   value: (it) => ["string", "number", "boolean"].includes(typeof it),
   codes: (it) => isObject(it) && Object.values(it).every(isText),
 };
@@ -152,7 +153,8 @@ const MAX_MAPPING_BYTES = 1 << 20;
 export async function fromToml(file: File): Promise<Mapping> {
   if (file.size > MAX_MAPPING_BYTES) throw new Error("the file is larger than 1 MiB");
   const text = new TextDecoder("utf-8", { fatal: true }).decode(await file.arrayBuffer());
-  return checked((await import("smol-toml")).parse(text));
+  // These answers describe one file, so a mapping file never supplies them.
+  return { ...checked((await import("smol-toml")).parse(text)), typed_dates: undefined, typed_numbers: undefined };
 }
 
 /** Returns a mapping from a file or from the node, and throws if it has an unknown key or an invalid value. */

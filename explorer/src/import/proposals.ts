@@ -2,13 +2,6 @@
 import type { Draft, DraftField } from "./reading";
 import { columnsOf, fieldKey, type Mapping, type Rule, ruleOf, sameColumn, withRule } from "./mapping";
 
-/** The values that the page proposes where the file and the mapping state none. */
-export interface Defaults {
-  country?: string;
-  scheme?: string;
-  zone?: string;
-}
-
 export const draftField = (draft: Draft | undefined, field: string): DraftField | undefined =>
   draft?.fields.find((it) => fieldKey(it.name) === fieldKey(field));
 
@@ -16,9 +9,9 @@ export const isOpen = ({ state }: DraftField): boolean => state === "required" |
 
 /**
  * Returns the user's mapping with the proposals, and with `draft` set if there are any. The draft may be older than the
- * mapping: `readWith` is the mapping from which the node made it.
+ * mapping: `readWith` is the mapping from which the node made it. `zone` is proposed if the file needs one.
  */
-export function withProposals(own: Mapping, readWith: Mapping, draft: Draft | undefined, defaults: Defaults): Mapping {
+export function withProposals(own: Mapping, readWith: Mapping, draft: Draft | undefined, zone?: string): Mapping {
   if (!draft) return own;
   const taken = [...Object.keys(own.fields ?? {}).flatMap((it) => columnsOf(ruleOf(own, it))), ...(own.ignore ?? [])];
   const isTaken = (column: string): boolean => taken.some((it) => sameColumn(it, column));
@@ -26,7 +19,7 @@ export function withProposals(own: Mapping, readWith: Mapping, draft: Draft | un
   function propose(field: string, rule: Rule): void {
     shown = { ...withRule(shown, field, rule), draft: true };
   }
-  for (const { name, state, when } of draft.fields) {
+  for (const { name, state } of draft.fields) {
     const given = ruleOf(own, name);
     const proposed = state === "proposed" ? ruleOf(draft.mapping as Mapping, name) : undefined;
     if (proposed && !given) {
@@ -35,15 +28,10 @@ export function withProposals(own: Mapping, readWith: Mapping, draft: Draft | un
       const codes = { ...proposed.codes, ...given.codes };
       const hasNew = Object.keys(codes).length > Object.keys(given.codes ?? {}).length;
       if (hasNew && given.codes?.["*"] === undefined) propose(name, { ...given, codes });
-    } else if (!given && state === "required" && defaults.scheme && /^(operators\/\d+\/)?scheme$/.test(name)) {
-      propose(name, { value: defaults.scheme, when: when ?? undefined });
     }
   }
-  // A list's address needs a country beside its city.
-  const lacksCountry = draftField(draft, "city") && !draftField(draft, "country") && !ruleOf(shown, "country");
-  if (lacksCountry && defaults.country) propose("country", { value: defaults.country, when: "city" });
   const lacksZone = !own.zone && draft.questions.some((it) => it.remedy?.option === "zone");
-  return lacksZone && defaults.zone ? { ...shown, zone: defaults.zone, draft: true } : shown;
+  return lacksZone && zone ? { ...shown, zone, draft: true } : shown;
 }
 
 /** Whether a field's source is only proposed. In a loaded draft, every source is. */

@@ -15,7 +15,10 @@ use precinto_import::{
 };
 use serde_json::{Value, json};
 
-use crate::{output, reading};
+use crate::{
+    output, reading,
+    remedy::{flags, quoted, with_flags},
+};
 
 /// Most allowed values that are listed with their names.
 const MAX_NAMED: usize = 25;
@@ -32,6 +35,10 @@ const INTRODUCTION: &str = "\
 # 3. Delete the next line, and run the import again with --mapping.
 draft = true
 ";
+
+const DIGEST: &str = "\
+A digest derives the reference from the imported columns, so add to it each further column that you assign.
+A row whose value in one of these columns changes becomes a new record. Keep the list as it is after the first import.";
 
 /// The option with which a user asks for a draft.
 #[derive(Debug, Default, clap::Args)]
@@ -77,9 +84,16 @@ impl Drafted<'_> {
             .map_err(|it| reading::failure(self.path, it))
     }
 
-    /// Writes a draft beside a table that an import without a mapping has refused, if the draft saves further runs.
-    pub fn offer(&self) {
-        let Some(draft) = self.draft().ok().filter(Draft::is_useful) else { return };
+    /// Helps after an import has refused the table. Without a mapping, writes a draft beside the table if that saves further
+    /// runs; with one, prints all that the mapping leaves open.
+    pub fn offer(&self, has_mapping: bool) {
+        let Ok(draft) = self.draft() else { return };
+        if has_mapping {
+            return print_open(&draft);
+        }
+        if !draft.is_useful() {
+            return;
+        }
         let mut path = self.path.as_os_str().to_owned();
         path.push(".mapping.toml");
         let (path, text) = (PathBuf::from(path), text(&draft));
@@ -102,6 +116,48 @@ impl Drafted<'_> {
             }
         ));
     }
+}
+
+/// Prints the open questions, and the command that writes them into a mapping.
+fn print_open(draft: &Draft) {
+    let question =
+        |it: &Question| format!("{} ({})", it.detail, with_flags(&it.hint, Some(&it.remedy)));
+    let mut open: Vec<String> = draft.questions.iter().map(question).collect();
+    for field in &draft.fields {
+        if field.state == State::Required {
+            open.push(format!("{} needs a column or a value", field.name));
+        }
+        let values: Vec<&String> =
+            field.codes.iter().filter(|it| it.1.is_none()).map(|it| &it.0).collect();
+        if field.state == State::Proposed
+            && values.is_empty()
+            && field.codes.iter().any(|it| it.1.as_ref() != Some(&it.0))
+        {
+            open.push(format!(
+                "{} has values whose proposed translations you must confirm",
+                field.name
+            ));
+        }
+        if !values.is_empty() {
+            let first = &values[..values.len().min(MAX_NAMED)];
+            open.push(format!(
+                "{} needs translations for {} values: {first:?}",
+                field.name,
+                values.len()
+            ));
+        }
+    }
+    if open.is_empty() {
+        return;
+    }
+    output::notice(format_args!("The mapping leaves these questions open:"));
+    open.iter().for_each(|it| output::notice(format_args!("  {}", output::plain(it))));
+    let command: Vec<String> =
+        std::env::args_os().map(|it| quoted(&it.to_string_lossy())).collect();
+    output::notice(format_args!(
+        "To complete the mapping in a new file, run: {} --draft NEW.toml",
+        command.join(" ")
+    ));
 }
 
 /// Creates a file that only the user can read, because a draft shows values of the table.
@@ -162,7 +218,7 @@ fn text(draft: &Draft) -> String {
         .as_object()
         .into_iter()
         .flatten()
-        .filter(|it| !["draft", "fields"].contains(&it.0.as_str()));
+        .filter(|it| !["draft", "fields"].contains(&it.0.as_str()) && !is_for_one_run(it.0));
     for (at, (name, value)) in options.enumerate() {
         let _ = writeln!(out, "{}{name} = {}", if at == 0 { "\n" } else { "" }, toml(value));
     }
@@ -176,16 +232,24 @@ fn text(draft: &Draft) -> String {
     }
     if !draft.optional.is_empty() {
         out.push('\n');
-        comment(
-            &mut out,
-            &format!("Optional fields that you can add below: {}", draft.optional.join(", ")),
-        );
+        comment(&mut out, "Optional fields that you can add below:");
+        for (name, note) in &draft.optional {
+            comment(
+                &mut out,
+                &format!("  {name}{}", note.map(|it| format!(" ({it})")).unwrap_or_default()),
+            );
+        }
     }
     out += "\n[fields]\n";
     // In TOML, the keys of a table precede its own tables.
     let (coded, plain): (Vec<_>, Vec<_>) = draft.fields.iter().partition(|it| !it.codes.is_empty());
     plain.into_iter().chain(coded).for_each(|it| field(&mut out, draft, it));
     out
+}
+
+/// Whether an option describes one file, so that a mapping file never supplies it.
+fn is_for_one_run(option: &str) -> bool {
+    option.starts_with("typed_")
 }
 
 /// Writes a decision. A list has one line, with the entries of all its questions and those that the user has given.
@@ -195,7 +259,9 @@ fn ask(out: &mut String, question: &Question, all: &[Question], options: &mut Va
     comment(out, detail);
     comment(out, &format!("({hint})"));
     let alike: Vec<&Question> = all.iter().filter(|it| it.remedy.option == remedy.option).collect();
-    if !remedy.is_list() {
+    if is_for_one_run(&remedy.option) {
+        comment(out, &format!("Pass your answer to the import: {}", flags(remedy)));
+    } else if !remedy.is_list() {
         if !remedy.values.is_empty() {
             comment(out, &format!("One of: {}", toml(&json!(remedy.values))));
         }
@@ -230,18 +296,8 @@ fn field(out: &mut String, draft: &Draft, field: &DraftField) {
             comment(out, &format!("PROPOSED. First values: {}", toml(&json!(column.samples))))
         }
         (State::Proposed, ..) if source.is_some_and(|it| !it.0.digest.is_empty()) => {
-            comment(
-                out,
-                "PROPOSED: no column is a reference, so one is derived from these columns. Equal rows are separate records.",
-            );
-            comment(
-                out,
-                "A row whose value in these columns changes becomes a new record. Remove the columns with personal data, and",
-            );
-            comment(
-                out,
-                "those that change later and are not read. Keep the list as it is after the first import.",
-            );
+            comment(out, "PROPOSED, because no column is a unique reference.");
+            DIGEST.lines().for_each(|it| comment(out, it));
         }
         (State::Proposed, ..) => comment(out, "PROPOSED"),
         (State::Conditional, Some((other, values)), _) => {
@@ -256,7 +312,22 @@ fn field(out: &mut String, draft: &Draft, field: &DraftField) {
     if source.is_none() || field.codes.iter().any(|it| it.1.is_none()) {
         allowed(out, field);
     }
+    if field.offers.len() > 1 {
+        comment(
+            out,
+            "Choose one line. Partners see the reference, so never choose a person's number.",
+        );
+    }
+    for offer in &field.offers {
+        if !offer.digest.is_empty() {
+            DIGEST.lines().for_each(|it| comment(out, it));
+        }
+        let _ = writeln!(out, "#? {name} = {}", toml(&json!(offer)));
+    }
     let Some(Source(rule)) = source else {
+        if !field.offers.is_empty() {
+            return;
+        }
         let when = field
             .when
             .as_ref()

@@ -95,8 +95,9 @@ impl Reading {
         let file = self.mapping.as_deref().map(read_mapping).transpose()?.unwrap_or_default();
         Ok(Mapping {
             draft: file.draft,
-            typed_dates: self.typed_dates.or(file.typed_dates),
-            typed_numbers: self.typed_numbers.or(file.typed_numbers),
+            // These answers describe one file, so a mapping file never supplies them.
+            typed_dates: self.typed_dates,
+            typed_numbers: self.typed_numbers,
             harmless: [file.harmless, self.harmless.clone()].concat(),
             encoding: self.encoding.clone().or(file.encoding),
             separator: self.separator.clone().or(file.separator),

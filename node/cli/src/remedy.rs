@@ -12,7 +12,6 @@ pub fn flags(remedy: &Remedy) -> String {
     let (flag, placeholder) = match &*remedy.option {
         "fields" => return "--mapping FILE".into(),
         "defaults" => return "--mapping FILE, --direction, --transport-mode, --hs-edition, --currency or --operator-scheme".into(),
-        "accept_rows" => ("accept-row", " LINE"),
         "column" | "columns" => ("column", " NAME"),
         "ignore" => ("ignore-column", " NAME"),
         "date_format" => ("date-format", " PATTERN"),
@@ -38,7 +37,7 @@ pub fn flags(remedy: &Remedy) -> String {
 }
 
 /// Returns a value from a file as one word of a POSIX shell, without characters that would control the terminal.
-fn quoted(value: &str) -> String {
+pub fn quoted(value: &str) -> String {
     if !value.is_empty()
         && value.chars().all(|it| it.is_ascii_alphanumeric() || "%-./:_".contains(it))
     {
@@ -58,7 +57,7 @@ mod tests {
                 Remedy::new("days", &["day-first", "month-first"]),
                 "--days day-first or --days month-first",
             ),
-            (Remedy::new("accept_rows", &["5", "9"]), "--accept-row 5 --accept-row 9"),
+            (Remedy::new("empty", &["NA", "NULL"]), "--empty NA --empty NULL"),
             (Remedy::new("ignore", &["#11"]), "--ignore-column '#11'"),
             (Remedy::new("harmless", &["l'an $(date)\u{1b}"]), r"--harmless 'l'\''an $(date) '"),
             (Remedy::new("empty", &["-"]), "--empty=-"),

@@ -291,6 +291,11 @@ impl BoundField {
         if let Origin::Digest(all) = &self.origin { Some(all) } else { None }
     }
 
+    /// Returns the power of ten by which the mapping multiplies the field's numbers.
+    pub(crate) fn scale(&self) -> Option<i8> {
+        self.steps.rule.scale
+    }
+
     /// Returns a rule that gives another field the same values.
     pub(crate) fn rule(&self) -> Rule {
         match self.columns() {

@@ -122,6 +122,9 @@ pub struct Rule {
     /// Number of leading letters and digits to keep.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub take: Option<u8>,
+    /// Power of ten by which a number is multiplied.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scale: Option<i8>,
     /// Number of decimals to round to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub round: Option<u8>,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use precinto_tabular::{Cell, Misread, Remedy, Spelling, ascii};
+use precinto_tabular::{Cell, Misread, Remedy, Spelling, ascii, typed_number};
 
 use crate::{
     Rule,
@@ -117,10 +117,13 @@ impl Steps {
         if cell.is_empty() {
             return Ok(cell);
         }
-        let Rule { pad, take, round, prefix, .. } = &self.rule;
+        let Rule { pad, take, scale, round, prefix, .. } = &self.rule;
         let mut cell = self.plain(cell);
         if pad.is_some() || take.is_some() {
             cell = Cell::Text(reshape(&cell, *pad, *take)?);
+        }
+        if let Some(scale) = scale {
+            cell = typed_number(&format!("{}e{scale}", spelling.decimal(&cell)?));
         }
         if let Some(decimals) = round.map(usize::from) {
             let written = spelling.decimal(&cell)?;

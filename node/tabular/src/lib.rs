@@ -47,7 +47,7 @@ pub use table::{Cell, Format, Head, Options, OtherSheet, Row, RowKind, Shown};
 use text::Source;
 pub use values::{
     DayOrder, DecimalSign, Evidence, Finding, Misread, Mixture, Spelling, TypedDates, TypedNumbers,
-    ascii, composed, fold,
+    ascii, composed, fold, typed_number,
 };
 pub use xml::{Element, xml_elements};
 

@@ -126,7 +126,10 @@ function useTrust(files: Uint8Array[]): { trust: Trust; network: (w: Words) => F
     const { signers } = newestSigners(trust);
     const genesis = files.find((it) => equal(tagged("precinto/genesis", it), trust.channel));
     if (files.length > 3 || others.some((it) => it !== main && it !== genesis)) {
-      throw new Refused("trust", "choose one trust file; only its genesis and the members' names may accompany it");
+      throw new Refused(
+        "trust",
+        "choose one trust file; only its genesis and the members' names may accompany it",
+      );
     }
     if (genesis && !equal(signerSetHash(readTrust(genesis).signers), signerSetHash(trust.signers))) {
       throw new Refused("trust", "the trust file has other keys than the genesis");

@@ -125,10 +125,7 @@ test("the page says what is proven, and what is refused", { skip, timeout: 300_0
     const revoked = bundle("a revoked authorization");
     await drop(page, revoked, revoked.bytes);
     const genuine = await answer(page, "REVOKED");
-    assert.match(
-      genuine,
-      /br-rfb, cl-sna and pe-sunat signed its data as of 8 Jan 2026, 00:00 UTC/,
-    );
+    assert.match(genuine, /br-rfb, cl-sna and pe-sunat signed its data as of 8 Jan 2026, 00:00 UTC/);
     assert.match(
       genuine,
       /^REVOKED Revoked since 6 Jan 2026, 00:00 UTC Subject UY-REVOKED, issued by uy-dna .* No question in this file/,

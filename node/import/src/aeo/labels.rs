@@ -29,7 +29,7 @@ const COLUMNS: [(&str, &str); 8] = [
     ),
 ];
 
-/// Headings that name a date only below one of [`VALIDITY`].
+/// Headings that name a date of validity, unless they are below another heading than one of [`VALIDITY`].
 const ENDS: [(&str, &str); 2] = [
     ("valid_from", "from desde de du inicio debut"),
     ("valid_until", "to until hasta ate au fin fim"),
@@ -69,7 +69,8 @@ pub(super) fn date(head: &Head, heading: &str) -> Option<&'static str> {
     let (group, own) = heading.split_once('/').unwrap_or(("", heading));
     let field = find(&ENDS, own)?;
     let above = head.headings.iter().zip(&head.groups).find(|it| it.0 == heading);
-    VALIDITY.contains(&&*fold(above.map_or(group, |it| it.1))).then_some(field)
+    let group = fold(above.map_or(group, |it| it.1));
+    (group.is_empty() || VALIDITY.contains(&&*group)).then_some(field)
 }
 
 /// Returns the name of the role with this label.

@@ -139,7 +139,7 @@ impl List {
         {
             checker.columns.check_rivals(&NUMBER_RIVALS).map_err(|error| error.at(head.line))?;
         }
-        remove_repeated(&mut rows, &mut errors)?;
+        notices.extend(remove_repeated(&mut rows, &mut errors)?);
         errors.sort_by_key(RowError::place);
         let Checker { columns: Columns { binding, mut unread, watched, .. }, unaddressed, .. } =
             checker;
@@ -193,8 +193,11 @@ fn check_count(errors: &[RowError]) -> Result<(), Error> {
 }
 
 /// Turns each row into an error whose number an earlier row has, for the same operator also with other leading zeros.
-/// The earlier row becomes one too, unless the two are equal.
-fn remove_repeated(rows: &mut Vec<Row>, errors: &mut Vec<RowError>) -> Result<(), Error> {
+/// The earlier row becomes one too. A row that equals the earlier one is only left out, with a notice.
+fn remove_repeated(
+    rows: &mut Vec<Row>,
+    errors: &mut Vec<RowError>,
+) -> Result<Option<Notice>, Error> {
     // Sorted indexes take far less memory than a map of the numbers without their zeros.
     let key = |at: usize| (&rows[at].identifier, rows[at].operator);
     let mut order: Vec<usize> = (0..rows.len()).collect();
@@ -210,6 +213,7 @@ fn remove_repeated(rows: &mut Vec<Row>, errors: &mut Vec<RowError>) -> Result<()
     }
     let mut firsts: HashMap<&str, usize> = HashMap::with_capacity(rows.len());
     let mut is_first = Vec::with_capacity(rows.len());
+    let mut equal = Examples::default();
     for (at, row) in rows.iter().enumerate() {
         let first = *firsts.entry(&row.number).or_insert(at);
         // An export has lookup tags, and may have both numbers because the ledger has both.
@@ -219,6 +223,10 @@ fn remove_repeated(rows: &mut Vec<Row>, errors: &mut Vec<RowError>) -> Result<()
             continue;
         }
         let Row { place, number, .. } = &rows[first];
+        if (Row { place: *place, ..row.clone() }) == rows[first] {
+            equal.add(row.place);
+            continue;
+        }
         let reason = match *number == row.number {
             true => format!("is already used on line {place}"),
             false => format!("differs only by leading zeros from {number} on line {place}"),
@@ -246,5 +254,5 @@ fn remove_repeated(rows: &mut Vec<Row>, errors: &mut Vec<RowError>) -> Result<()
     }
     let mut is_first = is_first.into_iter();
     rows.retain(|_| is_first.next() == Some(true));
-    Ok(())
+    Ok(equal.notice("equal-rows", "these lines repeat an earlier row, and count once"))
 }

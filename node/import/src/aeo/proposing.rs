@@ -1,6 +1,8 @@
 //! The proposals of a [draft](crate::draft) mapping for an import file of authorizations.
 
-use precinto_protocol::aeo::{Scheme, SupplyChainRole, normalize_number, parse_types};
+use std::collections::BTreeSet;
+
+use precinto_protocol::aeo::{Scheme, SupplyChainRole, parse_types};
 use precinto_tabular::{Cell, Error, Format, fold};
 
 use super::{COLUMNS, List, Listed, labels, likely_field};
@@ -15,8 +17,21 @@ use crate::{
     placeholder::is_placeholder,
 };
 
-/// The schemes that accept nearly any text, so that values cannot suggest them.
-const OPEN_SCHEMES: [Scheme; 3] = [Scheme::Tin, Scheme::Aeo, Scheme::UsMid];
+/// The registers whose identifiers have a check digit.
+const CHECKED: [Scheme; 9] = [
+    Scheme::ArCuit,
+    Scheme::BrCnpj,
+    Scheme::ClRut,
+    Scheme::CoNit,
+    Scheme::GtNit,
+    Scheme::MxRfc,
+    Scheme::PeRuc,
+    Scheme::PyRuc,
+    Scheme::UyRut,
+];
+
+/// Fewest different identifiers that show their register. One number in eleven passes a check by chance.
+const MIN_CHECKED: usize = 3;
 
 pub(crate) struct Lists;
 
@@ -46,15 +61,19 @@ fn is_understood(field: &str, text: &str) -> Option<bool> {
     })
 }
 
-/// Returns the only register in which nearly all values of a column are valid. A heading such as `RUT` decides among several.
-fn register(column: &Column) -> Option<Scheme> {
-    let fits = |scheme: &Scheme| column.share(|it| scheme.normalize(it.text()).is_ok()) > 0.8;
-    let mut schemes: Vec<Scheme> =
-        Scheme::ALL.iter().copied().filter(|it| !OPEN_SCHEMES.contains(it) && fits(it)).collect();
+/// Returns the only register whose check digit fits nearly all values of a column, alone or with a column of check digits.
+/// A heading such as `RUT` decides among several.
+fn register(column: &Column, digits: Option<&Column>) -> Option<Scheme> {
+    let fits = |scheme: &Scheme, digits: Option<&Column>| {
+        let rows = column.first.iter().enumerate().filter(|it| !it.1.is_empty());
+        let whole = rows.map(|(at, it)| it.clone() + digits.map_or("", |it| &it.first[at]));
+        let (valid, invalid): (Vec<_>, Vec<_>) = whole.partition(|it| scheme.normalize(it).is_ok());
+        BTreeSet::from_iter(&valid).len() >= MIN_CHECKED && valid.len() > 4 * invalid.len()
+    };
+    let mut schemes = Vec::from(CHECKED);
+    schemes.retain(|it| fits(it, None) || fits(it, digits));
     if schemes.len() > 1 {
-        let heading = fold(&column.heading);
-        schemes
-            .retain(|it| it.name().rsplit('-').next().is_some_and(|name| heading.contains(name)));
+        schemes.retain(|it| fold(&column.heading).contains(&it.name()[3..]));
     }
     if let [only] = schemes[..] { Some(only) } else { None }
 }
@@ -67,56 +86,20 @@ impl Subject for Lists {
     fn propose(&self, sources: &mut Sources<'_>) {
         let head = sources.head;
         for field in ["valid_from", "valid_until"] {
-            sources.find(field, |it| labels::date(head, &it.heading) == Some(field));
+            sources
+                .find(field, |it| labels::date(head, &it.heading) == Some(field) && it.has_dates());
         }
-        let mut dates: Vec<&Column> =
-            sources.free.iter().copied().filter(|it| it.has_dates()).collect();
-        dates.sort_by_key(|it| it.year());
-        if let Some(first) = dates.first().filter(|_| !sources.has("valid_from")) {
-            sources.assign("valid_from", first);
-            dates.remove(0);
-        }
-        let first_year = sources.fields.get("valid_from").and_then(|it| it.column?.year());
-        // Among several later dates, any may be the last day.
-        if let [last] = dates[..]
-            && last.year() > first_year
-        {
-            sources.assign("valid_until", last);
-        }
-        for field in ["scheme", "types", "roles", "status"] {
-            // Yes and no are also words of a status.
-            let is_it = |text: &str| {
-                is_understood(field, text) == Some(true)
-                    && is_understood("consent", text) != Some(true)
-            };
-            sources.find(field, |it| it.is_mostly(is_it));
-        }
+        let digits = sources.fields.get("check_digit").and_then(|it| it.column);
         sources.find("identifier", |it| content(&it.heading) == Some(Content::Identifier));
         sources.find("number", |it| {
-            content(&it.heading) == Some(Content::Number) && !it.counts_rows()
+            content(&it.heading) == Some(Content::Number) && !it.counts_rows() && !it.has_dates()
         });
-        sources.find("identifier", |it| !it.has_dates() && register(it).is_some());
-        if let Some(scheme) = sources.fields.get("identifier").and_then(|it| register(it.column?)) {
+        sources.find("identifier", |it| register(it, digits).is_some());
+        let identifiers = sources.fields.get("identifier").and_then(|it| it.column);
+        if let Some(scheme) = identifiers.and_then(|it| register(it, digits)) {
             sources.set("scheme", Rule { value: Some(scheme.name().into()), ..Rule::default() });
         }
-        let is_number = |text: &str| {
-            text.contains(|it: char| it.is_ascii_digit()) && normalize_number(text).is_some()
-        };
-        sources.find("number", |it| {
-            it.is_unique()
-                && !it.counts_rows()
-                && !it.has_dates()
-                && it.share(|it| is_number(it.text())) > 0.9
-        });
-        let names_holder =
-            |heading: &str| heading.split_whitespace().any(|it| content(it) == Some(Content::Name));
         sources.find("name", |it| content(&it.heading) == Some(Content::Name) && !it.has_numbers());
-        sources.find("name", |it| {
-            names_holder(&it.heading) && !it.has_numbers() && it.is_mostly(|it| it.contains(' '))
-        });
-        if sources.has("city") {
-            sources.find("country", |it| it.is_mostly(|it| it.len() > 3 && country(it).is_some()));
-        }
     }
 
     fn required(

@@ -31,6 +31,8 @@ pub(crate) struct Column {
     pub name: String,
     /// The first different values, in the order of the file, each with its number of rows.
     pub values: Vec<(Cell, u64)>,
+    /// The text of the first rows, to compare with that of another column.
+    pub first: Vec<String>,
     /// Whether the column has further values.
     pub is_cut: bool,
     /// Whether a row has no value.
@@ -48,6 +50,7 @@ impl Column {
             heading,
             name,
             values: Vec::new(),
+            first: Vec::new(),
             is_cut: false,
             has_gaps: false,
             indexes: BTreeMap::new(),
@@ -55,6 +58,9 @@ impl Column {
     }
 
     fn add(&mut self, cell: Cell) {
+        if self.first.len() < MAX_VALUES {
+            self.first.push(cell.text().chars().take(MAX_VALUE_BYTES).collect());
+        }
         if cell.is_empty() {
             self.has_gaps = true;
         } else if let Some(&index) = self.indexes.get(cell.text()) {
@@ -99,17 +105,6 @@ impl Column {
         self.share(is_date) > 0.5
     }
 
-    /// Returns the middle year of the dates.
-    pub(crate) fn year(&self) -> Option<String> {
-        let orders = [DayOrder::DayFirst, DayOrder::MonthFirst].map(|it| spelling_with(it, None));
-        let year = |cell: &Cell| {
-            Some(orders.iter().find_map(|it| it.local_time(cell))?.get(..4)?.to_owned())
-        };
-        let mut years: Vec<String> = self.values.iter().filter_map(|it| year(&it.0)).collect();
-        years.sort_unstable();
-        years.get(years.len() / 2).cloned()
-    }
-
     /// Whether most values are numbers, under some convention.
     pub(crate) fn has_numbers(&self) -> bool {
         let signs = [DecimalSign::Point, DecimalSign::Comma].map(|it| spelling(Some(it)));
@@ -119,11 +114,8 @@ impl Column {
 
 /// Returns conventions under which only a value's form can be wrong.
 pub(crate) fn spelling(decimal: Option<DecimalSign>) -> Spelling {
-    spelling_with(DayOrder::default(), decimal)
-}
-
-fn spelling_with(days: DayOrder, decimal: Option<DecimalSign>) -> Spelling {
-    Spelling::new(Format::default(), days, None, Some("UTC"), decimal).expect("UTC is a zone")
+    Spelling::new(Format::default(), DayOrder::default(), None, Some("UTC"), decimal)
+        .expect("UTC is a zone")
 }
 
 /// Reads the columns of a file. `field` returns the field that a heading names.

@@ -1,6 +1,6 @@
 //! Draft mappings: proposes, in one run, the whole mapping for an unfamiliar file.
 //!
-//! A draft has a proposed column for each field that a heading or the values suggest, the required fields that remain,
+//! A draft has a proposed column for each field that a heading or a check digit supports, the required fields that remain,
 //! the values of each coded column with the known translations, and the open decisions. The mapping is marked as a
 //! draft, and imports refuse it until the user removes that mark.
 
@@ -48,8 +48,8 @@ pub struct Draft {
     pub fields: Vec<DraftField>,
     /// The open decisions, beginning with those about the whole file.
     pub questions: Vec<Question>,
-    /// The usual optional fields that have no source.
-    pub optional: Vec<&'static str>,
+    /// The usual optional fields that have no source, each with a rule that its value must meet.
+    pub optional: Vec<(&'static str, Option<&'static str>)>,
     /// Whether a field has a source that the import would not find without the draft.
     adds_sources: bool,
 }
@@ -111,6 +111,8 @@ pub struct DraftField {
     pub condition: Option<(String, Vec<String>)>,
     /// The `when` of a constant for this field, which describes a column that some rows leave empty.
     pub when: Option<String>,
+    /// The sources among which the user may choose for an open field, from the likeliest.
+    pub offers: Vec<Rule>,
     /// A rule that the value must meet, for people.
     pub note: Option<&'static str>,
 }
@@ -168,6 +170,8 @@ pub(crate) trait Subject {
 pub(crate) struct Sourced<'a> {
     pub rule: Rule,
     pub column: Option<&'a Column>,
+    /// The positions of the field's columns, which may be joined.
+    pub positions: Vec<usize>,
     state: State,
     /// The key under which the mapping has the field; `None` if the field's heading supplies it.
     key: Option<String>,
@@ -207,28 +211,14 @@ impl<'a> Sources<'a> {
             let names_it = |heading: &str| subject.field(heading).as_ref() == Some(&bound.name);
             let given = mapping.fields.iter().find(|it| !bound.is_guessed() && names_it(it.0));
             let has_rival = free.iter().any(|it| names_it(&it.heading));
-            let sourced = match (given, column) {
-                (Some((key, Source(rule))), _) => Sourced {
-                    rule: rule.clone(),
-                    column,
-                    state: State::Given,
-                    key: Some(key.clone()),
-                },
+            let (rule, state, key) = match (given, column) {
+                (Some((key, Source(rule))), _) => (rule.clone(), State::Given, Some(key.clone())),
                 (None, Some(it)) if has_rival || fold(&it.heading) != fold(&bound.name) => {
-                    Sourced {
-                        rule: rule_of(it),
-                        column,
-                        state: State::Proposed,
-                        key: Some(bound.name.clone()),
-                    }
+                    (rule_of(it), State::Proposed, Some(bound.name.clone()))
                 }
-                (None, _) => Sourced {
-                    rule: column.map(rule_of).unwrap_or_default(),
-                    column,
-                    state: State::Given,
-                    key: None,
-                },
+                (None, _) => (column.map(rule_of).unwrap_or_default(), State::Given, None),
             };
+            let sourced = Sourced { rule, column, positions: bound.columns().to_vec(), state, key };
             fields.insert(bound.name.clone(), sourced);
         }
         Ok(Sources { head, columns, fields, free })
@@ -247,18 +237,16 @@ impl<'a> Sources<'a> {
         self.set(field, rule_of(column));
         self.fields.get_mut(field).map(|it| {
             it.column = Some(column);
+            it.positions = vec![column.at];
             &mut it.rule
         })
     }
 
-    /// Proposes the first free column that passes a test for a field.
-    pub(crate) fn find(
-        &mut self,
-        field: &str,
-        test: impl Fn(&Column) -> bool,
-    ) -> Option<&'a Column> {
-        let column = self.free.iter().copied().find(|it| test(it))?;
-        self.assign(field, column).map(|_| column)
+    /// Proposes the only free column that passes a test for a field.
+    pub(crate) fn find(&mut self, field: &str, test: impl Fn(&Column) -> bool) {
+        if let [only] = Vec::from_iter(self.free.iter().copied().filter(|it| test(it)))[..] {
+            self.assign(field, only);
+        }
     }
 
     /// Proposes a rule for a field, unless the field has a source.
@@ -267,13 +255,14 @@ impl<'a> Sources<'a> {
         self.fields.entry(field.into()).or_insert(Sourced {
             rule,
             column: None,
+            positions: Vec::new(),
             state: State::Proposed,
             key,
         });
     }
 }
 
-fn rule_of(column: &Column) -> Rule {
+pub(crate) fn rule_of(column: &Column) -> Rule {
     Rule { column: Some(column.name.clone()), ..Rule::default() }
 }
 
@@ -406,11 +395,12 @@ impl Draft {
                 .map(|it| crate::problem::shortened(it.0.text()))
                 .collect(),
         };
+        let optional = subject.optional().iter().filter(|it| !sources.has(it));
         Ok(Draft {
             mapping,
             columns: columns.iter().map(column).collect(),
             fields,
-            optional: subject.optional().iter().copied().filter(|it| !sources.has(it)).collect(),
+            optional: optional.map(|it| (*it, subject.note(it))).collect(),
             adds_sources,
             questions: questions.open,
         })

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use precinto_protocol::hash::sha256;
 use precinto_tabular::{Cell, Row};
 
-use crate::{Binding, mapping::label};
+use crate::{Binding, Notice, mapping::label, problem::Examples};
 
 /// Hexadecimal digits of a reference: 80 bits, so that two different rows never share one in practice.
 const DIGITS: usize = 20;
@@ -30,10 +30,24 @@ pub(super) fn check(binding: &Binding, headings: &[String]) -> Option<String> {
     let lacking: BTreeSet<String> =
         read.filter(|at| !digested.contains(at)).map(|at| label(*at, &headings[*at])).collect();
     let problem = format!(
-        "the `digest` of the reference lacks the columns {:?}, which the records have",
+        "the `digest` of the reference lacks the imported columns {:?}; adding them changes every reference",
         Vec::from_iter(&lacking)
     );
     (!lacking.is_empty()).then_some(problem)
+}
+
+/// Warns of the columns of a digest that the records lack. A mapping with such columns must keep its references.
+pub(super) fn notice(binding: &Binding, headings: &[String]) -> Option<Notice> {
+    let digested = binding.fields.iter().find_map(|it| it.digested())?;
+    let mut unread = Examples::default();
+    for at in
+        digested.iter().filter(|at| binding.fields.iter().all(|it| !it.columns().contains(at)))
+    {
+        unread.add(format_args!("{:?}", label(*at, &headings[*at])));
+    }
+    let warning = "a change in these columns files a row a second time, because they are in the reference's `digest` but are \
+                   not imported; removing them from it changes every reference";
+    unread.notice("unread-in-reference", warning)
 }
 
 impl Derived {

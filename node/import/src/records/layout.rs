@@ -179,7 +179,7 @@ impl Layout {
                 continue;
             }
             let unit = match bound.columns() {
-                [at] if is_amount => units::check(&bound.name, &row.cells[*at], text_of),
+                [at] if is_amount => units::check(bound, &row.cells[*at], text_of),
                 _ => Ok(()),
             };
             match unit.and_then(|()| self.value(kind, cell)) {

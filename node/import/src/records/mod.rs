@@ -237,7 +237,8 @@ struct Reader {
 }
 
 impl Reader {
-    fn new(layout: Layout, head: Head, notices: Vec<Notice>) -> Reader {
+    fn new(layout: Layout, head: Head, mut notices: Vec<Notice>) -> Reader {
+        notices.extend(derived::notice(&layout.binding, &head.headings));
         let (fields, unread) = (&layout.binding.fields, &layout.binding.unread);
         let summary = Summary {
             head,

@@ -16,9 +16,9 @@ use crate::{
         DraftField, Input, Reading, Sources, State, Subject,
         columns::Column,
         labels::{Labels, country},
+        rule_of,
     },
     mapping::code_key,
-    steps::Class,
 };
 
 const HS: &str = "lines/0/hs";
@@ -35,7 +35,8 @@ pub(super) const CONDITIONS: [(&str, &[&str], &[&str]); 5] = [
 ];
 
 /// The rules between the fields of a control result that a choice of constants can break.
-const NOTES: [(&str, &str); 4] = [
+const NOTES: [(&str, &str); 5] = [
+    ("lines/0/net_mass", "in kilograms; scale = 3 reads tonnes"),
     (
         "result",
         "a record with an irregularity has A5 or B1, or A4 if it is minor; A1 needs a control from 40 to 45",
@@ -62,17 +63,6 @@ const USUAL: [&str; 10] = [
     "irregularities/0/note",
 ];
 
-/// The kinds of match between a heading and a field, from the strongest.
-#[derive(Clone, Copy, PartialEq)]
-enum Pass {
-    /// The heading names the field, and a coded field knows some of the values.
-    Known,
-    /// A word of the heading names the field, and the values support that.
-    Word,
-    /// The heading names the field.
-    Heading,
-}
-
 pub(crate) struct Records {
     record_type: RecordType,
     shape: Shape,
@@ -85,7 +75,7 @@ fn is_reference(text: &str) -> bool {
 
 /// Whether a field is too special for a proposal by its label, such as `Type` or `Identifier`.
 fn is_remote(field: &str) -> bool {
-    ["/checked/", "/suspicions/", "identifiers/", "operators/", "author/", "entered"]
+    ["/checked/", "/suspicions/", "identifiers/", "operators/", "author/", "entered", "/model"]
         .iter()
         .any(|it| field.contains(it))
 }
@@ -151,57 +141,35 @@ impl Records {
             .collect()
     }
 
-    /// Proposes the columns whose heading names a field.
-    fn by_headings(&self, sources: &mut Sources<'_>, fields: &[String], pass: Pass) {
-        let by_word = pass == Pass::Word;
+    /// Proposes the columns whose heading names a field, possibly with a unit.
+    fn by_headings(&self, sources: &mut Sources<'_>, fields: &[String]) {
         for column in sources.free.clone() {
-            let parts = if by_word {
-                currency::words(&column.heading)
-            } else {
-                vec![column.heading.clone()]
+            let mut named = self.named(&column.heading, fields);
+            let mass = units::of_mass(&column.heading);
+            named.extend(
+                mass.iter()
+                    .flat_map(|it| self.named(it.0, fields))
+                    .filter(|it| it.ends_with("mass")),
+            );
+            // A label such as `Type` fits several lists, so the values must be names of the list's codes.
+            let is_vague = named.iter().any(|it| it == "kind");
+            let has_name = |field: &str| {
+                let is_name = |it: &str| it.contains(char::is_alphabetic) && fold(it) != "other";
+                column.is_mostly(|it| is_name(it) && self.translation(field, it).is_some())
             };
-            let mut named: Vec<String> =
-                parts.iter().flat_map(|it| self.named(it, fields)).collect();
-            // Free text fits anything, and a vague label such as `Type` fits several lists.
-            let is_vague = by_word || named.iter().any(|it| it == "kind");
-            let is_coded = |field: &str| {
-                pass == Pass::Known
-                    && matches!(self.kind(field), Some(Kind::Choice(_) | Kind::Capitals(_)))
-            };
-            named.retain(|field| {
-                !sources.has(field)
-                    && self.fits(field, column)
-                    && (!(is_vague || is_coded(field)) || self.is_evident(field, column))
+            named.retain(|it| {
+                !sources.has(it) && self.fits(it, column) && (!is_vague || has_name(it))
             });
             let of_finding = named.iter().find(|it| {
                 it.starts_with("irregularities/") && (sources.has(DRUG) || !sources.has(HS))
             });
             let of_line = named.iter().find(|it| it.starts_with("lines/"));
-            if let Some(field) = of_finding.or(of_line).or(named.first()) {
-                sources.assign(field, column);
+            if let Some(field) = of_finding.or(of_line).or(named.first())
+                && let Some(rule) = sources.assign(field, column)
+            {
+                rule.scale = mass.map(|it| it.1).filter(|it| *it != 0);
             }
         }
-    }
-
-    /// Whether the values of a column support a weak hint at a field.
-    fn is_evident(&self, field: &str, column: &Column) -> bool {
-        match self.kind(field) {
-            Some(Kind::Time | Kind::Date | Kind::Decimal(Class::Number)) => true,
-            Some(Kind::Choice(_) | Kind::Capitals(_)) => self.named_share(field, column) > 0.0,
-            _ => field == "office" && !column.is_cut,
-        }
-    }
-
-    /// Returns the share of a column's values that are names of a field's codes. A number could be any code.
-    fn named_share(&self, field: &str, column: &Column) -> f64 {
-        column.share(|cell| {
-            let text = cell.text();
-            let is_word = text.contains(char::is_alphabetic) && fold(text) != "other";
-            is_word
-                && self
-                    .translation(field, text)
-                    .is_some_and(|code| code == text || !text.contains(char::is_numeric))
-        })
     }
 
     /// Returns the code that a value of a coded field stands for.
@@ -227,46 +195,34 @@ impl Records {
         code.map(str::to_owned)
     }
 
+    /// Returns the possible sources of a reference: the unique columns, and then a digest of the imported columns.
+    fn references(&self, sources: &Sources<'_>) -> Vec<Rule> {
+        let is_key = |it: &&&Column| {
+            it.is_unique()
+                && self.fits("reference", it)
+                && !it.has_dates()
+                && it.is_mostly(|it| it.contains(char::is_numeric))
+        };
+        let unique = sources.free.iter().filter(is_key).map(|it| rule_of(it));
+        let public = sources.fields.iter().filter(|it| !derived::is_private(it.0));
+        let read: Vec<usize> = public.flat_map(|it| it.1.positions.iter().copied()).collect();
+        let imported = sources.columns.iter().filter(|it| read.contains(&it.at));
+        let digest: Vec<String> = imported.map(|it| it.name.clone()).collect();
+        unique.chain((!digest.is_empty()).then(|| Rule { digest, ..Rule::default() })).collect()
+    }
+
     fn propose_results(&self, sources: &mut Sources<'_>) {
         let mut fields: Vec<String> =
             self.shape.names().into_iter().filter(|it| !is_remote(it)).collect();
-        self.by_headings(sources, &[HS.to_owned()], Pass::Known);
+        self.by_headings(sources, &[HS.to_owned()]);
         if let Some(it) = sources.fields.get_mut(HS).filter(|it| it.is_proposed()) {
             let is_long = |text: &str| text.bytes().filter(u8::is_ascii_digit).count() > 6;
             it.rule.take = it.column.is_some_and(|column| column.is_mostly(is_long)).then_some(6);
         }
         // A declaration line needs an HS code.
         fields.retain(|it| sources.has(HS) || !it.starts_with("lines/"));
-        self.by_headings(sources, &[DRUG.to_owned()], Pass::Heading);
-        sources.find(DRUG, |it| !it.is_cut && self.named_share(DRUG, it) > 0.5);
-        self.by_headings(sources, &fields, Pass::Known);
-        self.by_headings(sources, &fields, Pass::Word);
-        sources.find("controlled", Column::has_dates);
-        let goods =
-            if sources.has(HS) && !sources.has(DRUG) { "lines/0" } else { "irregularities/0" };
-        let (unit, amount) = (format!("{goods}/quantity/unit"), format!("{goods}/quantity/amount"));
-        let coded = [
-            "route/departure",
-            "route/destination",
-            &unit,
-            "direction",
-            "transport_mode",
-            "result",
-            FINDING,
-            "irregularities/0/concealment",
-        ];
-        for field in coded {
-            // Two or three letters are often a country's code by chance.
-            let is_named =
-                |it: &Column| !field.starts_with("route/") || it.is_mostly(|it| it.len() > 3);
-            sources
-                .find(field, |it| !it.is_cut && is_named(it) && self.named_share(field, it) > 0.5);
-        }
-        self.by_headings(sources, &fields, Pass::Heading);
-        if let Some(at) = sources.fields.get(&unit).and_then(|it| it.column).map(|it| it.at) {
-            sources.find(&amount, |it| it.at + 1 == at && it.has_numbers());
-            sources.find(&amount, |it| it.at == at + 1 && it.has_numbers());
-        }
+        self.by_headings(sources, &[DRUG.to_owned()]);
+        self.by_headings(sources, &fields);
         if sources.has(DRUG) {
             sources.set(
                 FINDING,
@@ -332,25 +288,11 @@ impl Subject for Records {
         if self.record_type == RecordType::ControlResult {
             self.propose_results(sources);
         }
-        // The user may still assign any column, and every further one tells more rows apart. A count of rows changes with sorting.
-        let is_private = |at: usize| {
-            sources.fields.iter().any(|(name, it)| {
-                derived::is_private(name) && it.column.is_some_and(|it| it.at == at)
-            })
-        };
-        let is_read =
-            |at: usize| sources.fields.values().any(|it| it.column.is_some_and(|it| it.at == at));
-        let is_count = |it: &Column| {
-            it.values.len() > 1 && it.is_unique() && it.counts_rows() && !is_read(it.at)
-        };
-        let columns = sources
-            .columns
-            .iter()
-            .filter(|it| !is_private(it.at) && !is_count(it) && !it.heading.is_empty());
-        let columns: Vec<&Column> = columns.collect();
-        if key_of(self.record_type) == "reference" && !columns.is_empty() {
-            let digest = columns.iter().map(|it| it.name.clone()).collect();
-            sources.set("reference", Rule { digest, ..Rule::default() });
+        if key_of(self.record_type) == "reference"
+            && let [derived] = &self.references(sources)[..]
+            && !derived.digest.is_empty()
+        {
+            sources.set("reference", derived.clone());
         }
     }
 
@@ -377,6 +319,7 @@ impl Subject for Records {
         }
         let field = |name: String| DraftField {
             when: anchor(sources, &name),
+            offers: if name == "reference" { self.references(sources) } else { Vec::new() },
             name,
             ..DraftField::default()
         };

@@ -1,8 +1,9 @@
-//! The unit or currency that a display format shows beside an amount.
+//! The unit or currency that a heading or a display format states for an amount.
 
 use precinto_tabular::{Cell, Misread};
 
-use crate::problem::misread;
+use super::declarations;
+use crate::{binding::BoundField, problem::misread};
 
 /// Codes of units and currencies, with their unambiguous symbols in lower case.
 const SYMBOLS: [(&str, &str); 13] = [
@@ -27,31 +28,90 @@ pub(super) fn code(symbol: &str) -> Option<&'static str> {
     SYMBOLS.iter().find(|it| it.1.split(' ').any(|it| it == lower)).map(|it| it.0)
 }
 
-/// Refuses an amount that is shown in another unit than the record would have. `text` returns a field of the same row.
+/// Returns the power of ten that converts an amount from one unit to another.
+fn scale(from: &str, to: &str) -> Option<i8> {
+    let power =
+        |units: &[&str], unit: &str| Some(3 * units.iter().position(|it| *it == unit)? as i8);
+    let metric = [&["MGM", "GRM", "KGM", "TNE"][..], &["MLT", "LTR"]];
+    let converted = metric.iter().find_map(|it| Some(power(it, from)? - power(it, to)?));
+    converted.or((from == to).then_some(0))
+}
+
+/// Splits a heading into its name and its last word, or the words in its last brackets.
+fn split(heading: &str) -> (&str, Vec<&str>) {
+    let is_gap = |it: char| it.is_whitespace() || "_/,.".contains(it);
+    let bracketed = heading.strip_suffix([')', ']']).and_then(|it| it.rsplit_once(['(', '[']));
+    let last = || heading.trim_end_matches('.').rsplit_once(is_gap);
+    let (name, end) = bracketed.or_else(last).unwrap_or(("", heading));
+    let is_word = |it: &&str| !["", "in", "en", "em"].contains(&&*it.to_lowercase());
+    (name, end.split(is_gap).filter(is_word).collect())
+}
+
+/// Returns the name in a heading that ends with a metric unit of mass, and the scale that gives kilograms.
+pub(super) fn of_mass(heading: &str) -> Option<(&str, i8)> {
+    let (name, words) = split(heading);
+    let [unit] = words[..] else { return None };
+    Some((name, scale(code(unit)?, "KGM")?))
+}
+
+/// Refuses an amount that its format or heading states in another unit than the record would have. `text` returns a field
+/// of the same row.
 pub(super) fn check(
-    field: &str,
+    field: &BoundField,
     cell: &Cell,
     text: impl Fn(&str) -> Option<String>,
 ) -> Result<(), Misread> {
-    let Cell::Shown(shown) = cell else { return Ok(()) };
-    let symbol = shown
-        .text
-        .trim_matches(|it: char| it.is_ascii_digit() || it.is_whitespace() || ".-()".contains(it));
-    let beside = |name: &str| text(&format!("{}{name}", field.strip_suffix("amount")?));
+    let beside = |name: &str| text(&format!("{}{name}", field.name.strip_suffix("amount")?));
     let currency = beside("currency");
-    // `CFA` stands for two currencies.
-    let is_code = currency.is_some()
-        && symbol.len() == 3
-        && symbol.bytes().all(|it| it.is_ascii_uppercase())
-        && symbol != "CFA";
-    let code = code(symbol).or(is_code.then_some(symbol));
+    let is_money = currency.is_some();
     let filed =
-        currency.or_else(|| beside("unit")).or(field.ends_with("mass").then(|| "KGM".into()));
-    match code.zip(filed) {
-        Some((code, filed)) if !filed.eq_ignore_ascii_case(code) => Err(misread(
-            format!("is shown in {symbol}, but would be read in {filed}"),
-            "convert the amount, or correct the cell's format",
+        currency.or_else(|| beside("unit")).or(field.name.ends_with("mass").then(|| "KGM".into()));
+    let Some(filed) = filed.map(|it| it.to_uppercase()) else { return Ok(()) };
+    let compare = |stated: &str, unit: &str, or: &str| match scale(unit, &filed) {
+        Some(scale) if scale == field.scale().unwrap_or(0) => Ok(()),
+        scale => {
+            let remedy = scale.map_or("convert the amount".into(), |it| {
+                format!("set `scale = {it}` in the mapping")
+            });
+            Err(misread(
+                format!("is {stated}, but would be read in {filed}"),
+                format!("{remedy}, or {or}"),
+            ))
+        }
+    };
+    if let Cell::Shown(shown) = cell {
+        let symbol = shown.text.trim_matches(|it: char| {
+            it.is_ascii_digit() || it.is_whitespace() || ".-()".contains(it)
+        });
+        // `CFA` stands for two currencies.
+        let is_code = is_money
+            && symbol.len() == 3
+            && symbol.bytes().all(|it| it.is_ascii_uppercase())
+            && symbol != "CFA";
+        // A scale of money stands for thousands, not for another unit.
+        if let Some(unit) =
+            code(symbol).or(is_code.then_some(symbol)).filter(|it| !is_money || *it != filed)
+        {
+            return compare(&format!("shown in {symbol}"), unit, "correct the cell's format");
+        }
+    }
+    let words = split(&field.column).1;
+    let unit_of = |word: &&str| code(word).or(declarations::currency_of(word).filter(|_| is_money));
+    let Some(unit) = words.iter().find_map(unit_of).filter(|_| field.scale() != Some(0)) else {
+        return Ok(());
+    };
+    // A further word, as in `(miles USD)`, may be a multiplier. `FOB` and `CIF` are not.
+    match words.iter().find(|it| unit_of(it).is_none() && declarations::field(it).is_none()) {
+        Some(word) if field.scale().is_none() => Err(misread(
+            format!("has a heading in which {word:?} may multiply the unit"),
+            "set `scale` in the mapping: 3 for thousands, or 0 for the numbers as they are",
         )),
-        _ => Ok(()),
+        Some(_) if scale(unit, &filed).is_some() => Ok(()),
+        _ if is_money && unit == filed => Ok(()),
+        _ => compare(
+            &format!("in {unit} by its heading"),
+            unit,
+            "set `scale = 0` if the heading is wrong",
+        ),
     }
 }

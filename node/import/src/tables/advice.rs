@@ -38,11 +38,8 @@ pub fn advise(bytes: &[u8], version: (TableKind, &str, &str), given: &Choices) -
                 choices.options.sheet = Some(it.values.first()?.clone());
                 *Remedy::new("sheet", &it.values[..1])
             }
-            Some(it)
-                if it.option == "accept_rows" && advice.errors.is_empty() && !errors.is_empty() =>
-            {
-                choices.accept_rows =
-                    it.values.iter().filter_map(|line| line.parse().ok()).collect();
+            Some(it) if it.option == "skip_bad" && !choices.skip_bad => {
+                choices.skip_bad = true;
                 advice.errors = errors;
                 it
             }

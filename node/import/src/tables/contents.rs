@@ -5,7 +5,7 @@ use precinto_tabular::{Cell, Error, Head, RowKind};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Layout, List, ROW_HINT, correlation, is_remark,
+    Layout, List, ROW_HINT, Usage, correlation, is_remark,
     layout::{is_accepted, scan},
 };
 
@@ -30,7 +30,9 @@ impl Contents {
     /// # Errors
     /// If the file or the layout is unreadable, or a row does not fit the headings (`bad-rows`).
     pub fn read(bytes: &[u8], name: &str, source: &str) -> Result<Contents, Error> {
-        let (list, (_, layout)) = (List::of(TableKind::Codes, name), Layout::split(source)?);
+        let list = List::of(TableKind::Codes, name);
+        let layout =
+            Usage::of(TableKind::Codes, name).listing_skipped(bytes, Layout::split(source)?.1)?;
         let start = |head: Head| {
             let code_columns = match &layout {
                 Some(layout) => layout.positions(&head, None)?,

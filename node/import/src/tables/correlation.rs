@@ -27,7 +27,7 @@ impl Correlation {
     /// # Errors
     /// If the file is unreadable, lacks one of the two columns, has no rows, or its headings name other editions.
     pub fn read(bytes: &[u8], source: &str, from: u16, to: u16) -> Result<Correlation, Error> {
-        let table = read(bytes, Layout::split(source)?.1.as_ref())?;
+        let table = super::Usage::Correlation.read(bytes, Layout::split(source)?.1.as_ref())?;
         let (backwards, editions) = (
             from > to,
             year_in(&table.columns[0]).zip(year_in(&table.columns[1])).filter(|it| it.0 != it.1),

@@ -3,7 +3,7 @@
 //! The ledger has the layout at the end of a version's `source`, as `layout={...}`. Every module of the contract stores
 //! that text, endorsers sign it, and proofs cover it.
 
-use std::{fmt, io::Cursor};
+use std::{collections::BTreeSet, fmt, io::Cursor};
 
 use precinto_tabular::{Error, Format, Head, Options, Row, fold};
 use serde::{Deserialize, Serialize};
@@ -30,9 +30,12 @@ pub struct Layout {
     /// Numbers of the code columns, from 1. A correlation table has the older edition first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     columns: Vec<usize>,
-    /// Lines of the bad rows that the publisher accepted, in ascending order. They have no codes.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(super) skip: Vec<u64>,
+    /// Lines of the bad rows that the publisher accepted. They have no codes.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) skip: BTreeSet<u64>,
+    /// Whether the publisher accepted all bad rows.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) skip_bad: bool,
 }
 
 impl Layout {
@@ -56,7 +59,8 @@ impl Layout {
             separator: if let Format::Delimited(it) = head.format { Some(it.into()) } else { None },
             heading_row: (!is_json).then_some(head.line),
             columns: positions.iter().map(|at| at + 1).collect(),
-            skip: Vec::new(),
+            skip: BTreeSet::new(),
+            skip_bad: false,
         }
     }
 
@@ -67,9 +71,7 @@ impl Layout {
         if source.len() > MAX_SOURCE_BYTES {
             let message =
                 format!("the source and the table's layout exceed {MAX_SOURCE_BYTES} bytes");
-            let or = if self.skip.is_empty() { "" } else { ", or accept fewer rows" };
-            let hint =
-                format!("shorten the source by {} bytes{or}", source.len() - MAX_SOURCE_BYTES);
+            let hint = format!("shorten the source by {} bytes", source.len() - MAX_SOURCE_BYTES);
             return Err(Error::new("bad-argument", message, hint));
         }
         Ok(source)
@@ -111,6 +113,7 @@ impl fmt::Display for Layout {
             (!self.skip.is_empty()).then(|| {
                 format!("accepted without codes: {}", name_lines(self.skip.iter().copied()))
             }),
+            self.skip_bad.then(|| "bad rows admit no code".into()),
         ];
         f.write_str(&parts.into_iter().flatten().collect::<Vec<_>>().join(", "))
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use precinto_tabular::Error;
 
-use super::{Layout, List, checking, edition, hs};
+use super::{Layout, List, Usage, edition, hs};
 
 /// The codes of a published table.
 #[derive(Debug)]
@@ -36,8 +36,9 @@ pub fn load(
         List::Hs => Some(edition(label)?),
         _ => None,
     };
-    let strict =
-        checking(bytes, list, layout).and_then(|it| it.refusal().map_or(Ok(it.codes), Err));
+    let strict = Usage::Checking(list)
+        .read(bytes, layout)
+        .and_then(|it| it.refusal().map_or(Ok(it.codes), Err));
     let (codes, warning) = match strict {
         Ok(codes) => (codes, None),
         Err(error) if layout.is_some() => return Err(error),

@@ -46,8 +46,8 @@ const MAX_UNDERSTOOD: usize = 100;
 /// Maximum number of errors in [`Table::errors`].
 const MAX_ERRORS: usize = 1000;
 
-/// Maximum number of bad rows that a publisher can accept. The layout lists them, within the 200 bytes of the source.
-const MAX_ACCEPTED: usize = 20;
+/// Maximum number of readings after the first that skip further bad rows.
+const MAX_ROUNDS: usize = 3;
 
 /// Maximum number of lines that a message names.
 const MAX_NAMED: usize = 10;
@@ -79,6 +79,8 @@ pub struct Table {
     pub skipped: Vec<Place>,
     /// Lines of the bad rows that the publisher accepted.
     pub accepted: Vec<Place>,
+    /// Lines of all rows with errors.
+    pub bad: BTreeSet<u64>,
     /// Lines with a value in a column that has no heading.
     margins: Vec<Place>,
     /// Positions of `columns`.
@@ -117,6 +119,32 @@ impl Usage {
     }
 
     fn read(self, bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error> {
+        let mut table = self.read_once(bytes, layout)?;
+        let Some(mut layout) = layout.filter(|it| it.skip_bad).cloned() else { return Ok(table) };
+        // Skipping a row can make another row bad: a group of a tariff needs a code below it.
+        for _ in 0..MAX_ROUNDS {
+            if !table.bad.is_empty() {
+                layout.skip.append(&mut table.bad);
+                table = self.read_once(bytes, Some(&layout))?;
+            }
+        }
+        Ok(table)
+    }
+
+    /// Returns the layout with the line of each row that it skips.
+    fn listing_skipped(
+        self,
+        bytes: &[u8],
+        mut layout: Option<Layout>,
+    ) -> Result<Option<Layout>, Error> {
+        if let Some(layout) = layout.as_mut().filter(|it| it.skip_bad) {
+            layout.skip =
+                self.read(bytes, Some(layout))?.accepted.iter().map(|it| it.line).collect();
+        }
+        Ok(layout)
+    }
+
+    fn read_once(self, bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error> {
         match (self, layout) {
             (Usage::Checking(list), _) => checking(bytes, list, layout),
             (Usage::Correlation, _) => correlation::read(bytes, layout),
@@ -131,7 +159,8 @@ pub fn name_lines(lines: impl IntoIterator<Item = impl Into<Place>>) -> String {
     let lines: BTreeSet<Place> = lines.into_iter().map(Into::into).collect();
     let first: Vec<String> = lines.iter().take(MAX_NAMED).map(Place::to_string).collect();
     let plural = if lines.len() == 1 { "" } else { "s" };
-    let more = if lines.len() > MAX_NAMED { " and others" } else { "" };
+    let more = lines.len().saturating_sub(MAX_NAMED);
+    let more = if more > 0 { format!(" and {more} others") } else { String::new() };
     format!("line{plural} {}{more}", first.join(", "))
 }
 
@@ -139,7 +168,10 @@ impl Table {
     /// Returns the reason why the table must not be published, if there is one.
     pub fn refusal(&self) -> Option<Error> {
         let first = self.errors.first()?;
-        let lines = name_lines(self.errors.iter().map(RowError::place));
+        let lines = match self.head.shares_lines {
+            true => name_lines(self.errors.iter().map(RowError::place)),
+            false => name_lines(self.bad.iter().copied()),
+        };
         let (code, cause) = match (self.list, first.field.is_empty()) {
             (Some(_), true) => ("no-codes", "rows that cannot be read"),
             (None, true) => ("bad-rows", "rows that cannot be read"),
@@ -148,18 +180,9 @@ impl Table {
         };
         let mut error =
             Error::new(code, format!("the table has {cause}: {lines}"), first.hint.clone());
-        let bad: BTreeSet<u64> = self
-            .errors
-            .iter()
-            .map(|it| it.line)
-            .chain(self.accepted.iter().map(|it| it.line))
-            .collect();
-        if bad.len() <= MAX_ACCEPTED && !self.head.shares_lines {
-            error.hint += "; or accept these rows, which then admit no code";
-            error.remedy = Some(Remedy::new(
-                "accept_rows",
-                &bad.iter().map(u64::to_string).collect::<Vec<_>>(),
-            ));
+        if !self.head.shares_lines {
+            error.hint += "; or publish the file as it is, and let the bad rows admit no code";
+            error.remedy = Some(Remedy::open("skip_bad"));
         }
         Some(error)
     }
@@ -232,6 +255,7 @@ impl Table {
             codes: BTreeSet::new(),
             skipped: Vec::new(),
             accepted: Vec::new(),
+            bad: BTreeSet::new(),
             margins: Vec::new(),
             positions,
             pairs: Vec::new(),
@@ -287,6 +311,7 @@ impl Table {
             return None;
         }
         if !errors.is_empty() {
+            self.bad.insert(row.line);
             self.errors.extend(errors);
             self.errors.truncate(MAX_ERRORS);
             return None;
@@ -342,7 +367,8 @@ fn checking(bytes: &[u8], list: List, layout: Option<&Layout>) -> Result<Table, 
         Ok(())
     });
     let mut table = table.map_err(|error| Error { code: "no-codes", ..error })?;
-    table.errors.extend(groups.errors(&table.columns[0]).take(MAX_ERRORS));
+    table.errors.extend(groups.errors(&table.columns[0]));
+    table.bad.extend(table.errors.iter().map(|it| it.line));
     table.errors.sort_by_key(RowError::place);
     table.errors.truncate(MAX_ERRORS);
     if table.codes.is_empty() && table.errors.is_empty() {

@@ -6,8 +6,8 @@ use precinto_protocol::tables::TableKind;
 use precinto_tabular::{Error, Format, Head, Options, Remedy, fold};
 
 use super::{
-    Layout, List, MAX_ACCEPTED, Table, Usage, correlation, edition, find_column,
-    layout::is_default_heading, list, load, name_lines, rates,
+    Layout, List, Table, Usage, correlation, edition, find_column, layout::is_default_heading,
+    list, load, rates,
 };
 use crate::{Notice, sheets};
 
@@ -21,7 +21,9 @@ pub struct Choices {
     pub options: Options,
     /// Headings or numbers (from 1) of the code columns. A correlation table has the older edition first.
     pub columns: Vec<String>,
-    /// Lines of the bad rows that the publisher accepts. They admit no code.
+    /// Whether the publisher accepts all bad rows. They admit no code.
+    pub skip_bad: bool,
+    /// Deprecated: the lines of the bad rows that the publisher accepts.
     pub accept_rows: Vec<u64>,
 }
 
@@ -87,8 +89,14 @@ pub fn prepare(
     sheets::check(&head, is_chosen, |_| false)?;
     let mut layout = Layout::new(&head, &positions);
     let mut table = usage.read(bytes, Some(&layout))?;
-    if !choices.accept_rows.is_empty() {
-        layout.skip = accepted(&table, &choices.accept_rows)?;
+    layout.skip = accepted(&table, &choices.accept_rows)?;
+    layout.skip_bad = choices.skip_bad && !table.bad.is_empty();
+    let skips = layout.skip_bad || !layout.skip.is_empty();
+    if skips {
+        if table.head.shares_lines {
+            let message = "the rows of this file share lines, so none can be skipped";
+            return Err(Error::new("bad-option", message, "correct the bad rows"));
+        }
         table = usage.read(bytes, Some(&layout))?;
     }
     let table = Table { edition, ..table };
@@ -96,14 +104,14 @@ pub fn prepare(
         |it: &Table| it.head.sheet == table.head.sheet && it.positions == table.positions;
     let same =
         good.filter(|it| is_same_place(it) && it.codes == table.codes && it.pairs == table.pairs);
-    let is_default = layout.skip.is_empty()
+    let is_default = !skips
         && same
             .is_some_and(|it| it.head.headings == table.head.headings && it.cells == table.cells);
     let mut notices = table.notices(head.encoding_guessed);
     notices.extend(sheets::notice(&head));
     if !is_default && table.errors.is_empty() {
         let note = match (usage, &default) {
-            _ if !layout.skip.is_empty() => Some(
+            _ if skips => Some(
                 "nodes and clients of earlier releases do not know accepted rows; upgrade them before they use this version",
             ),
             (Usage::Checking(_), _) if same.is_some() => None,
@@ -121,34 +129,16 @@ pub fn prepare(
     }
     let layout = (!is_default).then_some(layout);
     notices.extend(rates::notice(bytes, (kind, name), layout.as_ref()));
-    Ok(Publication {
-        needs_layout: same.is_none() || !choices.accept_rows.is_empty(),
-        layout,
-        table,
-        notices,
-    })
+    Ok(Publication { needs_layout: same.is_none() || skips, layout, table, notices })
 }
 
-/// Returns the lines that the publisher accepts, in order.
-fn accepted(table: &Table, lines: &[u64]) -> Result<Vec<u64>, Error> {
-    let lines: BTreeSet<u64> = lines.iter().copied().collect();
-    let good: Vec<u64> = lines
-        .iter()
-        .copied()
-        .filter(|line| table.errors.iter().all(|it| it.line != *line))
-        .collect();
-    let message = if table.head.shares_lines {
-        "the rows of this file share lines, so none can be accepted".into()
-    } else if lines.len() > MAX_ACCEPTED {
-        format!("at most {MAX_ACCEPTED} rows can be accepted")
-    } else if !good.is_empty() {
-        format!(
-            "only a bad row can be accepted, but the table has no error on {}",
-            name_lines(good)
-        )
-    } else {
-        return Ok(lines.into_iter().collect());
+/// Returns the lines that the publisher accepts, each of which must be bad.
+fn accepted(table: &Table, lines: &[u64]) -> Result<BTreeSet<u64>, Error> {
+    let Some(good) = lines.iter().find(|it| !table.bad.contains(it)) else {
+        return Ok(lines.iter().copied().collect());
     };
+    let message =
+        format!("only a bad row can be accepted, but the table has no error on line {good}");
     Err(Error::new("bad-option", message, "accept only the rows that a dry run lists as errors"))
 }
 

@@ -209,6 +209,8 @@ impl Columns {
 
 /// Returns the rates, and the currencies that are listed without one.
 fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<(ExchangeRates, Examples), Error> {
+    let layout = super::Usage::Other.listing_skipped(bytes, layout.cloned())?;
+    let layout = layout.as_ref();
     let start = |head| Ok((Columns::new(head, layout)?, Vec::new()));
     let (columns, mut rows) = scan(bytes, None, layout, start, |(_, rows), row| {
         if rows.len() == MAX_ROWS {

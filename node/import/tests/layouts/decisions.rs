@@ -160,7 +160,12 @@ fn a_column_in_which_only_some_typed_dates_can_be_swapped_is_refused() {
         Format::Xlsx,
         &[HEADINGS, "UY1|A-1|14/03/2026", "UY2|A-2|@2026-04-05", "UY3|A-3|@2026-06-25"],
     );
-    assert_asks(list(&file, "typed_dates = 'swap'"), "typed_dates", &["keep"]);
+    for options in ["", "typed_dates = 'swap'"] {
+        assert_asks(list(&file, options), "typed_dates", &["keep"]);
+    }
+    // One date that a person typed hides no conversion in the next column either.
+    let rows = [HEADINGS, "UY1|A-1|@2026-01-03|28/02/2031", "UY2|A-2|@2026-12-21|30/06/2031"];
+    assert_asks(list(&sheet(Format::Xlsx, &rows), ""), "typed_dates", &["keep"]);
 }
 
 #[test]
@@ -175,8 +180,9 @@ fn of_two_different_rows_with_one_number_neither_is_imported() {
     let read = list(rows.join("\n").as_bytes(), "").unwrap();
     assert_eq!(
         (Vec::from_iter(read.errors.iter().map(|it| it.line)), read.rows.len()),
-        (vec![2, 3, 5], 1)
+        (vec![2, 3], 1)
     );
+    assert_eq!((read.notices[0].code, read.notices[0].value.as_deref()), ("equal-rows", Some("5")));
 }
 
 #[test]
@@ -189,13 +195,16 @@ fn one_run_finds_all_options_of_a_publication() {
         tables::advise(&file, (TableKind::Nomenclature, "hs", "2022"), &tables::Choices::default())
             .unwrap();
     let options = advice.remedies.iter().map(|it| format!("{} {}", it.option, it.values.join(" ")));
-    assert_eq!(Vec::from_iter(options), ["sheet HSN", "columns HSNCode", "accept_rows 3"]);
+    assert_eq!(Vec::from_iter(options), ["sheet HSN", "columns HSNCode", "skip_bad "]);
 }
 
 #[test]
 fn typed_dates_without_a_sign_of_conversion_are_read_as_they_are() {
     for (rows, options) in [
-        (["UY1|A-1|@2026-03-14|", "UY2|A-2|@2026-04-05|", "UY3|A-3|25/06/2026|"], ""),
+        (
+            ["UY1|A-1|@2026-03-02|", "UY2|A-2|@2026-04-05|", "UY3|A-3|@2026-06-01|"],
+            "typed_dates = 'swap'",
+        ),
         (
             ["UY1|A-1|@2026-03-14|", "UY2|A-2|@2026-04-05|", "UY3|A-3|@2026-06-25|"],
             "typed_dates = 'swap'",
@@ -235,7 +244,11 @@ fn numbers_that_a_spreadsheet_converted_in_part_need_a_decision() {
         "typed_numbers",
         &["keep", "thousands"],
     );
-    assert_eq!(masses(Format::Xlsx, &["=24.5|310,5", "=0.5"], "").unwrap().0, ["24.5", "0.5"]);
+    assert_asks(
+        masses(Format::Xlsx, &["=24.5|310,5", "=0.5"], ""),
+        "typed_numbers",
+        &["keep", "thousands"],
+    );
     assert_eq!(
         masses(Format::Xlsx, &["310.5", "=24.5"], "").unwrap(),
         (vec!["310.5".into(), "24.5".into()], "[] []".into())

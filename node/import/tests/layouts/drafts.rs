@@ -52,6 +52,17 @@ fn confirmed(draft: &Draft, options: Value, constants: &Value) -> Mapping {
     serde_json::from_value(mapping).unwrap()
 }
 
+/// Returns the proposed sources, each as `field=column` or `field=constant`.
+fn proposals(kind: Kind, rows: &[&str]) -> Vec<String> {
+    let draft = Draft::new(Cursor::new(rows.join("\n")), kind, &Mapping::default()).unwrap();
+    let source = |name: &str| {
+        let rule = json!(draft.mapping.fields[name]);
+        let source = ["column", "value", "digest"].iter().find_map(|it| rule.get(it)).unwrap();
+        format!("{name}={}", source.to_string().replace('"', ""))
+    };
+    named(&draft, State::Proposed).into_iter().map(source).collect()
+}
+
 fn seizures() -> Mapping {
     let draft = Draft::new(Cursor::new(SEIZURES.join("\n")), RESULTS, &Mapping::default()).unwrap();
     assert_eq!(
@@ -108,8 +119,18 @@ fn a_derived_reference_survives_sorting_and_another_format() {
         BTreeSet::from_iter(documents.iter().map(|it| it["reference"].as_str().unwrap().to_owned()))
     };
     let first = references(SEIZURES.join("\n").as_bytes());
-    // Records that were filed under these references must be found again by every later release.
-    assert!(first.len() == 4 && first.contains("d19728d88f3f1749ee3bc-2"), "{first:?}");
+    assert_eq!(first.len(), 4);
+    assert_eq!(
+        references(SEIZURES.join("\n").replace("|gramos|a", "|gramos|closed").as_bytes()),
+        first
+    );
+    // A stored mapping with a column that is not imported keeps its references in every later release.
+    let mut stored = seizures();
+    stored.fields.get_mut("reference").unwrap().0.digest.push("Sumario".into());
+    let (documents, _, notices) = import_results(SEIZURES.join("\n").as_bytes(), &stored).unwrap();
+    assert_eq!(documents[3]["reference"], "d19728d88f3f1749ee3bc-2");
+    let warning = notices.iter().find(|it| it.code == "unread-in-reference").unwrap();
+    assert_eq!(warning.value.as_deref(), Some(r#""Sumario""#));
     let typed = [
         SEIZURES[0],
         "Rivera|@2026-05-04|UK|marihuana|=12.4|kg|c",
@@ -165,13 +186,14 @@ fn a_national_list_gets_all_its_questions_at_once() {
         "N|Empresa|RUT|Certificado|Desde|Hasta|Actividad|Observaciones",
         "1|Lanas del Sur S.A.|216601000012|OEA-1|04/05/2026|03/05/2031|Exportador|",
         "2|Molino Norte S.A.|216601010018|OEA-2|02/11/2026|01/11/2031|Importador/Exportador|multa cancelada",
+        "3|Frutas del Este S.A.|217850030010|OEA-3|02/11/2026|01/11/2031|Exportador|",
         "Nota: el listado no incluye operadores suspendidos.",
     ];
     let file = book(&[("Lista", rows), ("Otra", &["x|y"])]);
     let draft = Draft::new(Cursor::new(&file), Kind::Authorizations, &Mapping::default()).unwrap();
     assert_eq!(
         named(&draft, State::Proposed),
-        ["name", "identifier", "number", "valid_from", "valid_until", "roles", "scheme"]
+        ["name", "identifier", "number", "valid_from", "valid_until", "scheme"]
     );
     assert_eq!(BTreeSet::from_iter(asked(&draft)), ["days", "harmless", "ignore", "sheet"].into());
     let answers = draft.questions.iter().map(|it| {
@@ -184,14 +206,89 @@ fn a_national_list_gets_all_its_questions_at_once() {
     let mapping = confirmed(
         &draft,
         answers.collect(),
-        &json!({ "types": "AEOS", "consent": "no", "publish": "no" }),
+        &json!({ "types": "AEOS", "roles": "exporter", "consent": "no", "publish": "no" }),
     );
     let list = List::read(Cursor::new(&file), &mapping, false).unwrap();
     let row = list.rows[1].understood();
     assert_eq!(
         [&row["identifier"], &row["valid_from"], &row["roles"]],
-        ["uy-rut 216601010018", "2026-11-02", "importer+exporter"]
+        ["uy-rut 216601010018", "2026-11-02", "exporter"]
     );
+}
+
+#[test]
+fn only_a_check_digit_proposes_a_register() {
+    let scheme = |rows: &[&str]| {
+        proposals(Kind::Authorizations, rows).into_iter().find(|it| it.starts_with("scheme="))
+    };
+    let split = ["RUT;DV", "76543211;1", "77120455;4", "96812349;1"];
+    assert_eq!(scheme(&split).unwrap(), "scheme=cl-rut");
+    assert_eq!(scheme(&split[..3]), None, "two numbers may fit by chance");
+    assert_eq!(scheme(&["NIT;x", "860002964;a", "890903938;b", "900123456;c"]), None);
+}
+
+#[test]
+fn values_alone_propose_nothing() {
+    let seizures = [
+        "Fecha de nacimiento;Nacionalidad;País de embarque;Sustancia;Gramos;Medida;Modelo",
+        "14/03/1990;Colombia;Ecuador;Cocaína;12,5;gramos;Corsa",
+    ];
+    assert_eq!(proposals(RESULTS, &seizures), [""; 0]);
+    let list = ["Alta;Baja;Actividad;Expediente", "2020-01-01;2025-01-01;Exportador;E-1"];
+    assert_eq!(proposals(Kind::Authorizations, &list), [""; 0]);
+}
+
+#[test]
+fn a_unique_column_is_offered_as_the_reference_before_a_digest_of_the_imported_columns() {
+    let file = "Acta;Fecha;Estado\nA-1;14/03/2026;Cerrada\nA-2;15/03/2026;En trámite";
+    let draft = Draft::new(Cursor::new(file), RESULTS, &Mapping::default()).unwrap();
+    let reference = draft.fields.iter().find(|it| it.name == "reference").unwrap();
+    assert_eq!(reference.state, State::Required);
+    assert_eq!(json!(reference.offers), json!([{ "column": "Acta" }, { "digest": ["Fecha"] }]));
+}
+
+#[test]
+fn an_amount_is_read_in_the_unit_of_its_heading_or_refused() {
+    let read = |field: &str, heading: &str, scale: Option<i8>| {
+        let mut mapping = json!(seizures());
+        mapping["fields"]["reference"] = "Sumario".into();
+        mapping["fields"]["hs_edition"] = json!({ "value": "2022" });
+        mapping["fields"]["lines/0/hs"] = json!({ "value": "100590" });
+        mapping["fields"][field] = json!({ "column": heading, "scale": scale });
+        if field.ends_with("amount") {
+            mapping["fields"]["lines/0/value/currency"] = json!({ "value": "USD" });
+        }
+        let file = format!("{}|{heading}\n{}|24,5", SEIZURES[0], SEIZURES[1]);
+        let (documents, errors, _) =
+            import_results(file.as_bytes(), &serde_json::from_value(mapping).unwrap()).unwrap();
+        let value = documents.first().and_then(|it| it.pointer(&format!("/{field}"))?.as_str());
+        value.map_or_else(|| errors[0].hint.clone(), str::to_owned)
+    };
+    let (mass, value) = ("lines/0/net_mass", "lines/0/value/amount");
+    for (field, heading, scale, expected) in [
+        (mass, "Peso neto (kg)", None, "24.5"),
+        (mass, "Peso neto (t)", None, "set `scale = 3`"),
+        (mass, "Peso neto (t)", Some(2), "set `scale = 3`"),
+        (mass, "Peso neto (t)", Some(3), "24500"),
+        (mass, "peso_g", None, "set `scale = -3`"),
+        (mass, "Peso en gramos", Some(-3), "0.0245"),
+        (mass, "Peso [lb]", None, "convert the amount"),
+        (mass, "Peso G", Some(0), "24.5"),
+        (value, "Valor (FOB US$)", None, "24.5"),
+        (value, "Valor en EUR", None, "convert the amount"),
+        (value, "Valor (miles USD)", None, "set `scale` in"),
+        (value, "Valor (miles USD)", Some(3), "24500"),
+        (value, "Valor (miles EUR)", Some(3), "convert the amount"),
+    ] {
+        let result = read(field, heading, scale);
+        assert!(
+            result == expected || result.starts_with(expected) && expected.contains(' '),
+            "{heading}: {result}"
+        );
+    }
+    let draft =
+        Draft::new(Cursor::new("NCM,Peso neto (t)\n100590,24.5"), RESULTS, &Mapping::default());
+    assert_eq!(draft.unwrap().mapping.fields[mass].0.scale, Some(3));
 }
 
 #[test]

@@ -131,7 +131,7 @@ fn other_leading_zeros_do_not_give_a_second_authorization() {
 
 #[test]
 fn bad_rows_on_one_line_are_counted_separately() {
-    let read = list_of(br#"[{"number":"A"},{"number":"A"},{"number":"?"}]"#, "number", "").unwrap();
+    let read = list_of(br#"[{"number":"A"},{"number":"!"},{"number":"?"}]"#, "number", "").unwrap();
     assert_eq!(
         (read.bad(), read.errors[0].position, read.errors[1].position),
         (2, Some(2), Some(3))

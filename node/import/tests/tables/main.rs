@@ -203,7 +203,7 @@ fn a_decimal_number_may_have_lost_its_last_zeros() {
 fn accepted_rows_admit_no_code_at_any_partner() {
     let file = b"code,text\n030551,Cod\n30559,Other\n030561,a,b\n030569,Fins\n";
     let accepting = |lines: &[u64]| Choices { accept_rows: lines.to_vec(), ..Choices::default() };
-    assert_eq!(admitted(file, &accepting(&[3])).unwrap_err().remedy.unwrap().values, ["3", "4"]);
+    assert_eq!(admitted(file, &accepting(&[3])).unwrap_err().remedy.unwrap().option, "skip_bad");
     assert_eq!(admitted(file, &accepting(&[4, 3])).unwrap(), "030551 030569");
     let source = prepare(file, HS, &accepting(&[4, 3])).unwrap().source("").unwrap();
     assert!(source.ends_with(r#""skip":[3,4]}"#), "{source}");
@@ -214,9 +214,23 @@ fn accepted_rows_admit_no_code_at_any_partner() {
 }
 
 #[test]
+fn one_decision_skips_any_number_of_bad_rows() {
+    let damaged = "25.1,Heading\n".repeat(1500);
+    let file = format!("code,text\n{damaged}2510.10,Line\n");
+    let choices = Choices { skip_bad: true, ..Choices::default() };
+    assert_eq!(admitted(file.as_bytes(), &choices).unwrap(), "251010");
+    let source = prepare(file.as_bytes(), HS, &choices).unwrap().source("").unwrap();
+    assert!(source.ends_with(r#""columns":[1],"skip_bad":true}"#), "{source}");
+    assert_eq!(Contents::read(file.as_bytes(), "hs", &source).unwrap().remarks.len(), 1500);
+    // The number 2716 reads as a code, and is bad only beside a number with decimals.
+    let numbers = b"[\n{\"code\":2716},\n{\"code\":8525.81}\n]";
+    assert_eq!(admitted(numbers, &choices).unwrap(), "852581");
+}
+
+#[test]
 fn a_code_that_an_accepted_row_may_have_changed_is_not_unchanged() {
     let file = b"from,to\n852580,852581\n30510,030910\n";
-    let choices = Choices { accept_rows: vec![3], ..Choices::default() };
+    let choices = Choices { skip_bad: true, ..Choices::default() };
     let source = prepare(file, CHANGES, &choices).unwrap().source("").unwrap();
     assert_eq!(became(file, &source, [2017, 2022], "852580").unwrap(), "852581");
     assert_eq!(became(file, &source, [2017, 2022], "030510").unwrap_err().code, "bad-codes");

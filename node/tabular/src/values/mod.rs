@@ -12,7 +12,7 @@ pub(crate) use date::serial_date;
 pub use evidence::{Evidence, Finding};
 use icu_normalizer::DecomposingNormalizerBorrowed;
 use jiff::tz::TimeZone;
-pub(crate) use number::typed_number;
+pub use number::typed_number;
 use serde::{Deserialize, Serialize};
 pub use typed::{Mixture, TypedDates, TypedNumbers};
 

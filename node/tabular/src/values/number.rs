@@ -122,7 +122,7 @@ pub(super) fn readings(text: &str) -> [bool; 2] {
 }
 
 /// Converts a number in JSON's syntax.
-pub(crate) fn typed_number(text: &str) -> Cell {
+pub fn typed_number(text: &str) -> Cell {
     let Some((is_negative, digits, exponent)) = split(text) else {
         return Cell::Error(format!("a number with an exponent beyond {MAX_EXPONENT}"));
     };

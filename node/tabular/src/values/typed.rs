@@ -18,7 +18,7 @@ use crate::{Cell, Error, Remedy};
 pub enum TypedDates {
     /// The dates are right.
     Keep,
-    /// Day and month are swapped back, in each column that has no typed day above 12.
+    /// Day and month are swapped back, in each column that shows the conversion.
     Swap,
 }
 
@@ -41,15 +41,43 @@ pub struct Mixture {
     typed: Option<Witness>,
     /// A typed whole number, which may have been `12.000` or `1,250`.
     whole: Option<Witness>,
-    /// The days of the month that typed dates have, as bits.
-    days: u32,
     /// Whether a date that a spreadsheet would have converted is text.
     has_convertible_text: bool,
-    /// A typed value that no conversion can have produced: a day above 12, or a number such as 0.5.
-    genuine: Option<Witness>,
+    /// Whether a typed date has a day above 12. A person entered it, and may have entered others that must not be swapped.
+    has_late_day: bool,
+    /// Whether the column holds dates.
+    has_dates: bool,
     /// Whether the typed cells are converted back.
     is_repaired: bool,
 }
+
+/// The words for one kind of conversion.
+struct Conversion {
+    option: &'static str,
+    /// The answers that keep the values, and that undo the conversion.
+    choices: [&'static str; 2],
+    doubt: &'static str,
+    /// The cause and the text of the finding about repaired values.
+    undone: (&'static str, &'static str),
+    /// The cause of the finding about values that stay.
+    kept: &'static str,
+}
+
+const DATES: Conversion = Conversion {
+    option: "typed_dates",
+    choices: ["keep", "swap"],
+    doubt: "swapped day and month",
+    undone: ("swapped-dates", "have their day and month swapped back"),
+    kept: "kept-dates",
+};
+
+const NUMBERS: Conversion = Conversion {
+    option: "typed_numbers",
+    choices: ["keep", "thousands"],
+    doubt: "confused the decimal sign with the sign between thousands",
+    undone: ("restored-thousands", "are multiplied by 1000"),
+    kept: "kept-numbers",
+};
 
 /// Returns the year, month, day and time of a typed date.
 fn parts(cell: &Cell) -> Option<(&str, u8, u8, &str)> {
@@ -99,11 +127,9 @@ fn keep(witness: &mut Option<Witness>, text: &str, line: u64) {
 impl Mixture {
     /// Adds a cell of a column of dates or times.
     pub fn date(&mut self, cell: &Cell, line: u64) {
+        self.has_dates = true;
         if let Some((_, month, day, _)) = parts(cell) {
-            self.days |= 1 << day.min(31);
-            if day > 12 {
-                keep(&mut self.genuine, cell.text(), line);
-            }
+            self.has_late_day |= day > 12;
             if month != day {
                 keep(&mut self.typed, cell.text(), line);
             }
@@ -130,9 +156,6 @@ impl Mixture {
             Some((value, None)) if value != "0" => keep(&mut self.whole, value, line),
             _ => {}
         }
-        if let Some(value) = stored(cell).filter(|it| it.contains('.') && !may_be_thousands(it)) {
-            keep(&mut self.genuine, value, line);
-        }
         let Some(text) = text_of(cell) else { return };
         // Numbers with a decimal point are often stored as text, so such a text counts only if commas group it.
         let readings = number::readings(&ascii(text));
@@ -145,90 +168,25 @@ impl Mixture {
     /// user should check.
     ///
     /// # Errors
-    /// `mixed-cells`, if typed dates may be swapped and the user has not decided, or if only some of them can be swapped.
+    /// `mixed-cells`, if the file shows a conversion and the user has not decided, or if a column cannot be swapped.
     pub fn settle_dates(
         columns: &mut [(&str, &mut Mixture)],
         others: &Mixture,
         decision: Option<TypedDates>,
     ) -> Result<Vec<Finding>, Error> {
-        // First days of months are all converted, while their last days all stay text in the next column.
-        let all = columns.iter().map(|it| &*it.1).chain([others]);
-        let left_over = all.filter(|it| !it.has_convertible_text).find_map(|it| it.text.clone());
-        let mut findings = Vec::new();
-        for (heading, column) in columns {
-            let Some(typed) = &column.typed else { continue };
-            let elsewhere = left_over.as_ref().filter(|_| column.days.count_ones() > 1);
-            match (decision, &column.genuine, column.text.as_ref().or(elsewhere)) {
-                (None, None, Some(text)) => {
-                    let message = format!(
-                        "the column {heading:?} has the typed date {typed} and no typed day above 12, but {text} is text: a \
-                     spreadsheet may have swapped day and month"
-                    );
-                    return Err(undecided(message, "typed_dates", &["keep", "swap"]));
-                }
-                (Some(TypedDates::Swap), None, _) => {
-                    let detail = format!(
-                        "day and month are swapped in the typed dates of {heading:?}, such as {typed}"
-                    );
-                    findings.push(typed.finding("swapped-dates", detail));
-                    column.is_repaired = true;
-                }
-                (Some(TypedDates::Swap), Some(genuine), _) => {
-                    let detail = format!(
-                        "the typed dates of {heading:?} cannot be swapped, because {genuine} has a day above 12"
-                    );
-                    if column.text.is_some() {
-                        return Err(undecided(detail, "typed_dates", &["keep"]));
-                    }
-                    findings.push(genuine.finding("kept-dates", detail));
-                }
-                _ => {}
-            }
-        }
-        Ok(findings)
+        settle(columns, others, &DATES, decision.map(|it| it == TypedDates::Swap))
     }
 
-    /// Settles the columns of numbers of one file, each with its heading. Returns what the user should check.
+    /// Settles the columns of numbers of one file, like [`Mixture::settle_dates`].
     ///
     /// # Errors
-    /// `mixed-cells`, if typed numbers may have lost their thousands and the user has not decided.
+    /// `mixed-cells`, if the file shows a conversion and the user has not decided.
     pub fn settle_numbers(
         columns: &mut [(&str, &mut Mixture)],
         decision: Option<TypedNumbers>,
     ) -> Result<Vec<Finding>, Error> {
-        let (left_over, mut findings) =
-            (columns.iter().find_map(|it| it.1.text.clone()), Vec::new());
-        for (heading, column) in columns {
-            let elsewhere =
-                left_over.as_ref().filter(|_| column.typed.is_some() && column.genuine.is_none());
-            let Some(typed) = column.typed.as_ref().or(column.whole.as_ref()) else { continue };
-            match (decision, column.text.as_ref().or(elsewhere)) {
-                (None, Some(text)) => {
-                    let message = format!(
-                        "the column {heading:?} has the typed number {typed}, but {text} is text: a spreadsheet may have confused \
-                     the decimal sign with the sign between thousands"
-                    );
-                    let choices: &[&str] =
-                        if column.typed.is_some() { &["keep", "thousands"] } else { &["keep"] };
-                    return Err(undecided(message, "typed_numbers", choices));
-                }
-                (Some(TypedNumbers::Thousands), Some(_)) => {
-                    let detail = format!(
-                        "the typed numbers of {heading:?}, such as {typed}, are multiplied by 1000"
-                    );
-                    findings.push(typed.finding("restored-thousands", detail));
-                    column.is_repaired = true;
-                }
-                (Some(TypedNumbers::Thousands), None) if column.typed.is_some() => {
-                    let detail = format!(
-                        "the typed numbers of {heading:?}, such as {typed}, stay as they are: nothing shows a conversion"
-                    );
-                    findings.push(typed.finding("kept-numbers", detail));
-                }
-                _ => {}
-            }
-        }
-        Ok(findings)
+        let undoes = decision.map(|it| it == TypedNumbers::Thousands);
+        settle(columns, &Mixture::default(), &NUMBERS, undoes)
     }
 
     /// Returns the value that a cell had before the spreadsheet converted it, or `None` if the cell stays as it is.
@@ -239,10 +197,10 @@ impl Mixture {
         if !self.is_repaired {
             return Ok(None);
         }
-        if let Some((year, month, day, time)) = parts(cell).filter(|_| self.days != 0) {
+        if let Some((year, month, day, time)) = parts(cell).filter(|_| self.has_dates) {
             return Ok(Some(Cell::Time(format!("{year}-{day:02}-{month:02}{time}"))));
         }
-        let Some(value) = stored(cell).filter(|it| self.days == 0 && *it != "0") else {
+        let Some(value) = stored(cell).filter(|it| !self.has_dates && *it != "0") else {
             return Ok(None);
         };
         if may_be_thousands(value) {
@@ -254,8 +212,44 @@ impl Mixture {
     }
 }
 
-fn undecided(message: String, option: &'static str, choices: &[&str]) -> Error {
-    let hint =
-        "import the original text file, or compare the typed cells with their source and decide";
-    Error::new("mixed-cells", message, hint).with(Remedy::new(option, choices))
+/// Stops at each column of typed values in a file whose text shows a conversion, unless the user decided whether to undo it.
+fn settle(
+    columns: &mut [(&str, &mut Mixture)],
+    others: &Mixture,
+    conversion: &Conversion,
+    undoes: Option<bool>,
+) -> Result<Vec<Finding>, Error> {
+    // First days of months are all converted, while their last days all stay text in the next column.
+    let all = columns.iter().map(|it| &*it.1).chain([others]);
+    let left_over = all.filter(|it| !it.has_convertible_text).find_map(|it| it.text.clone());
+    let mut findings = Vec::new();
+    for (heading, column) in columns {
+        let Some(typed) = column.typed.as_ref().or(column.whole.as_ref()) else { continue };
+        let text = column.text.as_ref().or(left_over.as_ref().filter(|_| column.typed.is_some()));
+        let is_reversible = column.typed.is_some() && !column.has_late_day;
+        let values = format!("the typed values of {heading:?}, such as {typed},");
+        match (text, undoes) {
+            (Some(_), Some(true)) if is_reversible => {
+                let (cause, repair) = conversion.undone;
+                findings.push(typed.finding(cause, format!("{values} {repair}")));
+                column.is_repaired = true;
+            }
+            (None, Some(true)) if column.typed.is_some() => {
+                let detail = format!("{values} stay as they are: nothing shows a conversion");
+                findings.push(typed.finding(conversion.kept, detail));
+            }
+            (Some(text), None | Some(true)) => {
+                let doubt = conversion.doubt;
+                let message = format!(
+                    "{values} may be wrong, because {text} is text: a spreadsheet may have {doubt}"
+                );
+                let hint = "import the original text file, or compare the typed cells with their source and decide for this run";
+                let choices = &conversion.choices[..=usize::from(is_reversible)];
+                let remedy = Remedy::new(conversion.option, choices);
+                return Err(Error::new("mixed-cells", message, hint).with(remedy));
+            }
+            _ => {}
+        }
+    }
+    Ok(findings)
 }

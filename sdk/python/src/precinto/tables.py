@@ -263,6 +263,7 @@ class Tables:
         encoding: str | None = None,
         separator: str | None = None,
         accept_rows: Sequence[int] = (),
+        skip_bad: bool = False,
     ) -> Transaction:
         """Publishes a file as a version of a table, and shares it with its `receivers`.
 
@@ -272,8 +273,8 @@ class Tables:
         not checked and must be UTF-8 CSV.
 
         The node detects the file's layout, and records it for partners. `columns` (the headings of the
-        codes) and the arguments after it override the detection. `accept_rows` are the lines of bad rows
-        that are published without their codes.
+        codes) and the arguments after it override the detection. With `skip_bad`, bad rows are published, and
+        admit no code. `accept_rows`, which lists their lines, is deprecated.
         """
         content = file.read_bytes()
         options = {"sheet": sheet, "heading_row": heading_row, "encoding": encoding, "separator": separator}
@@ -283,8 +284,10 @@ class Tables:
         choices: dict[str, object] = {"source": source, "columns": named}
         if accept_rows:
             choices["accept_rows"] = list(accept_rows)
+        if skip_bad:
+            choices["skip_bad"] = True
         preview = self._check(content, table=table | choices, mapping=mapping)
-        if preview is None and (columns or mapping or accept_rows):
+        if preview is None and (columns or mapping or accept_rows or skip_bad):
             hint = "Use `precinto table publish`, which reads larger files and works with older nodes."
             raise PrecintoError("bad-file", "the node cannot read this file with a layout", hint)
         if preview := preview or self._check(content, table=table):

@@ -84,7 +84,7 @@ pub(crate) struct ImportPreviewAnswer {
     /// For a reference table without errors: the `source` to publish, which has the file's layout if it needs one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) source: Option<String>,
-    /// For a reference table with errors: the lines that `table.accept_rows` can accept, if they are few enough.
+    /// For a reference table with errors: present if `table.skip_bad` settles them. Up to 20 lines are listed, as `accept_rows`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) remedy: Option<RemedyAnswer>,
 }

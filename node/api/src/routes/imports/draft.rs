@@ -3,7 +3,7 @@
 use std::io::Cursor;
 
 use precinto_import::{
-    Mapping,
+    Mapping, Rule,
     draft::{Draft, DraftField, Kind},
 };
 use serde::{Deserialize, Serialize};
@@ -48,6 +48,10 @@ pub(crate) struct ImportDraftFieldAnswer {
     /// The `when` that a constant for this field needs, because it describes a column that some rows leave empty.
     #[serde(skip_serializing_if = "Option::is_none")]
     when: Option<String>,
+    /// For an open field: the rules among which the user may choose, from the likeliest.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<Object>)]
+    offers: Vec<Rule>,
 }
 
 /// A value of a coded column.
@@ -88,6 +92,7 @@ impl ImportDraftAnswer {
                 .condition
                 .map(|(field, values)| ImportDraftConditionAnswer { field, values }),
             when: it.when,
+            offers: it.offers,
         };
         Some(ImportDraftAnswer {
             mapping: json!(mapping),

@@ -1,7 +1,9 @@
 //! Previews of the files of reference tables.
 
+use std::collections::BTreeSet;
+
 use precinto_decoder::Output;
-use precinto_import::{Mapping, tables};
+use precinto_import::{Mapping, Remedy, tables};
 use precinto_protocol::{hash::sha256, tables::TableKind};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -16,6 +18,9 @@ use crate::{
     error::ApiError,
     routes::common::fields::{bounded, named},
 };
+
+/// Most bad rows whose lines the remedy lists, for clients that know only `accept_rows`.
+const MAX_LISTED: usize = 20;
 
 /// The table version as which a file would be published.
 #[derive(Deserialize, ToSchema, Serialize)]
@@ -36,8 +41,12 @@ pub(crate) struct ImportTableForm {
     /// Headings or numbers (from 1) of the code columns; for a correlation table, the older edition first. Default: detected.
     #[serde(default)]
     columns: Vec<String>,
-    /// Lines of up to 20 bad rows that the publisher accepts. They admit no code, and the layout records them.
+    /// Whether the publisher accepts all bad rows. They admit no code, and the layout records that.
     #[serde(default)]
+    skip_bad: bool,
+    /// Deprecated: use `skip_bad`. Lines of the bad rows that the publisher accepts.
+    #[serde(default)]
+    #[schema(deprecated)]
     accept_rows: Vec<u64>,
 }
 
@@ -62,6 +71,7 @@ pub(super) fn read(
     let choices = tables::Choices {
         options: mapping.options()?,
         columns: form.columns,
+        skip_bad: form.skip_bad,
         accept_rows: form.accept_rows,
     };
     let publication = tables::prepare(file, (kind, name, label), &choices)?;
@@ -86,7 +96,15 @@ pub(super) fn read(
     if table.errors.is_empty() {
         answer.source = form.source.map(|it| publication.source(&it)).transpose()?;
     }
-    answer.remedy = table.refusal().and_then(|it| it.remedy).map(Into::into);
+    let bad: BTreeSet<u64> =
+        table.accepted.iter().map(|it| it.line).chain(table.bad.iter().copied()).collect();
+    let listed = |remedy| match bad.len() {
+        ..=MAX_LISTED => {
+            Remedy::new("accept_rows", &Vec::from_iter(bad.iter().map(u64::to_string)))
+        }
+        _ => remedy,
+    };
+    answer.remedy = table.refusal().and_then(|it| it.remedy).map(|it| listed(it).into());
     answer.total_rows = table.rows.into();
     answer.digest = Some(sha256(&[file]).to_hex());
     answer.notices = publication.notices.into_iter().map(Into::into).collect();

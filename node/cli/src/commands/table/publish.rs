@@ -60,8 +60,11 @@ pub struct Publish {
     /// edition and then that of the newer [default: detected]
     #[arg(long, value_name = "NAME")]
     column: Vec<String>,
-    /// Accept the bad row on this line: it admits no code, and the table's layout records that; may be repeated
-    #[arg(long, value_name = "LINE")]
+    /// Publish the file as it is although it has bad rows: they admit no code, and the table's layout records that
+    #[arg(long)]
+    skip_bad: bool,
+    /// Accept the bad row on this line; may be repeated (deprecated: use --skip-bad)
+    #[arg(long, value_name = "LINE", hide = true)]
     accept_row: Vec<u64>,
     /// The only sheet to read, of a workbook that has several
     #[arg(long, value_name = "NAME")]
@@ -95,6 +98,7 @@ impl Publish {
         let choices = Choices {
             options: mapping.options().map_err(failed)?,
             columns: self.column.clone(),
+            skip_bad: self.skip_bad,
             accept_rows: self.accept_row.clone(),
         };
         let version = (self.kind, self.name.as_str(), self.label.as_str());
@@ -241,7 +245,7 @@ fn print_problems(Publication { table, notices, .. }: &Publication) {
 fn print_advice(Advice { remedies, errors }: &Advice, error: &Error) {
     if let ([only], Some(named)) = (&remedies[..], &error.remedy)
         && only.option == named.option
-        && !named.values.is_empty()
+        && (!named.values.is_empty() || named.option == "skip_bad")
     {
         return;
     }

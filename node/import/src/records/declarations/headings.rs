@@ -180,7 +180,7 @@ pub(super) fn find(heading: &str) -> Option<(String, bool)> {
 }
 
 /// Returns the currency with which a heading ends. The heading `Taxes in all` has none.
-pub(super) fn currency_of(heading: &str) -> Option<&'static str> {
+pub(crate) fn currency_of(heading: &str) -> Option<&'static str> {
     let code = currency::named(currency::words(heading).last()?)?;
     (code != "ALL" || heading.contains("(ALL)")).then_some(code)
 }

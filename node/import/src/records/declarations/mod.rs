@@ -15,6 +15,7 @@ use std::{
 use precinto_records::read_declaration;
 use precinto_tabular::Error;
 
+pub(super) use self::headings::currency_of;
 use self::headings::{ROLES, SHAPE};
 pub use self::{headings::field, plan::Plan};
 use super::{Record, Refused, Summary, read_rows, shape::Step, tree::Tree};

@@ -36,6 +36,9 @@ pub struct Absence {
     /// With `--suspend-missing`: the numbers that the import suspended, or that a dry run would suspend.
     #[serde(skip_serializing_if = "Option::is_none")]
     missing_suspended: Option<Vec<String>>,
+    /// Whether the user asked for each missing authorization, and not only for their number.
+    #[serde(skip)]
+    is_listed: bool,
     #[serde(skip)]
     listed: ListedNumbers,
     #[serde(skip)]
@@ -61,7 +64,7 @@ impl Absence {
                 if error.code() == Some("unknown-path") && listed.suspend_missing.is_none() =>
             {
                 let missing = Some(by_listing(client, &listed, with_suspended).await?);
-                return Ok(Absence { missing, ..Absence::default() });
+                return Ok(Absence { missing, is_listed: true, ..Absence::default() });
             }
             found => found?,
         };
@@ -72,6 +75,7 @@ impl Absence {
         Ok(Absence {
             missing: Some(found.authorizations.iter().map(number).collect()),
             missing_suspended: listed.suspend_missing.as_ref().map(|_| due.map(number).collect()),
+            is_listed: with_suspended,
             listed,
             found,
             failed: None,
@@ -96,7 +100,9 @@ impl Absence {
                 change.unwrap_or_default()
             )
         };
-        shown(&numbers, line, output::line);
+        if self.is_listed || self.missing_suspended.is_some() {
+            shown(&numbers, line, output::line);
+        }
         let in_force = self
             .found
             .authorizations
@@ -105,7 +111,7 @@ impl Absence {
             .count();
         match (&self.missing_suspended, &self.found.problem) {
             (None, _) if in_force > 0 => output::notice(format_args!(
-                "warning: {file} lacks {in_force} authorizations in force; if it is the whole list, suspend them with --suspend-missing REASON"
+                "warning: {file} lacks {in_force} authorizations in force, which --report-missing lists; if it is the whole list, suspend them with --suspend-missing REASON"
             )),
             (Some(due), None) => output::line(format_args!(
                 "{file}: {} missing authorizations to suspend",

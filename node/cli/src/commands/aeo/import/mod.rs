@@ -83,7 +83,7 @@ unless you name it with --ignore-column.
 The node checks every row, also with the contract, before anything is written. The import then
 writes only the differences from the ledger: new authorizations are granted, and changed terms are amended. In an existing `aeo` record, only a
 differing legal name is changed. A row with a later first day and a later last day renews its authorization.
-The import names the authorizations in force that the file lacks, and suspends them only with --suspend-missing. The
+The import counts the authorizations in force that the file lacks, and suspends them only with --suspend-missing. The
 import is idempotent: importing the same file again changes nothing, and you can run an interrupted import again. A row
 with terms that were amended since is a conflict, unless you specify --restore.
 ";
@@ -121,7 +121,7 @@ pub struct Options {
     /// Treat a new first day as a renewal or as a correction, in rows whose last day is not later too
     #[arg(long, value_name = "MEANING", value_parser = ["renew", "correct"])]
     first_day: Option<String>,
-    /// List the suspended authorizations that the file lacks too
+    /// List the authorizations that the file lacks, also the suspended ones
     #[arg(long)]
     report_missing: bool,
     /// Accept Mexican RFCs whose check digit does not fit, after you have checked that they were issued so
@@ -187,8 +187,8 @@ async fn import_table(
     talk: bool,
 ) -> anyhow::Result<Report> {
     let offer_draft = || {
-        if talk && !options.reading.has_mapping() {
-            table.offer()
+        if talk {
+            table.offer(options.reading.has_mapping())
         }
     };
     let (mut list, mapping) = read_asking(table, options, talk).inspect_err(|_| offer_draft())?;

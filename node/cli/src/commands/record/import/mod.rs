@@ -108,8 +108,8 @@ impl Import {
             return Ok(());
         }
         let offer_draft = || {
-            if !self.reading.has_mapping() && !json {
-                table.offer()
+            if !json {
+                table.offer(self.reading.has_mapping())
             }
         };
         let shown = if self.dry_run { self.show.into() } else { 0 };
