@@ -99,7 +99,8 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await officer.getByLabel("Skip the row that cannot be imported").check();
     await press(officer, "Import 52 rows");
     await see(officer, "The encoding was guessed.");
-    await officer.getByLabel("Ignore the column “Oficina” (planta baja)").check();
+    await see(officer, "planta baja");
+    await officer.getByLabel("Ignore this column.").check();
     // As a node of an earlier release, at which the page must not repeat a write automatically.
     await officer.route("**/v1/idempotency", (route) => route.fulfill({ status: 404 }), { times: 1 });
     await officer.route(
@@ -272,7 +273,7 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
       await see(officer, "This file cannot be published.");
       await see(rowOf(officer, 3), "Invalid");
       await inspect(officer, "import-table-refused");
-      await officer.getByLabel("Accept the invalid row on line 3.").check();
+      await officer.getByLabel("Accept all invalid rows.").check();
       await press(officer, "Update the preview");
       await see(officer, "The accepted invalid rows admit no code.");
       await see(officer, "can be published");

@@ -29,7 +29,7 @@ story("the national list is imported with its statuses", async ({ open, step }) 
   await step("the template fits, and an open decision appears as a question and at its column", async () => {
     const [saved] = await Promise.all([page.waitForEvent("download"), press(page, "Download a template (CSV)")]);
     await choose(page, "template.csv", readFileSync(await saved.path(), "utf8"));
-    await see(page, "EXAMPLE-1");
+    await see(page, "Other columns of the file");
     await press(page, "Show the preview");
     await see(page, "1 of 1 row can be imported");
     await see(page, "still has the template’s example row");
@@ -123,7 +123,7 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     const [headings, first, second] = list(["suspended", "valid"], "2026-03-04").split("\n");
     const text = [headings, first.replace(",,yes", ",2040-06-30,no"), second.replace("03-04", "03-05")].join("\n");
     await spanish.locator("input[type=file]").first().setInputFiles(file("lista.csv", text));
-    await see(spanish, number(0));
+    await see(spanish, "Otras columnas del archivo");
     await press(spanish, LOCALES.es.import.preview);
     await see(spanish, /: [^→]+ → 30 jun\.? 2040/);
     await see(spanish, ": Sí → No");

@@ -102,7 +102,7 @@ export function Preview({ kind, reading, statuses, answers, onSettle, onBack, on
   const [restore, setRestore] = useState(false);
   const [isOwn, setOwn] = useState(false);
   const repeated = rows.filter((it) => it.partner);
-  const [harmless, setHarmless] = useState<Record<number, boolean>>({});
+  const [harmless, setHarmless] = useState(false);
   const asked = rows.some((it) => it.verdict === "new") ? unknown : [];
   const tasks = useMemo(() => plan(reading, restore), [reading, restore]);
   const writes = countRows(tasks.filter(isOpen));
@@ -170,15 +170,17 @@ export function Preview({ kind, reading, statuses, answers, onSettle, onBack, on
           cancel={t("back")}
           onCancel={onBack}
         >
-          {asked.map(({ heading, samples }, at) => (
-            <Check
-              key={at}
-              required
-              label={t("harmless", { column: heading, samples: samples.join(" · ") })}
-              checked={harmless[at] ?? false}
-              onChange={(it) => setHarmless({ ...harmless, [at]: it })}
-            />
-          ))}
+          {asked.length > 0 && (
+            <>
+              <Facts items={asked.map((it) => [it.heading, it.samples.join(" · ")])} />
+              <Check
+                required
+                label={t("harmless", { count: asked.length })}
+                checked={harmless}
+                onChange={setHarmless}
+              />
+            </>
+          )}
           {repeated.length > 0 && (
             <Check
               required

@@ -89,7 +89,7 @@ impl Drafted<'_> {
     pub fn offer(&self, has_mapping: bool) {
         let Ok(draft) = self.draft() else { return };
         if has_mapping {
-            return print_open(&draft);
+            return print_open(&draft, self.path);
         }
         if !draft.is_useful() {
             return;
@@ -119,13 +119,16 @@ impl Drafted<'_> {
 }
 
 /// Prints the open questions, and the command that writes them into a mapping.
-fn print_open(draft: &Draft) {
+fn print_open(draft: &Draft, table: &Path) {
     let question =
         |it: &Question| format!("{} ({})", it.detail, with_flags(&it.hint, Some(&it.remedy)));
     let mut open: Vec<String> = draft.questions.iter().map(question).collect();
     for field in &draft.fields {
         if field.state == State::Required {
             open.push(format!("{} needs a column or a value", field.name));
+        }
+        if field.state == State::Proposed && field.column.is_none() {
+            open.push(format!("{} has a proposal that you must confirm", field.name));
         }
         let values: Vec<&String> =
             field.codes.iter().filter(|it| it.1.is_none()).map(|it| &it.0).collect();
@@ -154,9 +157,12 @@ fn print_open(draft: &Draft) {
     open.iter().for_each(|it| output::notice(format_args!("  {}", output::plain(it))));
     let command: Vec<String> =
         std::env::args_os().map(|it| quoted(&it.to_string_lossy())).collect();
+    let names = (2..100).map(|number| format!("{}.mapping-{number}.toml", table.display()));
+    let name = names.into_iter().find(|it| !Path::new(it).exists()).unwrap_or("FILE".into());
     output::notice(format_args!(
-        "To complete the mapping in a new file, run: {} --draft NEW.toml",
-        command.join(" ")
+        "To complete the mapping in a new file, run: {} --draft {}",
+        command.join(" "),
+        quoted(&name)
     ));
 }
 
@@ -296,7 +302,7 @@ fn field(out: &mut String, draft: &Draft, field: &DraftField) {
             comment(out, &format!("PROPOSED. First values: {}", toml(&json!(column.samples))))
         }
         (State::Proposed, ..) if source.is_some_and(|it| !it.0.digest.is_empty()) => {
-            comment(out, "PROPOSED, because no column is a unique reference.");
+            comment(out, "PROPOSED");
             DIGEST.lines().for_each(|it| comment(out, it));
         }
         (State::Proposed, ..) => comment(out, "PROPOSED"),

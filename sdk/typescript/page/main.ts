@@ -1,5 +1,4 @@
 /** The verifying page: as soon as it has a trust file and other files, it says what they prove. */
-import { readFile } from "../src/bundle.js";
 import { equal, tagged } from "../src/bytes.js";
 import { code, facts as factsOf, inert } from "../src/describe/model.js";
 import {
@@ -74,16 +73,19 @@ function translate(wanted: readonly string[]): void {
 const read = async (file: File): Promise<Uint8Array> =>
   new Uint8Array(await file.slice(0, MAX_TRUST_BYTES).arrayBuffer());
 
-const isProof = (file: Uint8Array): boolean => unlessRefused(() => readFile(file)) !== null;
-
 async function check(signal: AbortSignal): Promise<void> {
   for (const area of [trustState, result]) show(area, () => []); // they were about other files
-  const trustFiles = await Promise.all([...(trustInput.files ?? [])].slice(0, 4).map(read));
+  const given = [...(trustInput.files ?? [])].slice(0, 4);
+  const isNames = (file: File): boolean => file.name.endsWith(".precinto");
+  const trustFiles = await Promise.all(given.filter((it) => !isNames(it)).map(read));
+  const nameFiles = await Promise.all(given.filter(isNames).map(read));
   signal.throwIfAborted();
   if (trustFiles.length === 0) {
-    return show(trustState, (w) => (chosen.length > 0 ? [element("p.problem", w.t("needsTrust"))] : []));
+    return show(trustState, (w) =>
+      chosen.length + given.length > 0 ? [element("p.problem", w.t("needsTrust"))] : [],
+    );
   }
-  const trusted = useTrust(trustFiles);
+  const trusted = useTrust(trustFiles, nameFiles);
   if (trusted === null) return;
   const { trust, network } = trusted;
   if (chosen.length === 0) return show(result, (w) => [facts(network(w))]);
@@ -118,24 +120,25 @@ async function check(signal: AbortSignal): Promise<void> {
 }
 
 /** Reads the trust file, and shows its members, or why it is refused. A genesis or a proof beside it adds the names. */
-function useTrust(files: Uint8Array[]): { trust: Trust; network: (w: Words) => Fact[] } | null {
+function useTrust(
+  files: Uint8Array[],
+  proofs: Uint8Array[],
+): { trust: Trust; network: (w: Words) => Fact[] } | null {
+  let cause: MessageKey = "cause.trust";
   try {
-    const others = files.filter((it) => !isProof(it));
-    const main = others.find((it) => !readNames(it)) ?? others[0] ?? (files[0] as Uint8Array);
+    const main = files.find((it) => !readNames(it)) ?? (files[0] as Uint8Array);
     const trust = readTrust(main);
     const { signers } = newestSigners(trust);
     const genesis = files.find((it) => equal(tagged("precinto/genesis", it), trust.channel));
-    if (files.length > 3 || others.some((it) => it !== main && it !== genesis)) {
-      throw new Refused(
-        "trust",
-        "choose one trust file; only its genesis and the members' names may accompany it",
-      );
+    if (files.length > 2 || files.some((it) => it !== main && it !== genesis)) {
+      throw new Refused("trust", "choose one trust file, the genesis of its network, or both");
     }
     if (genesis && !equal(signerSetHash(readTrust(genesis).signers), signerSetHash(trust.signers))) {
       throw new Refused("trust", "the trust file has other keys than the genesis");
     }
     const names = genesis && readNames(genesis);
-    const proven = files.filter(isProof).flatMap((it) => provenMembers(verify(it, trust)));
+    cause = "cause.names";
+    const proven = proofs.flatMap((it) => provenMembers(verify(it, trust)));
     members = [...(names?.founders ?? []), ...proven];
     const ids = [...new Set(signers.map((it) => it.member))].sort();
     show(trustState, (w) => {
@@ -149,7 +152,7 @@ function useTrust(files: Uint8Array[]): { trust: Trust; network: (w: Words) => F
   } catch (error) {
     if (!(error instanceof Refused)) throw error;
     show(trustState, (w) => [
-      element("p.problem", `${w.t("cause.trust")} ${w.t("advice.trust")}`),
+      element("p.problem", cause === "cause.trust" ? `${w.t(cause)} ${w.t("advice.trust")}` : w.t(cause)),
       problem(w, error.message),
     ]);
     return null;

@@ -115,7 +115,9 @@ impl Subject for Lists {
             is_optional || sources.has(name) || sources.has(&format!("{name}/0"))
         };
         let field = |name: &str| DraftField { name: name.into(), ..DraftField::default() };
-        COLUMNS.into_iter().filter(|it| !is_given(it)).map(field).collect()
+        // An address needs both a city and a country.
+        let country = sources.has("city").then_some("country");
+        COLUMNS.into_iter().chain(country).filter(|it| !is_given(it)).map(field).collect()
     }
 
     fn note(&self, field: &str) -> Option<&'static str> {

@@ -21,7 +21,7 @@ use self::{columns::Column, questions::Questions};
 use crate::{
     Mapping, Notice, RowError, Rule, Source,
     aeo::Lists,
-    mapping::code_key,
+    mapping::{code_key, is_same},
     records::{self, Records},
 };
 
@@ -180,6 +180,15 @@ pub(crate) struct Sourced<'a> {
 impl Sourced<'_> {
     pub(crate) fn is_proposed(&self) -> bool {
         self.state == State::Proposed
+    }
+
+    /// Proposes the columns that a digest lacks, because the import refuses such a digest.
+    pub(crate) fn extend_digest(&mut self, mut columns: Vec<String>) {
+        columns.retain(|it| !self.rule.digest.iter().any(|name| is_same(name, it)));
+        if !self.rule.digest.is_empty() && !columns.is_empty() {
+            self.rule.digest.extend(columns);
+            self.state = State::Proposed;
+        }
     }
 }
 

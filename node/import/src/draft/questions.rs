@@ -128,7 +128,18 @@ impl Questions {
             rule.codes.entry("*".into()).or_insert("*".into());
         }
         let empty = Source(Rule { value: Some("".into()), ..Rule::default() });
-        self.answers.fields.extend(required.map(|name| (name.to_owned(), empty.clone())));
+        for name in required {
+            self.answers.fields.insert(name.into(), empty.clone());
+            // No trial can show that a column which the user has yet to choose needs a zone.
+            if name == "controlled" && self.answers.zone.is_none() {
+                self.add(Question {
+                    code: "no-zone".into(),
+                    detail: "a date, or a time without an offset, needs a time zone".into(),
+                    hint: "name the zone, such as America/Montevideo".into(),
+                    remedy: *Remedy::open("zone"),
+                });
+            }
+        }
         for _ in 0..MAX_TRIALS {
             let mapping = self.answers.clone();
             let mut has_new = false;

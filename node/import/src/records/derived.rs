@@ -30,7 +30,7 @@ pub(super) fn check(binding: &Binding, headings: &[String]) -> Option<String> {
     let lacking: BTreeSet<String> =
         read.filter(|at| !digested.contains(at)).map(|at| label(*at, &headings[*at])).collect();
     let problem = format!(
-        "the `digest` of the reference lacks the imported columns {:?}; adding them changes every reference",
+        "the `digest` of the reference lacks the imported columns {:?}: add them, which changes every reference",
         Vec::from_iter(&lacking)
     );
     (!lacking.is_empty()).then_some(problem)

@@ -151,8 +151,8 @@ impl Records {
                     .flat_map(|it| self.named(it.0, fields))
                     .filter(|it| it.ends_with("mass")),
             );
-            // A label such as `Type` fits several lists, so the values must be names of the list's codes.
-            let is_vague = named.iter().any(|it| it == "kind");
+            // A label such as `Type` or `Unit` has several meanings, so the values must be names of the field's codes.
+            let is_vague = named.iter().any(|it| it == "kind" || it.ends_with("/unit"));
             let has_name = |field: &str| {
                 let is_name = |it: &str| it.contains(char::is_alphabetic) && fold(it) != "other";
                 column.is_mostly(|it| is_name(it) && self.translation(field, it).is_some())
@@ -288,11 +288,12 @@ impl Subject for Records {
         if self.record_type == RecordType::ControlResult {
             self.propose_results(sources);
         }
-        if key_of(self.record_type) == "reference"
-            && let [derived] = &self.references(sources)[..]
-            && !derived.digest.is_empty()
-        {
-            sources.set("reference", derived.clone());
+        let mut offers = self.references(sources);
+        let Some(derived) = offers.pop().filter(|it| !it.digest.is_empty()) else { return };
+        if let Some(given) = sources.fields.get_mut("reference") {
+            given.extend_digest(derived.digest);
+        } else if key_of(self.record_type) == "reference" && offers.is_empty() {
+            sources.set("reference", derived);
         }
     }
 

@@ -230,8 +230,8 @@ fn only_a_check_digit_proposes_a_register() {
 #[test]
 fn values_alone_propose_nothing() {
     let seizures = [
-        "Fecha de nacimiento;Nacionalidad;País de embarque;Sustancia;Gramos;Medida;Modelo",
-        "14/03/1990;Colombia;Ecuador;Cocaína;12,5;gramos;Corsa",
+        "Fecha de nacimiento;Nacionalidad;País de embarque;Sustancia;Gramos;Medida;Modelo;Unidad",
+        "14/03/1990;Colombia;Ecuador;Cocaína;12,5;gramos;Corsa;Brigada 4",
     ];
     assert_eq!(proposals(RESULTS, &seizures), [""; 0]);
     let list = ["Alta;Baja;Actividad;Expediente", "2020-01-01;2025-01-01;Exportador;E-1"];
@@ -245,6 +245,15 @@ fn a_unique_column_is_offered_as_the_reference_before_a_digest_of_the_imported_c
     let reference = draft.fields.iter().find(|it| it.name == "reference").unwrap();
     assert_eq!(reference.state, State::Required);
     assert_eq!(json!(reference.offers), json!([{ "column": "Acta" }, { "digest": ["Fecha"] }]));
+}
+
+#[test]
+fn a_draft_completes_a_digest_and_asks_for_the_zone_of_an_open_date() {
+    let mapping = toml::from_str("fields = { reference.digest = ['Droga'], office = 'Puesto' }");
+    let file = "Droga;Puesto;Cuando\ncocaína;Rivera;14/03/2026";
+    let draft = Draft::new(Cursor::new(file), RESULTS, &mapping.unwrap()).unwrap();
+    assert_eq!(draft.mapping.fields["reference"].0.digest, ["Droga", "Puesto"]);
+    assert_eq!(asked(&draft), ["zone"]);
 }
 
 #[test]
