@@ -23,6 +23,8 @@ LOOPBACK = "127.0.0.1"
 TREES = 100
 PARAMETERS = {"objective": "binary:logistic", "max_depth": 3, "learning_rate": 0.05, "min_child_weight": 1}
 """The settings of `precinto model train`."""
+CHECKED_ROWS = 1000
+"""Rows for which the import compares the node's scores with XGBoost's."""
 PARTITIONS_PER_WORKER = 4
 MAX_PARTITION_BYTES = 64 << 20
 WAIT_SECONDS = 60
@@ -100,7 +102,12 @@ def train_models(client: Client, collective: Config, table: FeatureTable) -> lis
         return file
 
     model = train(rows, "model.json")
-    arguments = [str(model), "--table", str(table.csv.parent)]
+    # The import refuses a model that the node would score differently than XGBoost does.
+    first = rows.head(min(CHECKED_ROWS, table.rows), npartitions=-1)[list(table.features)]
+    predictions = table.csv.with_name("predictions.txt")
+    scores = xgboost.Booster(model_file=model).inplace_predict(first)
+    predictions.write_text("".join(f"{it}\n" for it in scores))
+    arguments = [str(model), "--table", str(table.csv.parent), "--predictions", str(predictions)]
     earlier = rows[~rows["holdout"]]
     if 0 < earlier["label"].sum().compute() < len(earlier):
         arguments += ["--holdout-model", str(train(earlier, "holdout-model.json"))]

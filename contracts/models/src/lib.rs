@@ -8,14 +8,16 @@
 //! (absent) ---------> candidate ----------> active ---------------------------------------> retired
 //!                                              ^--------------------- activate ---------------'
 //! ```
-//! Methods: `notarize`, `activate`, `retire`, `withdraw`. Queries: `record`, `history`, `list`, `reason`.
+//! A model that runs outside the nodes is never active: `approve` makes it a candidate with an approver.
 //!
-//! An activation can have a reason, which the member's node has encrypted. The contract only stores the bytes.
+//! Methods: `notarize`, `activate`, `approve`, `retire`, `withdraw`. Queries: `record`, `history`, `list`, `reason`.
+//!
+//! An activation or an approval can have a reason, which the member's node has encrypted. The contract only stores the bytes.
 //!
 //! # Invariants
 //! * The commitment of a model never changes, so an approval always refers to the same card.
 //! * A member has at most one active model, and that model is not withdrawn.
-//! * The person who activates a model is not the person who registered it (four-eyes approval).
+//! * The person who activates or approves a model is not the person who registered it (four-eyes approval).
 //!
 //! # What this crate must never depend on
 //! Anything but the contract SDK, the notary and the formats.
@@ -57,10 +59,8 @@ impl Contract for Models {
     fn call(host: &mut dyn Host, method: &str, args: &[u8]) -> Result<Vec<u8>> {
         match method {
             "notarize" => register(host, args),
-            "activate" => match cbor::decode::<(RecordId, ByteVec)>(args) {
-                Ok((id, reason)) => activate(host, &id, Some(reason)),
-                Err(_) => activate(host, &decode_args::<ChangeStatus>(args)?.id, None),
-            },
+            "activate" => decide(host, args, ModelStatus::Active),
+            "approve" => decide(host, args, ModelStatus::Candidate),
             "retire" => retire(host, &decode_args::<ChangeStatus>(args)?.id),
             "withdraw" => withdraw(host, args),
             other => Err(Rejection::unknown_method(other)),
@@ -95,7 +95,14 @@ fn register(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     Ok(output)
 }
 
-fn activate(host: &mut dyn Host, id: &RecordId, reason: Option<ByteVec>) -> Result<Vec<u8>> {
+/// Records a second person's decision to use a model, which then has `status`.
+fn decide(host: &mut dyn Host, args: &[u8], status: ModelStatus) -> Result<Vec<u8>> {
+    let (id, reason) = match cbor::decode::<(RecordId, ByteVec)>(args) {
+        Ok((id, reason)) => (id, Some(reason)),
+        Err(_) => (decode_args::<ChangeStatus>(args)?.id, None),
+    };
+    let id = &id;
+    let activates = status == ModelStatus::Active;
     if reason.as_ref().is_some_and(|it| it.len() > MAX_REASON_BYTES) {
         return Err(bad_argument("reason", "must have at most 2100 bytes"));
     }
@@ -103,20 +110,28 @@ fn activate(host: &mut dyn Host, id: &RecordId, reason: Option<ByteVec>) -> Resu
     let (approver, active) = (Person::of(author(&context)?), active_key(&context)?);
     let trainer = host.read::<Person>(&author_key(&context, id)?)?;
     if trainer.is_some_and(|trainer| !approver.is_other_than(&trainer)) {
-        let message = "the author of a model cannot activate it; another supervisor must";
+        let message =
+            "the author of a model cannot activate or approve it; another supervisor must";
         return Err(Rejection::new(SAME_PERSON, message));
     }
     match host.read::<RecordId>(&active)? {
         Some(previous) if previous == *id => {
             return Err(Rejection::new(WRONG_STATUS, "the model is already active"));
         }
-        Some(previous) => drop(retire(host, &previous)?),
-        None => {}
+        Some(previous) if activates => drop(retire(host, &previous)?),
+        _ => {}
     }
-    host.write(&active, id);
+    if activates {
+        host.write(&active, id);
+    }
+    let event = if activates { "activated" } else { "approved" };
     let mut number = 0;
-    let output = notary::restate::<Models>(host, id, "activated", |version| {
-        version.facts.status = ModelStatus::Active;
+    let output = notary::restate::<Models>(host, id, event, |version| {
+        // Only an approval leaves a later version a candidate.
+        if !activates && version.facts.status == status && version.number > 2 {
+            return Err(Rejection::new(WRONG_STATUS, "the model is already approved"));
+        }
+        version.facts.status = status;
         version.approved_by = approver.pseudonym;
         number = version.number;
         Ok(())
@@ -127,7 +142,7 @@ fn activate(host: &mut dyn Host, id: &RecordId, reason: Option<ByteVec>) -> Resu
     Ok(output)
 }
 
-/// Returns the reason of the activation that wrote a version, if there is one.
+/// Returns the reason of the decision that wrote a version, if there is one.
 fn reason(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let (RecordQuery { member, id }, number) = decode_args(args)?;
     check_member("member", &member)?;

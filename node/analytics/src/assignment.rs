@@ -9,10 +9,9 @@ use precinto_protocol::{
 };
 
 use crate::{
-    ControlResult, History, Model, ModelError, Period, PublishedTables, References, Review,
-    card::Card,
+    ControlResult, Described, History, ModelError, Period, PublishedTables, References, Review,
     date_imported,
-    review::{allows_holdouts, review, unseen_from},
+    review::{allows_holdouts, review},
 };
 
 /// By scheme and canonical identifier: the firm of each operator that an alias concerns.
@@ -21,9 +20,10 @@ type Aliases = BTreeMap<Scheme, BTreeMap<String, Hash>>;
 /// The input of a review.
 pub struct Assignment {
     member: String,
-    /// The file and the card of each model.
-    models: Vec<(Vec<u8>, Card)>,
+    /// Each model with its file, which is empty for an external model.
+    models: Vec<(Vec<u8>, Described)>,
     period: Period,
+    today: Date,
     results: Vec<Arc<ControlResult>>,
     references: Arc<References>,
     tables: PublishedTables,
@@ -34,10 +34,10 @@ impl Assignment {
     pub fn new(
         member: &str,
         (history, tables): (&History, &PublishedTables),
-        models: Vec<(Vec<u8>, Card)>,
-        period: Period,
+        models: Vec<(Vec<u8>, Described)>,
+        (period, today): (Period, Date),
     ) -> Assignment {
-        let from = models.iter().map(|it| unseen_from(Some(&it.1))).max();
+        let from = models.iter().map(|it| it.1.unseen_from()).max();
         let is_case =
             |it: &Arc<ControlResult>| *it.member == *member && Some(it.consignment.day) >= from;
         let has_cases =
@@ -46,6 +46,7 @@ impl Assignment {
             member: member.into(),
             models,
             period,
+            today,
             results: history.results.iter().filter(|_| has_cases).cloned().collect(),
             references: history.references.clone(),
             tables: tables.clone(),
@@ -71,7 +72,8 @@ impl Assignment {
         let (files, cards): (Vec<&ByteSlice>, Vec<_>) =
             self.models.iter().map(|(file, card)| (<&ByteSlice>::from(&file[..]), card)).unzip();
         let json = serde_json::json!([cards, self.tables]).to_string();
-        let head = (&self.member, files, json, self.period.from, self.period.until, aliases);
+        let head =
+            (&self.member, files, json, self.period.from, self.period.until, self.today, aliases);
         let mut encoder = Encoder::new(Vec::new());
         let results: Vec<&ControlResult> = self.results.iter().map(|it| &**it).collect();
         encoder.encode(head).and_then(|it| it.encode(results)).expect("memory takes every write");
@@ -84,9 +86,11 @@ impl Assignment {
     /// If the bytes are anything else.
     pub fn decode(bytes: &[u8]) -> Result<Assignment, decode::Error> {
         let mut decoder = Decoder::new(bytes);
-        let (member, files, json, from, until, aliases) =
-            decoder.decode::<(_, Vec<&ByteSlice>, &str, Option<Date>, Option<Date>, Aliases)>()?;
-        let (cards, tables): (Vec<Card>, _) =
+        let (member, files, json, from, until, today, aliases) =
+            decoder
+                .decode::<(_, Vec<&ByteSlice>, &str, Option<Date>, Option<Date>, Date, Aliases)>(
+                )?;
+        let (cards, tables): (Vec<Described>, _) =
             serde_json::from_str(json).map_err(decode::Error::message)?;
         let results = decoder.array_iter()?.map(|it| it.map(Arc::new)).collect::<Result<_, _>>()?;
         let firm = move |scheme, identifier: &str| aliases.get(&scheme)?.get(identifier).copied();
@@ -94,6 +98,7 @@ impl Assignment {
             member,
             models: files.into_iter().map(|it| it.to_vec()).zip(cards).collect(),
             period: Period { from, until },
+            today,
             results,
             references: Arc::new(References::new(&tables).with_aliases(firm)),
             tables,
@@ -106,13 +111,14 @@ impl Assignment {
     /// If a model's file is invalid.
     pub fn run(mut self) -> Result<Review, ModelError> {
         date_imported(self.results.iter_mut());
-        let read = |(file, card): &(Vec<u8>, Card)| {
-            Ok(Model::read(file)?.or_in(card.currency).or_of_version(card.feature_version))
-        };
-        let models = self.models.iter().map(read).collect::<Result<Vec<_>, ModelError>>()?;
-        let candidates: Vec<_> =
-            models.iter().zip(self.models.iter().map(|it| Some(&it.1))).collect();
-        Ok(review(&self.member, (&self.results, &self.references), &candidates, self.period))
+        let candidates = self.models.into_iter().map(|(file, it)| it.load(&file));
+        let candidates = candidates.collect::<Result<Vec<_>, _>>()?;
+        Ok(review(
+            &self.member,
+            (&self.results, &self.references),
+            &candidates,
+            (self.period, self.today),
+        ))
     }
 }
 

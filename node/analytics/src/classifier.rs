@@ -1,10 +1,13 @@
-//! The card of an image classifier, and reading a card of either kind.
+//! The card of an image classifier, and reading a card of any kind.
 //!
 //! `schemas/records/model/4.json` is the schema. The Python SDK trains the classifier; a node only registers it.
 
 use serde::{Deserialize, Serialize, de::IgnoredAny};
 
-use crate::card::{Card, Estimate, File, Warning};
+use crate::{
+    card::{Card, Estimate, File, Warning},
+    external::ExternalCard,
+};
 
 /// Description of one image classifier.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
@@ -162,7 +165,7 @@ impl Classifier {
     }
 }
 
-/// The card of a model of either kind.
+/// The card of a model of any kind.
 #[derive(Clone, PartialEq, Debug, Serialize)]
 #[serde(untagged)]
 pub enum AnyCard {
@@ -170,10 +173,12 @@ pub enum AnyCard {
     Risk(Box<Card>),
     /// An image classifier, trained on reference data.
     Classifier(Box<ClassifierCard>),
+    /// A model that a team runs itself.
+    External(Box<ExternalCard>),
 }
 
 impl AnyCard {
-    /// Reads a card. A card with the field `classifier` describes an image classifier.
+    /// Reads a card. The field `classifier` or `external` shows its kind.
     ///
     /// # Errors
     /// If the text is not a valid card of its kind.
@@ -181,10 +186,12 @@ impl AnyCard {
         #[derive(Deserialize)]
         struct Kind {
             classifier: Option<IgnoredAny>,
+            external: Option<IgnoredAny>,
         }
-        match serde_json::from_str::<Kind>(text)?.classifier {
-            Some(_) => serde_json::from_str(text).map(AnyCard::Classifier),
-            None => serde_json::from_str(text).map(AnyCard::Risk),
+        match serde_json::from_str::<Kind>(text)? {
+            Kind { classifier: Some(_), .. } => serde_json::from_str(text).map(AnyCard::Classifier),
+            Kind { external: Some(_), .. } => serde_json::from_str(text).map(AnyCard::External),
+            _ => serde_json::from_str(text).map(AnyCard::Risk),
         }
     }
 
@@ -193,6 +200,7 @@ impl AnyCard {
         match self {
             AnyCard::Risk(card) => &card.reference,
             AnyCard::Classifier(card) => &card.reference,
+            AnyCard::External(card) => &card.reference,
         }
     }
 
@@ -201,6 +209,7 @@ impl AnyCard {
         match self {
             AnyCard::Risk(card) => &card.trained,
             AnyCard::Classifier(card) => &card.trained,
+            AnyCard::External(card) => &card.trained,
         }
     }
 
@@ -209,6 +218,7 @@ impl AnyCard {
         match self {
             AnyCard::Risk(card) => &card.file,
             AnyCard::Classifier(card) => &card.file,
+            AnyCard::External(card) => &card.file,
         }
     }
 
@@ -217,13 +227,14 @@ impl AnyCard {
         match self {
             AnyCard::Risk(card) => &card.manifest,
             AnyCard::Classifier(card) => &card.manifest,
+            AnyCard::External(card) => &card.manifest,
         }
     }
 
     /// Returns the federated run that trained the model, if any.
     pub fn federation(&self) -> Option<&Federation> {
         match self {
-            AnyCard::Risk(_) => None,
+            AnyCard::Risk(_) | AnyCard::External(_) => None,
             AnyCard::Classifier(card) => card.classifier.federation.as_ref(),
         }
     }
@@ -233,6 +244,7 @@ impl AnyCard {
         match self {
             AnyCard::Risk(card) => &card.warnings,
             AnyCard::Classifier(card) => &card.warnings,
+            AnyCard::External(card) => &card.warnings,
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use precinto_protocol::proof::trace::TrainingRecord;
+use precinto_protocol::{aeo::Date, proof::trace::TrainingRecord};
 use serde::Serialize;
 
 use crate::{Fingerprint, History, card::Warning, trained::named};
@@ -38,6 +38,12 @@ impl TrainedOn {
     /// Returns the number of records.
     pub fn records(&self) -> usize {
         self.0.values().map(Vec::len).sum()
+    }
+
+    /// Returns the day after the newest control among the records that `history` has.
+    pub fn unseen_from(&self, history: &History) -> Date {
+        let results = self.0.values().flatten().filter_map(|it| history.results.get(*it));
+        Date(results.map(|it| it.consignment.day.0 + 1).max().unwrap_or(0))
     }
 
     /// Returns the number of each owner's records that `history` lacks.

@@ -5,8 +5,8 @@ use std::sync::{Arc, OnceLock};
 use precinto_protocol::{proof::trace::TrainingRecord, records::RecordId};
 
 use crate::{
-    Consignment, ControlResult, Currency, References, cases::Results, consignment::key,
-    counts::Counts, version::Version, version1,
+    Consignment, ControlResult, Currency, HitRate, References, cases::Results, consignment::key,
+    counts::Counts, monitor::HitRates, version::Version, version1,
 };
 
 /// The identity of a record, whatever its version. It exists only in memory.
@@ -34,6 +34,7 @@ pub struct History {
     pub(crate) references: Arc<References>,
     /// Of the cases, by the newest feature version.
     pub(crate) counts: Counts,
+    hit_rates: HitRates,
     /// Of the single results; computed when a model of feature version 2 first scores.
     version2: OnceLock<Counts>,
     /// Computed when a model of feature version 1 first scores.
@@ -66,6 +67,7 @@ impl History {
         }
         for (case, sign) in self.results.changes(record, sign) {
             self.counts.count(&case, &self.references, sign);
+            self.hit_rates.count(&case, sign);
         }
         if let Some(counts) = self.version2.get_mut() {
             counts.count(result, &self.references, sign);
@@ -88,6 +90,11 @@ impl History {
     /// Returns the members that have labelled results, each with the number of its cases.
     pub fn members(&self) -> impl Iterator<Item = (&str, u64)> {
         self.counts.members.iter().map(|it| (&*it.id, it.presence.results())).filter(|it| it.1 > 0)
+    }
+
+    /// Returns the hit rates by member, month and model. Within a month, the random controls come first.
+    pub fn hit_rates(&self) -> impl Iterator<Item = (&str, &HitRate)> {
+        self.hit_rates.rates()
     }
 
     /// Returns the tables by which the results are counted.

@@ -61,6 +61,9 @@ pub struct ControlResult {
     /// Seed of the random choices about this result. It is the same on every network.
     #[n(11)]
     pub(crate) seed: u64,
+    /// The scores that a risk system gave the consignment, each with the name of its model.
+    #[n(12)]
+    scores: Vec<(String, f64)>,
 }
 
 /// The most thorough check of a control. Each kind has its own rate of findings.
@@ -155,6 +158,8 @@ impl ControlResult {
                 heads: Heads::of(kind, it["severity"] == "serious"),
             }
         };
+        let name = document["selection"]["model"].as_str();
+        let score = document["selection"]["score"].as_str().and_then(|it| it.parse().ok());
         let parts = [Some(member), document["reference"].as_str(), controlled];
         let mut seed = [0; 8];
         seed.copy_from_slice(&sha256(&parts.map(|it| it.unwrap_or_default().as_bytes())).0[..8]);
@@ -170,6 +175,7 @@ impl ControlResult {
             recovered: Money::read(&document["recovered"]),
             selection: Selection::read(document),
             seed: u64::from_le_bytes(seed),
+            scores: name.zip(score).map_or_else(Vec::new, |(name, it)| vec![(name.into(), it)]),
             consignment,
         }
     }
@@ -182,6 +188,17 @@ impl ControlResult {
     /// Returns the time from which the result counts as known, Unix time in milliseconds.
     pub fn known_ms(&self) -> u64 {
         self.known_ms
+    }
+
+    /// Returns the score that a risk system's model gave the consignment.
+    pub(crate) fn score(&self, model: &str) -> Option<f64> {
+        self.scores.iter().find(|it| it.0 == model).map(|it| it.1)
+    }
+
+    /// Replaces or removes the score of a model.
+    pub fn set_score(&mut self, model: &str, score: Option<f64>) {
+        self.scores.retain(|it| it.0 != model);
+        self.scores.extend(score.map(|it| (model.into(), it)));
     }
 
     /// Whether something was found on any line; `None` if the result has no label.

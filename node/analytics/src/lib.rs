@@ -13,7 +13,7 @@
 //!
 //! A [`Model`] has a [`Head`] of gradient-boosted trees for all findings and one for each [`Threat`], and is
 //! stored as XGBoost JSON. Its [`card::Card`] describes the training data and the evaluation. Of an image
-//! classifier, this crate has only the card: see [`classifier`]. [`review()`] tests trained models on later results, and
+//! [`classifier`] and of an [`external`] model, this crate has only the card. [`review()`] tests trained models on later results, and
 //! [`Observed`] compares scored declarations with the test period.
 //!
 //! # Invariants
@@ -29,17 +29,20 @@
 #![forbid(unsafe_code)]
 
 mod assignment;
+mod candidate;
 pub mod card;
 mod cases;
 pub mod classifier;
 mod consignment;
 mod counts;
 mod evaluation;
+pub mod external;
 mod features;
 mod fields;
 mod health;
 mod history;
 mod holdout;
+mod keys;
 mod label;
 mod medians;
 mod metrics;
@@ -51,6 +54,7 @@ mod reason;
 mod references;
 mod review;
 mod score;
+mod selections;
 mod threat;
 mod trained;
 mod training;
@@ -60,6 +64,7 @@ mod version1;
 mod xgboost;
 
 pub use assignment::Assignment;
+pub use candidate::{Candidate, Described, External};
 pub use consignment::Consignment;
 pub use evaluation::{Evaluations, Truth};
 pub use features::{FEATURES, Feature, Features};
@@ -67,12 +72,13 @@ pub use health::{Health, TrainedOn};
 pub use history::{Fingerprint, History};
 pub use label::{ControlResult, date_imported};
 pub use model::{Head, MAX_DEPTH, MAX_MODEL_BYTES, MAX_TREES, Model, ModelError, Parameters};
-pub use monitor::{Hit, HitRate, HitRates, monitor};
+pub use monitor::HitRate;
 pub use profile::{Comparison, Known, Observed};
 pub use reason::Reason;
 pub use references::{Correlation, Currency, ExchangeRates, PublishedTables, References};
-pub use review::{Candidate, Controls, Period, Portion, Review, Reviewed, review};
+pub use review::{Controls, Period, Portion, Review, Reviewed, review};
 pub use score::{AtStake, Score, Scorer, ThreatScore};
+pub use selections::Selections;
 pub use threat::Threat;
 pub use trained::{Trained, TrainingError, UNEVALUATED};
 pub use training::{DataError, Input, Part, Row, TrainingSet};

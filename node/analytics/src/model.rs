@@ -104,6 +104,19 @@ impl Model {
         model
     }
 
+    /// Returns a model without trees.
+    pub(crate) fn blank() -> Model {
+        Model::new(crate::FEATURE_VERSION, None, Head(GradientBooster::default()), Vec::new())
+    }
+
+    /// Refuses a file of other software with a key that this release does not know, because the key may change the scores.
+    ///
+    /// # Errors
+    /// With the first such key.
+    pub fn check_keys(file: &[u8]) -> Result<(), ModelError> {
+        crate::keys::check(file)
+    }
+
     /// Sets the currency of a model whose file names none, because other software trained it.
     #[must_use]
     pub fn or_in(self, currency: Option<Currency>) -> Model {

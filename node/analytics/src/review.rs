@@ -9,8 +9,8 @@ use precinto_protocol::aeo::Date;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    ControlResult, Fingerprint, Model, References, Threat,
-    card::{Card, Estimate, Evaluation, Figure, Metrics, ThreatEvaluation, Warning},
+    Candidate, ControlResult, Fingerprint, Model, References, Threat,
+    card::{Estimate, Evaluation, Figure, Metrics, ThreatEvaluation, Warning},
     cases::cases,
     evaluation::{Case, FEW_TEST_FINDINGS, Lookup, Ranked, Test},
     fields::Presence,
@@ -38,9 +38,6 @@ pub struct Period {
     /// The last day; by default, there is none.
     pub until: Option<Date>,
 }
-
-/// A model with its card, if it has one.
-pub type Candidate<'a> = (&'a Model, Option<&'a Card>);
 
 /// The test of one or two models on the same cases.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
@@ -107,17 +104,12 @@ pub struct Portion {
     pub auc: Option<Estimate>,
 }
 
-/// Returns the day after a model's training data.
-pub(crate) fn unseen_from(card: Option<&Card>) -> Date {
-    card.and_then(|it| Date::parse(&it.data.until)).map_or(Date(0), |it| Date(it.0 + 1))
-}
-
 /// Tests models at the border of `member`. `results` are all that the member may use, after [`date_imported`](crate::date_imported).
 pub fn review(
     member: &str,
     (results, references): (&[Arc<ControlResult>], &Arc<References>),
-    candidates: &[Candidate<'_>],
-    period: Period,
+    candidates: &[Candidate],
+    (period, today): (Period, Date),
 ) -> Review {
     let all = cases(results.iter().filter(|it| it.label().is_some()));
     let mut own: Vec<_> = all.iter().map(|it| &*it.1).filter(|it| *it.member == *member).collect();
@@ -126,14 +118,31 @@ pub fn review(
     own.iter().for_each(|it| presence.count(it, it.has_finding(OVERALL), 1));
     own.retain(|it| period.until.is_none_or(|until| it.consignment.day <= until));
     let (from, models) = fair_start(&own, candidates, period);
+    // The baselines of an external model need only the rates.
+    let blank = Model::blank();
+    let models: Vec<&Model> = models.into_iter().map(|it| it.unwrap_or(&blank)).collect();
     own.retain(|it| it.consignment.day >= from);
 
     let from = own.first().map_or(from, |it| it.consignment.day);
     let from_ms = own.iter().map(|it| it.consignment.day_ms).min().unwrap_or(0);
     let lookup = Lookup::new(all.iter().map(|it| &*it.1).filter(|it| it.known_ms < from_ms));
     let cases = own.iter().map(|it| Case::controlled(it, &presence)).collect();
-    let test = Test { member, references, from, cases, lookup };
-    let ranked = test.rank(&models, (0..).map(Fingerprint).zip(results));
+    let mut test = Test { member, references, from, cases, lookup };
+    let mut ranked = test.rank(&models, (0..).map(Fingerprint).zip(results));
+    let judge = |(model, ranked): (&Candidate, &Vec<Ranked>)| {
+        let scored =
+            test.cases.iter().zip(ranked).zip(&own).filter_map(|((case, ranked), result)| {
+                let Some(it) = model.external() else {
+                    return Some((case, Some(ranked.scores[OVERALL])));
+                };
+                (result.controlled_ms >= it.judged_from_ms).then(|| (case, result.score(&it.name)))
+            });
+        Judgement::new(&Vec::from_iter(scored), model, today)
+    };
+    let judgements: Vec<Judgement> = candidates.iter().zip(&ranked).map(judge).collect();
+    let mut warnings = external_warnings(&own, candidates);
+    take_scores(&mut test, &mut ranked, candidates);
+    let own: Vec<_> = test.cases.iter().filter_map(|it| it.result).collect();
     let ranking = |ranked: &[Ranked]| {
         Ranking::new(
             ranked
@@ -143,15 +152,15 @@ pub fn review(
         )
     };
     let findings = own.iter().filter(|it| it.has_finding(OVERALL)).count() as u64;
-    let reviewed = |at: usize| {
-        let ((model, card), ranked) = (candidates[at], &ranked[at]);
+    let reviewed = |(at, judgement): (usize, Judgement)| {
+        let ranked = &ranked[at];
         let scored: Vec<_> =
             test.cases.iter().zip(ranked.iter().map(|it| it.scores[OVERALL])).collect();
         let (evaluation, threats) = test.evaluate(models[at], ranked, None).unzip();
         Reviewed {
-            model: card.map_or_else(String::new, |it| it.reference.clone()),
-            holdout: !std::ptr::eq(model, models[at]),
-            judgement: Judgement::new(&scored, card),
+            model: candidates[at].name().into(),
+            holdout: candidates[at].model().is_some_and(|it| !std::ptr::eq(it, models[at])),
+            judgement,
             evaluation,
             threats: threats.unwrap_or_default(),
             random: Controls::new(scored.iter().filter(|it| it.0.is_random())),
@@ -159,18 +168,68 @@ pub fn review(
         }
     };
     let assumed = results.iter().filter(|it| it.is_entry_assumed).count() as u64;
+    warnings.extend(assumed_entries(assumed, results.len() as u64));
     Review {
-        from: from.to_string(),
+        from: test.from.to_string(),
         until: own.last().map(|it| it.consignment.day.to_string()),
         cases: own.len() as u64,
         findings,
-        models: (0..candidates.len()).map(reviewed).collect(),
+        models: judgements.into_iter().enumerate().map(reviewed).collect(),
         difference: match &ranked[..] {
             [a, b] if findings >= FEW_TEST_FINDINGS => estimate(&ranking(a), Some(&ranking(b))),
             _ => None,
         },
-        warnings: assumed_entries(assumed, results.len() as u64).into_iter().collect(),
+        warnings,
     }
+}
+
+/// Returns the limits of a test of external models on these cases.
+fn external_warnings(cases: &[&ControlResult], candidates: &[Candidate]) -> Vec<Warning> {
+    let mut warnings = Vec::new();
+    for it in candidates.iter().filter_map(Candidate::external) {
+        let judged = if it.judged_from_ms > 0 {
+            " The verdict counts only the controls after the registration."
+        } else {
+            ""
+        };
+        let message = format!(
+            "The team supplied the scores of {}. The node cannot prove that a score preceded its control, or that the \
+             manifest lists all training data.{judged}",
+            it.name
+        );
+        warnings.push(Warning::new("unverified-scores", message));
+        let unscored: Vec<_> = cases.iter().filter(|case| case.score(&it.name).is_none()).collect();
+        let message = format!(
+            "{} of {} controls have no score of {}, and are not in the figures; {} of them are irregular.",
+            unscored.len(),
+            cases.len(),
+            it.name,
+            unscored.iter().filter(|it| it.has_finding(OVERALL)).count()
+        );
+        warnings.extend((!unscored.is_empty()).then(|| Warning::new("missing-scores", message)));
+    }
+    warnings
+}
+
+/// Puts the external models' scores into `ranked`, and keeps only the cases that have them all.
+fn take_scores(test: &mut Test<'_>, ranked: &mut [Vec<Ranked>], candidates: &[Candidate]) {
+    let mut is_scored = vec![true; test.cases.len()];
+    for (model, ranked) in candidates.iter().zip(&mut *ranked) {
+        let Some(model) = model.external() else { continue };
+        for (at, case) in test.cases.iter().enumerate() {
+            match case.result.and_then(|it| it.score(&model.name)) {
+                Some(score) => ranked[at].scores[OVERALL] = score,
+                None => is_scored[at] = false,
+            }
+        }
+    }
+    fn keep<T>(all: &mut Vec<T>, is_kept: &[bool]) {
+        let mut is_kept = is_kept.iter();
+        all.retain(|_| is_kept.next() == Some(&true));
+    }
+    ranked.iter_mut().for_each(|it| keep(it, &is_scored));
+    keep(&mut test.cases, &is_scored);
+    test.from = test.cases.first().map_or(test.from, |it| it.consignment.day);
 }
 
 /// Whether holdout models may stand in. A model's test since its training would otherwise only repeat its card.
@@ -178,34 +237,30 @@ pub(crate) fn allows_holdouts(models: usize, period: Period) -> bool {
     models > 1 || period != Period::default()
 }
 
-/// Returns the first day of the test, and for each candidate the model that has not seen the cases from that day on.
+/// Returns the first day of the test, and for each candidate the built-in model that has not seen the cases from that day on.
 fn fair_start<'a>(
     own: &[&ControlResult],
-    candidates: &[Candidate<'a>],
+    candidates: &'a [Candidate],
     period: Period,
-) -> (Date, Vec<&'a Model>) {
-    let latest = |start: &dyn Fn(&Candidate<'a>) -> Date| {
+) -> (Date, Vec<Option<&'a Model>>) {
+    let latest = |start: &dyn Fn(&Candidate) -> Date| {
         candidates.iter().map(start).chain(period.from).max().unwrap_or(Date(0))
     };
-    let mut from = latest(&|it| unseen_from(it.1));
+    let mut from = latest(&Candidate::unseen_from);
     let findings = own.iter().filter(|it| it.consignment.day >= from && it.has_finding(OVERALL));
     if (findings.count() as u64) < FEW_TEST_FINDINGS && allows_holdouts(candidates.len(), period) {
-        let earliest = |(model, card): &Candidate<'a>| {
-            model.holdout.as_ref().map_or(unseen_from(*card), |it| it.1.min(unseen_from(*card)))
+        let earliest = |model: &Candidate| {
+            model.holdout().map_or(model.unseen_from(), |it| it.1.min(model.unseen_from()))
         };
         let newest = candidates.iter().map(earliest).max().unwrap_or(from);
         // The holdout model of an older model would lose for its age alone.
         let start = latest(&|it| {
-            if earliest(it).0 + SAME_AGE_DAYS >= newest.0 {
-                earliest(it)
-            } else {
-                unseen_from(it.1)
-            }
+            if earliest(it).0 + SAME_AGE_DAYS >= newest.0 { earliest(it) } else { it.unseen_from() }
         });
         from = if own.last().is_some_and(|it| it.consignment.day >= start) { start } else { from };
     }
-    let fair = |(model, card): &Candidate<'a>| {
-        model.holdout.as_ref().filter(|_| from < unseen_from(*card)).map_or(*model, |it| &*it.0)
+    let fair = |model: &'a Candidate| {
+        model.holdout().filter(|_| from < model.unseen_from()).map(|it| &*it.0).or(model.model())
     };
     (from, candidates.iter().map(fair).collect())
 }

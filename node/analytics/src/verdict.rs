@@ -2,25 +2,34 @@
 
 use std::fmt;
 
+use precinto_protocol::aeo::Date;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    card::{Card, Estimate, Evaluation, Method, Metrics, Warning},
+    Candidate,
+    card::{Estimate, Evaluation, Method, Metrics, Warning},
     evaluation::{Case, FEW_TEST_FINDINGS},
     label::Selection,
     metrics::{Ranking, estimate},
+    selections::Selections,
     threat::OVERALL,
 };
 
 /// The newest cases are those of this many days, and as many earlier ones as give [`RECENT_FINDINGS`].
-const RECENT_DAYS: u32 = 90;
+pub(crate) const RECENT_DAYS: u32 = 90;
 const RECENT_FINDINGS: u64 = 100;
 
 /// Age beyond which a case says nothing about the present, in days before the newest case.
-const MAX_AGE_DAYS: u32 = 365;
+pub(crate) const MAX_AGE_DAYS: u32 = 365;
 
-/// Findings that random choice would have had among a model's selections, from which these are judged.
-const EXPECTED_FINDINGS: f64 = 10.0;
+/// Days after a model's selection during which that model counts as in use.
+const IN_USE_DAYS: u32 = 30;
+
+/// Share of either outcome's cases that may lack a score. More could be the cases that the model got wrong.
+const MAX_UNSCORED: f64 = 0.05;
+
+/// The AUC and the recall that a model without figures on its card is taken to promise.
+const USEFUL: [f64; 2] = [0.65, 0.15];
 
 /// The share of the cases, in percent, at which a model must find more than random choice.
 const BUDGET: u8 = 5;
@@ -31,6 +40,9 @@ const MIN_RANKED: u64 = 200;
 /// A model is clearly worse than its card if its AUC has fallen by this much, and by [`STANDARD_ERRORS`] of the difference.
 const MIN_LOSS: f64 = 0.05;
 const STANDARD_ERRORS: f64 = 2.58;
+
+/// A case with the model's score. A case may lack that of an external model.
+pub(crate) type Scored<'a> = (&'a Case<'a>, Option<f64>);
 
 /// The result of a test on the newest controls.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -65,13 +77,13 @@ pub struct Recent {
     pub from: String,
     /// Day of the last.
     pub until: String,
-    /// Whether they are random controls. Otherwise they are all controls that no model selected.
+    /// Whether they are random controls. Otherwise they are all controls of the days on which no model was in use.
     pub random: bool,
     /// Their number.
     pub cases: u64,
     /// Those with a finding.
     pub findings: u64,
-    /// The metrics; `None` with too few findings.
+    /// The metrics; `None` with too few findings, or if too many cases lack a score.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub metrics: Option<Metrics>,
 }
@@ -85,17 +97,27 @@ pub struct Judgement {
     pub summary: String,
     /// The cases.
     pub recent: Recent,
+    /// The hit rates, if they decide the verdict.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub selections: Option<Selections>,
     /// The warnings `not-better-than-random` and `worse-than-card`, where they apply.
     pub warnings: Vec<Warning>,
 }
 
 impl Recent {
     /// Takes the newest of `cases`, which are sorted by day. Unless `any_age` is set, they must be current.
-    fn new(cases: &[(&Case<'_>, f64)], random: bool, any_age: bool) -> Recent {
-        // A model's own selections all score high, so even a good model cannot rank them.
-        let is_fair = |case: &Case<'_>| match random {
-            true => case.is_random(),
-            false => case.result.is_none_or(|it| !matches!(it.selection, Selection::Model(_))),
+    fn new(cases: &[Scored<'_>], random: bool, any_age: bool) -> Recent {
+        // A model in use filters all controls but the random ones. Its selections all score high, and the officers choose
+        // among the cases that it left over, so even a good model ranks neither.
+        let selected = cases.iter().filter_map(|it| it.0.result);
+        let selected = selected.filter(|it| matches!(it.selection, Selection::Model(_)));
+        let in_use: Vec<u32> = selected.map(|it| it.consignment.day.0).collect();
+        let is_filtered = |day: u32| {
+            let earlier = &in_use[..in_use.partition_point(|it| *it <= day)];
+            earlier.last().is_some_and(|it| day - it < IN_USE_DAYS)
+        };
+        let is_fair = |case: &Case<'_>| {
+            if random { case.is_random() } else { !is_filtered(case.consignment.day.0) }
         };
         let age = |case: &Case<'_>| age(case, cases);
         let fair =
@@ -110,22 +132,30 @@ impl Recent {
             taken.push(it);
         }
         taken.reverse();
-        let ranking =
-            Ranking::new(taken.iter().map(|(case, score)| (*score, case.labels[OVERALL])));
+        let ranking = Ranking::new(
+            taken.iter().filter_map(|(case, score)| score.zip(Some(case.labels[OVERALL]))),
+        );
+        let is_scored = |outcome: bool| {
+            let cases = taken.iter().filter(|it| it.0.labels[OVERALL] == outcome);
+            cases.clone().filter(|it| it.1.is_none()).count() as f64
+                <= MAX_UNSCORED * cases.count() as f64
+        };
+        let can_rank = findings >= FEW_TEST_FINDINGS && is_scored(true) && is_scored(false);
         Recent {
             from: taken.first().map_or_else(String::new, |it| it.0.consignment.day.to_string()),
             until: taken.last().map_or_else(String::new, |it| it.0.consignment.day.to_string()),
             random,
             cases: taken.len() as u64,
             findings,
-            metrics: (findings >= FEW_TEST_FINDINGS).then(|| estimate(&ranking, None)).flatten(),
+            metrics: can_rank.then(|| estimate(&ranking, None)).flatten(),
         }
     }
 }
 
 impl fmt::Display for Recent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let kind = if self.random { "random controls" } else { "controls that no model selected" };
+        let kind =
+            if self.random { "random controls" } else { "controls while no model was in use" };
         write!(
             f,
             "{} {kind} from {} to {}, {} of them irregular",
@@ -136,30 +166,52 @@ impl fmt::Display for Recent {
 
 impl Judgement {
     /// Judges a model's scores of `cases`, which are sorted by day.
-    pub(crate) fn new(cases: &[(&Case<'_>, f64)], card: Option<&Card>) -> Judgement {
-        let judge = |any_age| {
-            Judgement::of_ranking(cases, card.and_then(|it| it.evaluation.as_ref()), any_age)
-        };
+    pub(crate) fn new(cases: &[Scored<'_>], model: &Candidate, today: Date) -> Judgement {
+        let judge = |any_age| Judgement::of_ranking(cases, model, any_age);
         let mut judgement = judge(false);
         // Old controls cannot show that a model works now, but one that failed does not recover during a gap.
         if judgement.recent.metrics.is_none() {
             judgement = Some(judge(true)).filter(|it| !it.warnings.is_empty()).unwrap_or(judgement);
         }
-        if judgement.verdict != Verdict::NotBetterThanRandom
-            && let Some(warning) = card.and_then(|it| failed_selections(cases, it))
-        {
-            (judgement.verdict, judgement.summary) =
-                (Verdict::NotBetterThanRandom, warning.message.clone());
-            judgement.warnings.insert(0, warning);
+        if let Some((verdict, selections)) = Selections::judge(cases, model) {
+            judgement.weigh(verdict, selections);
+        }
+        let newest = cases.last().map_or(today, |it| it.0.consignment.day);
+        if judgement.verdict == Verdict::Works && newest.0 + MAX_AGE_DAYS < today.0 {
+            judgement.verdict = Verdict::TooFewCases;
+            judgement.summary = format!(
+                "The controls end on {newest}, and are too old to tell whether the model works now. {}",
+                judgement.summary.replace("The model works: ", "On them, ")
+            );
         }
         judgement
     }
 
-    fn of_ranking(
-        cases: &[(&Case<'_>, f64)],
-        card: Option<&Evaluation>,
-        any_age: bool,
-    ) -> Judgement {
+    /// Lets the hit rates decide, where the ranking has not reached the same verdict.
+    fn weigh(&mut self, verdict: Verdict, selections: Selections) {
+        let weak = Verdict::NotBetterThanRandom;
+        let is_refuted = self.verdict == weak && selections.days == RECENT_DAYS;
+        if verdict == weak && self.verdict != weak {
+            self.summary = format!(
+                "The model is not clearly better than random choice: {selections}. Train a new model."
+            );
+            self.warnings.insert(0, Warning::new(weak.name(), &self.summary));
+            self.verdict = weak;
+        } else if verdict == Verdict::Works && (self.verdict == Verdict::TooFewCases || is_refuted)
+        {
+            self.warnings.retain(|it| it.code != weak.name());
+            (self.verdict, self.summary) = match self.warnings.first() {
+                Some(worse) => (Verdict::WorseThanCard, worse.message.clone()),
+                None => (Verdict::Works, format!("The model works: {selections}.")),
+            };
+        } else {
+            return;
+        }
+        self.selections = Some(selections);
+    }
+
+    fn of_ranking(cases: &[Scored<'_>], model: &Candidate, any_age: bool) -> Judgement {
+        let card = model.card().and_then(|it| it.evaluation.as_ref());
         let [random, all] = [true, false].map(|random| Recent::new(cases, random, any_age));
         // Selected controls differ from random ones, so each kind is compared with its like on the card.
         let loss = [&random, &all].into_iter().find_map(|recent| {
@@ -172,17 +224,21 @@ impl Judgement {
             );
             Warning::new(Verdict::WorseThanCard.name(), message)
         });
-        let recent = if random.metrics.is_some() { random } else { all };
+        let is_better =
+            (random.metrics.is_some(), random.findings) >= (all.metrics.is_some(), all.findings);
+        let recent = if random.metrics.is_some() || is_better { random } else { all };
         let Some(metrics) = &recent.metrics else {
             let summary = format!(
                 "There are too few cases to tell whether the model still works. That needs {FEW_TEST_FINDINGS} findings \
-                 among recent controls that no model selected, and some clean results. Findings so far: {}.",
+                 and some clean results, nearly all with a score, among recent controls that no model has filtered; or a clear \
+                 difference between the hit rates of its selections and of random controls. Findings so far: {}.",
                 recent.findings
             );
             return Judgement {
                 verdict: Verdict::TooFewCases,
                 summary,
                 recent,
+                selections: None,
                 warnings: Vec::new(),
             };
         };
@@ -191,10 +247,13 @@ impl Judgement {
             card.filter(|it| it.findings >= FEW_TEST_FINDINGS && it.weakness().is_none());
         let promised =
             promised.and_then(|it| it.metrics(recent.random).or(it.metrics(!recent.random)));
-        let is_undecided = promised.is_some_and(|card| {
-            let mut tested = tested(metrics, recent.cases).zip(tested(card, recent.cases));
-            tested.all(|((now, chance), (then, _))| now.low.0 > chance || now.high >= then.value)
-        });
+        let promised =
+            promised.map(|it| Vec::from_iter(tested(it, recent.cases).map(|it| it.0.value.0)));
+        let is_undecided =
+            promised.or(card.is_none().then(|| USEFUL.into())).is_some_and(|promised| {
+                let mut tested = tested(metrics, recent.cases).zip(promised);
+                tested.all(|((now, chance), then)| now.low.0 > chance || now.high.0 >= then)
+            });
         let weak =
             weakness(metrics, recent.cases, &format!("On {recent}")).filter(|_| !is_undecided);
         let figures = format!("its AUC is {} on {recent}", metrics.auc);
@@ -212,41 +271,18 @@ impl Judgement {
             ),
         };
         let warnings = weak.into_iter().chain(worse).collect();
-        Judgement { verdict, summary, recent, warnings }
+        Judgement { verdict, summary, recent, selections: None, warnings }
     }
 }
 
 /// Returns the days from a case to the newest of `cases`.
-fn age(case: &Case<'_>, cases: &[(&Case<'_>, f64)]) -> u32 {
+pub(crate) fn age(case: &Case<'_>, cases: &[Scored<'_>]) -> u32 {
     cases.last().map_or(0, |newest| newest.0.consignment.day.0 - case.consignment.day.0)
-}
-
-/// Returns a warning if the model's own recent selections found no more than the random controls since its card's test.
-fn failed_selections(cases: &[(&Case<'_>, f64)], card: &Card) -> Option<Warning> {
-    let count = |is_in: &dyn Fn(&Case<'_>) -> bool| {
-        let taken = cases.iter().map(|it| it.0).filter(|it| is_in(it));
-        taken.fold((0, 0), |(all, found), it| (all + 1, found + u64::from(it.labels[OVERALL])))
-    };
-    let own = Selection::Model(card.reference.clone());
-    let (selected, hits) = count(&|it| {
-        age(it, cases) < RECENT_DAYS && it.result.is_some_and(|it| it.selection == own)
-    });
-    let tested = card.evaluation.as_ref().and_then(|it| it.random.as_ref());
-    let random = [count(&|it| it.is_random() && age(it, cases) < MAX_AGE_DAYS)].into_iter();
-    let mut random = random.chain(tested.map(|it| (it.cases, it.findings)));
-    let (controls, findings) = random.find(|it| it.1 as f64 >= EXPECTED_FINDINGS)?;
-    let expected = selected as f64 * findings as f64 / controls as f64;
-    let message = format!(
-        "The model is not better than random choice. Its {selected} selections of the newest {RECENT_DAYS} days had \
-         {hits} findings, where as many random controls would have about {expected:.0}. Train a new model."
-    );
-    (expected >= EXPECTED_FINDINGS && hits as f64 <= expected)
-        .then(|| Warning::new(Verdict::NotBetterThanRandom.name(), message))
 }
 
 impl Evaluation {
     /// Returns the model's metrics on cases that resemble all declarations, or else on the member's controls.
-    fn metrics(&self, random: bool) -> Option<&Metrics> {
+    pub(crate) fn metrics(&self, random: bool) -> Option<&Metrics> {
         match &self.random {
             Some(controls) if random => controls.metrics.as_ref(),
             None if !random => None,

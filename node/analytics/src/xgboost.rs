@@ -90,6 +90,8 @@ struct Forest {
     trees: Vec<Nodes>,
     #[serde(default)]
     gbtree_model_param: BTreeMap<String, Value>,
+    /// With dropout, the weight of each tree.
+    weight_drop: Option<Vec<f32>>,
 }
 
 /// One tree, as parallel arrays indexed by node.
@@ -184,8 +186,14 @@ fn read_head(learner: Learner, version: u64) -> Result<Head, ModelError> {
     let base = parameter("base_score").and_then(|it| it.trim_matches(['[', ']']).parse().ok());
     let base = base.map(|it: f32| f64::from(it)).filter(|it| *it > 0.0 && *it < 1.0);
     let base = base.ok_or_else(|| ModelError("base_score must be between 0 and 1".into()))?;
-    let Forest { mut trees, gbtree_model_param } =
+    let Forest { mut trees, gbtree_model_param, weight_drop } =
         learner.gradient_booster.model.unwrap_or_default();
+    let weights = weight_drop.unwrap_or_else(|| vec![1.0; trees.len()]);
+    ensure(weights.len() == trees.len(), || "weight_drop must have a weight for each tree".into())?;
+    for (nodes, weight) in trees.iter_mut().zip(weights) {
+        let values = nodes.split_conditions.iter_mut().zip(&nodes.left_children);
+        values.filter(|it| *it.1 == NO_CHILD).for_each(|it| *it.0 *= weight);
+    }
     // Early stopping leaves the later trees in the file. Models of version 1 have always scored with them.
     if let Some(best) = learner.attributes.get("best_iteration").filter(|_| version > 1) {
         let parallel = gbtree_model_param.get("num_parallel_tree").and_then(Value::as_str);

@@ -59,6 +59,7 @@ impl Schema {
         schema!(Model, "model", 2, "pooled"),
         schema!(Model, "model", 3, "pooled"),
         schema!(Model, "model", 4, "pooled"),
+        schema!(Model, "model", 5, "pooled"),
     ];
 
     /// The version that new records of a type are written under.

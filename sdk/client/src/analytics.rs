@@ -1,6 +1,6 @@
 //! Training data, scoring and the model registry. Model cards are records of type `model`.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 use reqwest::Method;
 use serde::{Serialize, de::DeserializeOwned};
@@ -10,8 +10,8 @@ use crate::{
     client::{Client, answer},
     error::ClientError,
     types::{
-        DetailedScores, EvaluationOptions, ModelHealth, ResultsAnswer, ResultsQuery, ScoreOptions,
-        ScoresAnswer, TransactionAnswer,
+        DetailedScores, EvaluationOptions, ModelHealth, RecordsAnswer, ResultsAnswer, ResultsQuery,
+        ScoreOptions, ScoresAnswer, TransactionAnswer,
     },
 };
 
@@ -89,6 +89,43 @@ impl Client {
     /// The retryable `rates-loading`.
     pub async fn analytics_tables(&self) -> Result<serde_json::Value, ClientError> {
         self.get(&["v1", "analytics", "tables"], &()).await
+    }
+
+    /// Returns a page of the member's models, the external ones too.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    #[doc(hidden)]
+    pub async fn models(&self, cursor: Option<&str>) -> Result<RecordsAnswer, ClientError> {
+        let page = async |external: Option<&str>| {
+            let query = [("external", external), ("cursor", cursor)];
+            let query = BTreeMap::from_iter(query.into_iter().filter(|it| it.1.is_some()));
+            self.get(&["v1", "records", "model"], &query).await
+        };
+        match page(Some("true")).await {
+            // A node of an earlier release has no external models, and refuses the parameter.
+            Err(error) if error.code() == Some("invalid-parameter") => page(None).await,
+            page => page,
+        }
+    }
+
+    /// Approves the external model with this record id. Needs the role `supervisor`.
+    ///
+    /// # Errors
+    /// `same-person`, `invalid-model`, `wrong-model-status`, `unknown-model`, `contract-outdated`.
+    #[doc(hidden)]
+    pub async fn approve_model(
+        &self,
+        id: &str,
+        reason: Option<&str>,
+        wait: Option<Duration>,
+    ) -> Result<TransactionAnswer, ClientError> {
+        self.write(
+            &["v1", "records", "model", id, "approve"],
+            wait,
+            &serde_json::json!({ "reason": reason }),
+        )
+        .await
     }
 
     /// Activates the model with this record id. Needs the role `supervisor`.

@@ -1,4 +1,4 @@
-/** The buttons with which a supervisor activates and retires a model. */
+/** The buttons with which a supervisor activates, approves and retires a model. */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useState } from "react";
 import { api, ApiError, committed, ok, queries, WAIT } from "../../api/client";
@@ -8,24 +8,27 @@ import { announce, Note } from "../../ui/feedback";
 import { Button, Input } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { useDraft } from "../../ui/state";
-import { type Model, MODELS, type RiskCard, usable } from "./card";
+import { isRiskModel, type Model, MODELS, type RiskCard, usable } from "./card";
 import { SameCases } from "./SameCases";
 import { CardWarnings, HealthWarnings, Standing } from "./Warnings";
 
 /** The node's limit. */
 const MAX_REASON = 500;
 
-export function Activate({ model, onDone }: { model: Model<RiskCard>; onDone?: () => void }): ReactElement {
+/** Activates a built-in model, or approves an external one. */
+export function Activate({ model, onDone }: { model: Model; onDone?: () => void }): ReactElement {
   const [t, { can }, [open, setOpen]] = [useText("analytics", "common"), useSession(), useState(false)];
   const draft = useDraft(`activation:${model.id}`, { reason: "" });
   // An earlier module of the contract `models` stores no reason, and must still allow an activation.
   const [outdated, setOutdated] = useState(false);
+  const action = model.card.external ? "approve" : "activate";
+  const title = t(`${action}Named`, { name: model.card.reference });
   async function submit(): Promise<void> {
     const [params, body] = [{ ...WAIT, path: { id: model.id } }, outdated ? {} : draft.value];
     try {
-      committed(await ok(api.POST("/v1/records/model/{id}/activate", { params, body })));
+      committed(await ok(api.POST(`/v1/records/model/{id}/${action}`, { params, body })));
     } catch (error) {
-      if (error instanceof ApiError && error.code === "contract-outdated") setOutdated(true);
+      if (error instanceof ApiError && error.code === "contract-outdated" && action === "activate") setOutdated(true);
       throw error;
     }
     draft.clear();
@@ -35,30 +38,30 @@ export function Activate({ model, onDone }: { model: Model<RiskCard>; onDone?: (
   }
   return (
     <>
-      {can("supervisor") && model.status !== "active" && (
+      {can("supervisor") && !["active", "approved"].includes(model.status) && (
         <Button kind="primary" onClick={() => setOpen(true)}>
-          {t("activateNamed", { name: model.card.reference })}
+          {title}
         </Button>
       )}
       {open && (
         <FormDialog
-          title={t("activateNamed", { name: model.card.reference })}
-          submit={t(outdated ? "activateWithout" : "do.activate")}
+          title={title}
+          submit={t(outdated ? "activateWithout" : `do.${action}`)}
           draft={draft}
           onSubmit={submit}
           onClose={() => setOpen(false)}
         >
           <CardWarnings model={model} />
           <Standing model={model} />
-          <AgainstActive model={model} />
+          {isRiskModel(model) && <AgainstActive model={model} />}
           {/* The dialog scrolls to its field, so the gravest warnings come last. */}
           <HealthWarnings model={model} />
-          <p>{t("confirm.activate")}</p>
+          <p>{t(`confirm.${action}`)}</p>
           {outdated ? (
             <Note tone="suspended">{t("reasonUnsupported")}</Note>
           ) : (
             <Input
-              label={t("activationReason")}
+              label={t(action === "approve" ? "approvalReason" : "activationReason")}
               hint={t("activationHint")}
               required
               pattern=".*\S.*"
@@ -96,7 +99,7 @@ export function Retire({ model: { id, status, card } }: { model: Model }): React
           onClose={() => setOpen(false)}
         >
           {status === "active" && <Note tone="suspended">{t("retireActive")}</Note>}
-          <p>{t(card.classifier ? "retireClassifier" : "confirm.retire")}</p>
+          <p>{t(card.classifier ? "retireClassifier" : card.external ? "retireExternal" : "confirm.retire")}</p>
         </FormDialog>
       )}
     </>

@@ -22,12 +22,14 @@ import {
   MODELS,
   recallOf,
   type RiskCard,
+  riskCard,
   statusOf,
   TONES,
   useFigures,
 } from "./card";
 import { Activate, Retire } from "./Changes";
 import { ClassifierSections } from "./Classifier";
+import { ExternalSections, recordsOf } from "./External";
 import { RunWarning } from "./FederatedRun";
 import { Recovered, Threats } from "./Heads";
 import { AgreementLink } from "./parts";
@@ -63,6 +65,11 @@ function useSentences(card: Card | undefined): { summary?: string; result?: stri
         t("againstBaseline", { pooled: decimal(pooled.value), histogram: decimal(histogram.value) }),
     };
   }
+  if (card.external) {
+    return {
+      summary: t("externalSummary", { count: recordsOf(card), scans: card.external.record_type === "reference-data" }),
+    };
+  }
   const { evaluation, parameters, data } = card;
   const summary = t("summary", { ...parameters, from: format.day(data.from), until: format.day(data.until) });
   const finds = (basis: string, recall: string | undefined): string =>
@@ -78,7 +85,7 @@ export default function ModelCard({ id }: { id: string }): ReactElement {
   const query = useQuery({ queryKey: [...MODELS.queryKey, id], queryFn: () => load(id) });
   const card = query.data && cardOf(query.data.newest);
   const { summary, result } = useSentences(card);
-  const risk = card?.classifier ? undefined : card;
+  const risk = riskCard(card);
   return (
     <Page title={card ? t("modelNamed", { name: card.reference }) : t("model")} lead={summary}>
       <Loaded query={query}>
@@ -100,7 +107,8 @@ export default function ModelCard({ id }: { id: string }): ReactElement {
                 {card && status !== "withdrawn" && <Tasks model={{ id, status, card }} />}
               </Stack>
               {card?.classifier && <ClassifierSections of={card.classifier} />}
-              {risk && status !== "withdrawn" && <SinceTraining card={risk} />}
+              {card && !card.classifier && status !== "withdrawn" && <SinceTraining card={card} />}
+              {card?.external && <ExternalSections of={card.external} />}
               {risk?.evaluation && (
                 <>
                   <p className={css.result}>{t("cardFollows")}</p>
@@ -135,9 +143,11 @@ function Tasks({ model }: { model: Model }): ReactElement {
       <Actions>
         {!card.classifier && (
           <>
-            <Activate model={{ ...model, card }} />
-            {status !== "active" && <LinkButton href={`/analytics/compare?${query}`}>{t("compare")}</LinkButton>}
-            <LinkButton href={`/analytics/score?${query}`}>{t("tryModel")}</LinkButton>
+            <Activate model={model} />
+            {!card.external && status !== "active" && (
+              <LinkButton href={`/analytics/compare?${query}`}>{t("compare")}</LinkButton>
+            )}
+            {!card.external && <LinkButton href={`/analytics/score?${query}`}>{t("tryModel")}</LinkButton>}
             <LinkButton href={`/analytics/hit-rate?${query}`}>{t("hitRate")}</LinkButton>
           </>
         )}
@@ -198,7 +208,9 @@ function History({ versions, card }: { versions: Version[]; card?: Card }): Reac
           {
             title: c("approvedBy"),
             cell: ({ status, public: { approved_by } }) =>
-              status === "active" && approved_by && (person(approved_by) ?? <Hash value={approved_by} />),
+              ["active", "approved"].includes(status) &&
+              approved_by &&
+              (person(approved_by) ?? <Hash value={approved_by} />),
           },
           {
             title: t("activationReason"),
@@ -214,7 +226,7 @@ function History({ versions, card }: { versions: Version[]; card?: Card }): Reac
 
 function Lineage({ card }: { card: Card }): ReactElement {
   const [t, format] = [useText("analytics"), useFormat()];
-  const [{ classifier }, risk] = [card, card.classifier ? undefined : card];
+  const [{ classifier }, risk] = [card, riskCard(card)];
   const rate = risk?.parameters.learning_rate;
   return (
     <Facts

@@ -1,4 +1,4 @@
-/** The list of the member's risk models and image classifiers. */
+/** The list of the member's risk models, external models and image classifiers. */
 import { useQuery } from "@tanstack/react-query";
 import { lazy, type ReactElement, Suspense, useState } from "react";
 import { Link } from "wouter";
@@ -16,6 +16,7 @@ import {
   type ClassifierCard,
   imagesOf,
   isClassifier,
+  isExternal,
   isRiskModel,
   type Model,
   MODELS,
@@ -24,6 +25,7 @@ import {
   TONES,
   useFigures,
 } from "./card";
+import { ExternalModels } from "./External";
 import { Training } from "./Training";
 import { HealthWarnings, VerdictCell, WarningsCell } from "./Warnings";
 
@@ -32,6 +34,7 @@ const SinceTraining = lazy(() => import("./SinceTraining"));
 
 export function Models(): ReactElement {
   const [t, query] = [useText("analytics"), useQuery(MODELS)];
+  const identity = useIdentity();
   const active = query.data?.filter(isRiskModel).find((it) => it.status === "active");
   return (
     <Loaded query={query}>
@@ -41,6 +44,7 @@ export function Models(): ReactElement {
           {/* Training is outside the branches, so that its dialog stays open when a colleague's first model arrives. */}
           <Training models={models} />
           {models.some(isRiskModel) && <ModelTable models={models.filter(isRiskModel)} />}
+          {models.some(isExternal) && <ExternalModels models={models.filter(isExternal)} identity={identity} />}
           {active && (
             <Suspense fallback={<Loading />}>
               <SinceTraining card={active.card} />

@@ -10,7 +10,7 @@ import { Verdict } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { type Column, Table } from "../../ui/tables";
 import css from "./analytics.module.css";
-import { atBudget, BUDGET, metricsOf, type RiskCard, useFigures } from "./card";
+import { atBudget, BUDGET, metricsOf, type TestedCard, useFigures } from "./card";
 import { Recovered, Threats } from "./Heads";
 import { Interval } from "./parts";
 import { Performance } from "./Performance";
@@ -18,7 +18,7 @@ import { type Portion, type Review, type Reviewed, toneOf, useReview } from "./r
 import { Segments } from "./Segments";
 import { ReviewNotes } from "./Warnings";
 
-export default function SinceTraining({ card }: { card: RiskCard }): ReactElement {
+export default function SinceTraining({ card }: { card: TestedCard }): ReactElement {
   const [t, filters] = [useText("analytics"), useFilters("from", "until")];
   const query = useReview({ model: card.reference, ...filters.value });
   const period = (["from", "until"] as const).map((it) => (
@@ -33,10 +33,10 @@ export default function SinceTraining({ card }: { card: RiskCard }): ReactElemen
   );
 }
 
-function Results({ review, card }: { review: Review; card: RiskCard }): ReactElement {
+function Results({ review, card }: { review: Review; card: TestedCard }): ReactElement {
   const [t, format, { percent, decimal }] = [useText("analytics"), useFormat(), useFigures()];
   const [[of], [open, setOpen]] = [review.models, useState(false)];
-  const { verdict, evaluation, recent } = of;
+  const { verdict, evaluation, recent, selections } = of;
   const { cases, findings, random, metrics } = recent;
   const heads = card.threats?.map((it) => ({ ...it, evaluation: of.threats[it.threat] }));
   return (
@@ -49,7 +49,8 @@ function Results({ review, card }: { review: Review; card: RiskCard }): ReactEle
               ...{ from: format.day(review.from), until: format.day(review.until) },
             })
           : t("noLaterCases", { from: format.day(review.from) })}{" "}
-        {cases > 0 && t("recent", { cases, findings, random, from: format.day(recent.from) })}{" "}
+        {selections && t("selections", selections)}{" "}
+        {!selections && cases > 0 && t("recent", { cases, findings, random, from: format.day(recent.from) })}{" "}
         {metrics &&
           t("recentFigures", {
             ...{ auc: decimal(metrics.auc.value), chance: decimal(0.5) },
@@ -114,7 +115,7 @@ function useParts(points: Point[]): { legend: Plot.Markish[]; columns: Column<Po
 /** The most labels of months that fit on a phone. */
 const MONTH_LABELS = 3;
 
-function Months({ of, card }: { of: Reviewed; card: RiskCard }): ReactElement {
+function Months({ of, card }: { of: Reviewed; card: TestedCard }): ReactElement {
   const [t, k, format, { decimal }] = [useText("analytics"), useText("resultCharts"), useFormat(), useFigures()];
   const rows = pointsOf((kind) => Object.entries(of[kind].months).map(([month, it]) => ({ ...it, month })));
   const points = rows.flatMap(({ auc, ...it }) =>
@@ -190,7 +191,7 @@ function Months({ of, card }: { of: Reviewed; card: RiskCard }): ReactElement {
   );
 }
 
-function Calibration({ of, card }: { of: Reviewed; card: RiskCard }): ReactElement | undefined {
+function Calibration({ of, card }: { of: Reviewed; card: TestedCard }): ReactElement | undefined {
   const [t, format, { score }] = [useText("analytics"), useFormat(), useFigures()];
   const points = pointsOf((kind) =>
     of[kind].calibration.map((it) => ({ ...it, x: Number(it.mean_score), y: it.findings / it.cases })),

@@ -5,7 +5,7 @@ import { api, ok, type Schemas } from "../../api/client";
 import { useFormat, useLanguage, useText } from "../../text";
 import { ErrorNote, Note } from "../../ui/feedback";
 import { Status, type Tone } from "../../ui/marks";
-import { distinct, isRiskModel, type Model, type Warning } from "./card";
+import { distinct, type Model, type Warning } from "./card";
 import { whenLoaded } from "./requests";
 import { type Review, toneOf } from "./review";
 
@@ -24,7 +24,7 @@ function Message({ tone, name, message }: { tone: Tone; name: [string, string]; 
 export const Warnings = ({ of }: { of: Warning[] }): ReactElement[] =>
   of.map(({ code, message }, at) => <Message key={at} tone="suspended" name={["warning", code]} message={message} />);
 
-const hasHealth = (model: Model): boolean => isRiskModel(model) && model.status !== "withdrawn";
+const hasHealth = (model: Model): boolean => !model.card.classifier && model.status !== "withdrawn";
 
 /** A pending verdict is requested again at this interval, at most this many times. */
 const PENDING = { ms: 3_000, requests: 200 };

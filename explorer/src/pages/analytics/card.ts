@@ -1,4 +1,4 @@
-/** Model cards (schemas/records/model/4.json). A card holds its fractions as decimal text. */
+/** Model cards (schemas/records/model/5.json). A card holds its fractions as decimal text. */
 import { api, ok, type Schemas } from "../../api/client";
 import { useFormat } from "../../text";
 import type { Tone } from "../../ui/marks";
@@ -71,6 +71,7 @@ interface CommonCard {
 
 export interface RiskCard extends CommonCard {
   classifier?: undefined;
+  external?: undefined;
   feature_version: number;
   parameters: { trees: number; depth: number; learning_rate?: string };
   table?: string;
@@ -125,9 +126,26 @@ export interface Classifier {
 
 export interface ClassifierCard extends CommonCard {
   classifier: Classifier;
+  external?: undefined;
 }
 
-export type Card = RiskCard | ClassifierCard;
+/** A model that the team runs itself. */
+export interface ExternalCard extends CommonCard {
+  classifier?: undefined;
+  external: {
+    record_type: string;
+    sources: { member: string; records: number }[];
+    metrics: { name: string; value: string }[];
+  };
+}
+
+export type Card = RiskCard | ClassifierCard | ExternalCard;
+
+/** The parts of a card that a test after the training shows. An external model has only the first two. */
+export type TestedCard = Pick<RiskCard, "reference" | "warnings" | "threats" | "evaluation" | "calibration">;
+
+export const riskCard = (card: Card | undefined): RiskCard | undefined =>
+  card?.classifier || card?.external ? undefined : card;
 
 export const imagesOf = ({ sources }: Classifier): number =>
   sources.reduce((sum, it) => sum + it.real + it.staged + it.synthetic, 0);
@@ -139,12 +157,13 @@ export const aucOf = ({ results, federation }: Classifier, method: string, label
       it.method === method && it.label === label && it.owner === (federation ? "own" : "all") && it.nature === "all",
   )?.auc;
 
-/** `registered` is a candidate on the ledger: an image classifier, which awaits no activation. */
-export type ModelStatus = "candidate" | "registered" | "active" | "retired" | "withdrawn";
+/** `registered` is a candidate on the ledger: an image classifier, which awaits no activation. So is `approved`. */
+export type ModelStatus = "candidate" | "registered" | "approved" | "active" | "retired" | "withdrawn";
 
 export const TONES: Record<ModelStatus, Tone> = {
   candidate: "neutral",
   registered: "neutral",
+  approved: "valid",
   active: "valid",
   retired: "ended",
   withdrawn: "ended",
@@ -156,8 +175,9 @@ export interface Model<C = Card> {
   card: C;
 }
 
-export const isRiskModel = (model: Model): model is Model<RiskCard> => !model.card.classifier;
-export const isClassifier = (model: Model): model is Model<ClassifierCard> => !isRiskModel(model);
+export const isRiskModel = (model: Model): model is Model<RiskCard> => Boolean(riskCard(model.card));
+export const isClassifier = (model: Model): model is Model<ClassifierCard> => Boolean(model.card.classifier);
+export const isExternal = (model: Model): model is Model<ExternalCard> => Boolean(model.card.external);
 
 /** The models that can score. */
 export const usable = (models: Model[]): Model<RiskCard>[] =>
@@ -165,6 +185,7 @@ export const usable = (models: Model[]): Model<RiskCard>[] =>
 
 export function statusOf(version: Schemas["RecordAnswer"], card: Card | undefined): ModelStatus {
   const status = version.withdrawn ? "withdrawn" : (version.public.facts as { status: ModelStatus }).status;
+  if (status === "candidate" && version.version > 1) return "approved";
   return status === "candidate" && card?.classifier ? "registered" : status;
 }
 
@@ -176,7 +197,7 @@ export const MODELS = {
   queryKey: ["cards"],
   queryFn: (): Promise<Model[]> =>
     allPages(async (cursor) => {
-      const params = { path: { type: "model" }, query: { cursor } };
+      const params = { path: { type: "model" }, query: { cursor, external: true } };
       const { records, next } = await ok(api.GET("/v1/records/{type}", { params }));
       const rows = records.flatMap((it) => {
         const card = cardOf(it);

@@ -24,6 +24,8 @@ export interface Reviewed {
   verdict: string;
   /** The newest cases, on which the verdict rests. */
   recent: { from: string; random: boolean; cases: number; findings: number; metrics?: Metrics };
+  /** The hit rates, if they decide the verdict. */
+  selections?: Record<"days" | "selected" | "hits" | "controls" | "findings", number>;
   evaluation?: Evaluation;
   threats: Record<string, Head["evaluation"]>;
   random: Controls;

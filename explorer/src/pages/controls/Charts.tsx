@@ -26,7 +26,8 @@ export default function Charts(): ReactElement {
   const [t, c, members, filters] = [useText("resultCharts"), useText("common"), useMembers(), useFilters("member")];
   const query = useQuery({
     queryKey: ["controls", "summary", filters.value],
-    queryFn: () => ok(api.GET("/v1/records/control-result/summary", { params: { query: filters.value } })),
+    queryFn: () =>
+      ok(api.GET("/v1/records/control-result/summary", { params: { query: { ...filters.value, hit_rates: false } } })),
     refetchInterval: ({ state }) => (state.data?.indexing ? COUNTING_MS : false),
   });
   return (

@@ -18,16 +18,20 @@ export const AEO_PROPOSALS = {
 export const hasEnded = ({ valid_until }: { valid_until?: string | null }): boolean =>
   Boolean(valid_until && valid_until < isoDay());
 
-/** An image classifier is never activated, and only its card tells it from a risk model. */
+/** An image classifier is never activated, and only its card tells it from a risk model. A later version is approved. */
 export async function candidateModels(member: string): Promise<Schemas["RecordAnswer"][]> {
   const models = await allPages(async (cursor) => {
-    const params = { path: { type: "model" }, query: { member, cursor } };
+    const params = { path: { type: "model" }, query: { member, cursor, external: true } };
     const page = await ok(api.GET("/v1/records/{type}", { params }));
     return { rows: page.records, next: page.next };
   });
   return models.filter(
-    ({ withdrawn, record, public: { facts } }) =>
-      !withdrawn && !("classifier" in (record ?? {})) && "status" in facts && facts.status === "candidate",
+    ({ withdrawn, version, record, public: { facts } }) =>
+      !withdrawn &&
+      version === 1 &&
+      !("classifier" in (record ?? {})) &&
+      "status" in facts &&
+      facts.status === "candidate",
   );
 }
 

@@ -1,6 +1,6 @@
 //! Several results about one consignment, and results that arrive late.
 
-use precinto_analytics::{Consignment, History, Input, card::Method, monitor};
+use precinto_analytics::{Consignment, History, Input, card::Method};
 use serde_json::{Value, json};
 
 use crate::{OWN, chance, history_of, input, result, set_of, train, warnings};
@@ -107,8 +107,7 @@ fn chance_outcomes_with_follow_ups_and_late_entries_give_an_auc_of_one_half() {
     for (mut results, rows) in [(follow_ups, 1_000), (late.collect(), 900)] {
         results.iter_mut().for_each(|it| it["selection"] = json!({"reason": "random"}));
         let (inputs, set) = (own(&results), set_of(own(&results)).unwrap());
-        let monitored: u64 =
-            monitor(inputs.iter().map(|it| &*it.result)).iter().map(|it| it.controls).sum();
+        let monitored: u64 = history_of(&inputs).hit_rates().map(|it| it.1.controls).sum();
         assert_eq!(monitored, rows as u64);
         assert_eq!((set.rows().len(), set.records().len()), (rows, results.len()));
         let trained = train(&set);
@@ -119,6 +118,22 @@ fn chance_outcomes_with_follow_ups_and_late_entries_give_an_auc_of_one_half() {
         assert!(warnings.contains(&doubt.into()), "{warnings:?}");
         assert!(!warnings.contains(&"assumed-entry".into()), "{warnings:?}");
     }
+}
+
+#[test]
+fn the_finding_of_a_follow_up_is_a_hit_of_the_first_selection() {
+    let [mut scan, mut examination] = [(1, false), (2, true)]
+        .map(|(number, found)| about(result(number, number, 0, found), &[("ucr", "5UY1")], 1));
+    scan["selection"] = json!({"reason": "model", "model": "risk/1"});
+    examination["selection"] = json!({"reason": "officer"});
+    let inputs = own(&[scan, examination]);
+    let rates = |history: &History| {
+        Vec::from_iter(history.hit_rates().map(|it| (it.1.controls, it.1.findings)))
+    };
+    let mut history = history_of(&inputs);
+    assert_eq!(rates(&history), [(1, 1)]);
+    history.remove(inputs[1].entry().0);
+    assert_eq!(rates(&history), [(1, 0)]);
 }
 
 #[test]

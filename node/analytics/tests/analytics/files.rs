@@ -60,6 +60,27 @@ fn each_kind_of_invalid_file_is_refused_with_its_cause() {
 }
 
 #[test]
+fn the_weights_of_dropout_count_and_an_unknown_key_is_refused() {
+    let log_odds = |weights: Value| {
+        let mut file = foreign();
+        file["learner"]["gradient_booster"]["model"]["weight_drop"] = weights;
+        let file = file.to_string().into_bytes();
+        Model::check_keys(&file).unwrap();
+        let score = Model::read(&file).unwrap().overall().predict(&[1.0; FEATURES.len()]);
+        (score / (1.0 - score)).ln()
+    };
+    let [none, half, whole] = [0.0, 0.5, 1.0].map(|it| log_odds(json!([it, it])));
+    assert!(none != whole && (half - (none + whole) / 2.0).abs() < 1e-6, "{none} {half} {whole}");
+    assert_eq!(log_odds(Value::Null), whole);
+    for place in ["", "/learner/gradient_booster", "/learner/gradient_booster/model", TREE] {
+        let mut file = foreign();
+        file.pointer_mut(place).unwrap()["leaf_scale"] = json!([2]);
+        let error = Model::check_keys(file.to_string().as_bytes()).unwrap_err();
+        assert!(error.to_string().contains("leaf_scale"), "{error}");
+    }
+}
+
+#[test]
 fn a_head_of_a_threat_is_validated_too() {
     let mut file: Value = serde_json::from_slice(&TRAINED.file).unwrap();
     file["learner"]["attributes"] = json!({});

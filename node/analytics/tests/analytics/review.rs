@@ -1,8 +1,8 @@
 //! Tests of a model after its training.
 
 use precinto_analytics::{
-    Assignment, FEATURE_VERSION, Model, Parameters, Period, PublishedTables, Review, Trained,
-    TrainingSet, Verdict,
+    Assignment, Described, External, FEATURE_VERSION, Model, Parameters, Period, PublishedTables,
+    Review, Trained, TrainingSet, Verdict,
     card::{Card, Method},
 };
 use precinto_protocol::aeo::Date;
@@ -57,8 +57,20 @@ fn trained(name: &str, results: &[Value]) -> (Vec<u8>, Card) {
 
 /// Runs a review as a node's child process does.
 fn review(results: &[Value], models: &[&(Vec<u8>, Card)], period: Period) -> Review {
+    let described = |(file, card): &&(Vec<u8>, Card)| {
+        (file.clone(), Described::BuiltIn(Box::new(card.clone())))
+    };
+    let newest =
+        results.iter().filter_map(|it| Date::parse(&it["controlled"].as_str()?[..10])).max();
+    review_on(results, models.iter().map(described).collect(), (period, newest.unwrap()))
+}
+
+fn review_on(
+    results: &[Value],
+    models: Vec<(Vec<u8>, Described)>,
+    period: (Period, Date),
+) -> Review {
     let history = history_of(&Vec::from_iter(results.iter().map(|it| input(OWN, it))));
-    let models = models.iter().map(|it| (*it).clone()).collect();
     let assignment = Assignment::new(OWN, (&history, &PublishedTables::default()), models, period);
     Assignment::decode(&assignment.encode()).unwrap().run().unwrap()
 }
@@ -84,7 +96,7 @@ fn a_change_of_pattern_gives_a_warning_and_a_steady_pattern_hardly_ever() {
 }
 
 #[test]
-fn the_verdict_follows_the_newest_controls_that_no_model_selected() {
+fn the_verdict_follows_the_newest_controls_that_no_model_filtered() {
     let first = year(0, 0, |mass| f64::from(mass > 1_400));
     let model = trained("risk/1", &first);
     let verdict = |later: &[Value]| {
@@ -115,6 +127,112 @@ fn the_verdict_follows_the_newest_controls_that_no_model_selected() {
             "random controls ended a year ago"
         );
     }
+}
+
+/// Returns the controls of a second year: 5 % drawn at random, the tenth that `model` scores highest, and a fifth of the rest.
+fn year_in_use(
+    seed: u32,
+    first: &[Value],
+    model: &(Vec<u8>, Card),
+    risk: fn(u32) -> f64,
+) -> Vec<Value> {
+    let history = history_of(&Vec::from_iter(first.iter().map(|it| input(OWN, it))));
+    let model = Model::read(&model.0).unwrap();
+    let scorer = history.scorer(&model, OWN);
+    // Only the mass varies, so a hundred scores serve all declarations.
+    let score = |step: u32| {
+        let declared = input(OWN, &result(0, 365, step * 20, false)).result;
+        scorer.score(&model, declared.consignment(), 0).score
+    };
+    let mut steps: Vec<(f64, u32)> = (0..100).map(|it| (score(it), it)).collect();
+    steps.sort_by(|a, b| b.0.total_cmp(&a.0));
+    let control = |at: u32| {
+        let number = seed * 10_000 + 1_000 + at;
+        let step = (chance("mass", number) * 100.0) as u32;
+        let selection = match chance("draw", number) {
+            ..0.05 => json!({"reason": "random"}),
+            _ if steps[..10].iter().any(|it| it.1 == step) => {
+                json!({"reason": "model", "model": "risk/1"})
+            }
+            ..0.25 => json!({"reason": "officer"}),
+            _ => return None,
+        };
+        let mut control = result(
+            number,
+            365 + at * 360 / 2_000,
+            step * 20,
+            chance("found", number) < risk(step * 20),
+        );
+        control["selection"] = selection;
+        Some(control)
+    };
+    (0..2_000).filter_map(control).collect()
+}
+
+#[test]
+fn in_a_year_of_use_a_failed_model_gets_a_warning_and_a_good_one_does_not() {
+    let first = year(0, 0, heavy);
+    let model = trained("risk/1", &first);
+    let warned = |risk: fn(u32) -> f64| {
+        let is_warned = |seed: &u32| {
+            let results = [first.clone(), year_in_use(*seed, &first, &model, risk)].concat();
+            !review(&results, &[&model], Period::default()).models[0].judgement.warnings.is_empty()
+        };
+        (1..=20).filter(is_warned).count()
+    };
+    let [good, failed] = [heavy, |_| 0.18].map(warned);
+    assert!(good <= 1 && failed >= 18, "{good} and {failed} of 20");
+}
+
+fn external(unseen_from: &str, judged_from: &str) -> (Vec<u8>, Described) {
+    let [unseen_from, judged_from] = [unseen_from, judged_from].map(|it| Date::parse(it).unwrap());
+    let model = External {
+        name: "own/1".into(),
+        unseen_from: unseen_from.0,
+        judged_from_ms: judged_from.start_ms(),
+    };
+    (Vec::new(), Described::External(model))
+}
+
+#[test]
+fn supplied_scores_are_judged_like_the_nodes_own_unless_they_are_old_early_or_incomplete() {
+    let (first, mut second) = (year(0, 0, heavy), year(0, 1, heavy));
+    for it in &mut second {
+        let mass: f64 = it["lines"][0]["net_mass"].as_str().unwrap().parse().unwrap();
+        it["selection"] = json!({"reason": "random", "model": "own/1", "score": format!("{:.4}", mass / 2_100.0)});
+    }
+    let on = |day: &str| (Period::default(), Date::parse(day).unwrap());
+    let test = |second: &[Value], judged_from: &str, today: &str| {
+        review_on(&[&first, second].concat(), vec![external("2026-01-01", judged_from)], on(today))
+    };
+    let whole = test(&second, "2026-01-01", "2026-12-31");
+    assert_eq!((whole.cases, whole.models[0].judgement.verdict), (500, Verdict::Works));
+    assert_eq!(codes(whole.warnings), ["unverified-scores"]);
+    for (judged_from, today) in [("2026-12-20", "2026-12-31"), ("2026-01-01", "2029-01-01")] {
+        let review = test(&second, judged_from, today);
+        assert_eq!((review.cases, review.models[0].judgement.verdict), (500, Verdict::TooFewCases));
+    }
+
+    // The team leaves out the findings that its model missed.
+    let is_missed =
+        |it: &&mut Value| it["result"] == "A5" && it["selection"]["score"].as_str() < Some("0.8");
+    let missed = second
+        .iter_mut()
+        .filter(is_missed)
+        .map(|it| it["selection"] = json!({"reason": "random"}))
+        .count();
+    let partial = test(&second, "2026-01-01", "2026-12-31");
+    assert_eq!(partial.models[0].judgement.verdict, Verdict::TooFewCases);
+    assert_eq!(codes(partial.warnings), ["unverified-scores", "missing-scores"]);
+
+    let (file, card) = trained("risk/1", &first);
+    let pair =
+        vec![external("2026-01-01", "2026-01-01"), (file, Described::BuiltIn(Box::new(card)))];
+    let compared = review_on(&[first, second].concat(), pair, on("2026-12-31"));
+    for it in &compared.models {
+        assert_eq!(it.evaluation.as_ref().unwrap().cases, 500 - missed as u64);
+    }
+    assert!(compared.difference.is_some());
 }
 
 #[test]

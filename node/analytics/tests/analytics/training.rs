@@ -1,8 +1,6 @@
 //! Training and evaluation.
 
-use precinto_analytics::{
-    DataError, Input, Parameters, TrainingError, TrainingSet, card::Method, monitor,
-};
+use precinto_analytics::{DataError, Input, Parameters, TrainingError, TrainingSet, card::Method};
 use serde_json::{Value, json};
 
 use crate::{
@@ -93,10 +91,11 @@ fn results_of_a_findings_only_agreement_are_neither_rows_nor_counts() {
 
 #[test]
 fn hit_rates_are_by_month_and_selecting_model() {
-    let selected = |day, selection: Value, code: &str| {
-        let mut document = result(0, day, 0, false);
+    let mut numbers = 0..;
+    let mut selected = |day, selection: Value, code: &str| {
+        let mut document = result(numbers.next().unwrap(), day, 0, false);
         (document["selection"], document["result"]) = (selection, code.into());
-        input(OWN, &document).result
+        input(OWN, &document)
     };
     let model = || json!({"reason": "model", "model": "risk/1"});
     let results = [
@@ -112,7 +111,7 @@ fn hit_rates_are_by_month_and_selecting_model() {
         format!("{} {:?} {}/{} {}", it.month, it.model, it.findings, it.controls, it.unlabelled)
     };
     assert_eq!(
-        monitor(results.iter().map(|it| &**it)).iter().map(row).collect::<Vec<_>>(),
+        crate::history_of(&results).hit_rates().map(|it| row(it.1)).collect::<Vec<_>>(),
         ["2025-01 None 0/1 0", "2025-01 Some(\"risk/1\") 1/3 1", "2025-02 Some(\"risk/1\") 0/1 0",]
     );
 }

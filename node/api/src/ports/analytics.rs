@@ -8,7 +8,7 @@ use precinto_records::{Facts, Problem};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::ports::port::PortFuture;
+use crate::ports::{port::PortFuture, search::HitRateRow};
 
 /// Training data and scoring at a node.
 pub trait AnalyticsPort: Send + Sync + 'static {
@@ -29,6 +29,15 @@ pub trait AnalyticsPort: Send + Sync + 'static {
 
     /// Checks that this node can score with a registered model.
     fn check_model(&self, id: RecordId) -> PortFuture<'_, ()>;
+
+    /// Checks that a registered model is an external one.
+    fn check_external(&self, id: RecordId) -> PortFuture<'_, ()>;
+
+    /// Checks, if a card is that of an external model, that the member may train on each record of its uploaded manifest.
+    fn check_card(&self, card: String) -> PortFuture<'_, ()>;
+
+    /// Returns the hit rates of one member or of all, and whether the node has counted all results.
+    fn hit_rates(&self, member: Option<String>) -> PortFuture<'_, (Vec<HitRateRow>, bool)>;
 }
 
 /// A query for a page of training data.

@@ -89,7 +89,8 @@ pub struct ControlSummary {
     pub origins: Vec<OriginCount>,
     /// Counts by the time from control to entry, shortest first.
     pub delays: Vec<DelayCount>,
-    /// Outcomes of the controls that were selected by a model or at random, by member, month and model.
+    /// Outcomes of the cases that a model or chance selected, by member, month and model. They count the results that may be
+    /// used for training.
     pub hit_rates: Vec<HitRateRow>,
 }
 

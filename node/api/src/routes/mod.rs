@@ -251,6 +251,7 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(library::annotating::annotate))
         .routes(routes!(library::annotating::adjudicate))
         .routes(routes!(analytics::models::activate))
+        .routes(routes!(analytics::models::approve))
         .routes(routes!(analytics::models::retire))
         .routes(routes!(analytics::health::show))
         .routes(routes!(analytics::health::tables))

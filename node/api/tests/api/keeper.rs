@@ -455,6 +455,21 @@ impl AnalyticsPort for FakeKeeper {
         Box::pin(async { Ok(serde_json::json!({})) })
     }
 
+    fn check_external(&self, _: RecordId) -> PortFuture<'_, ()> {
+        Box::pin(async { Ok(()) })
+    }
+
+    fn check_card(&self, _: String) -> PortFuture<'_, ()> {
+        Box::pin(async { Ok(()) })
+    }
+
+    fn hit_rates(
+        &self,
+        _: Option<String>,
+    ) -> PortFuture<'_, (Vec<precinto_api::HitRateRow>, bool)> {
+        Box::pin(async { Ok((Vec::new(), true)) })
+    }
+
     fn check_model(&self, _: RecordId) -> PortFuture<'_, ()> {
         Box::pin(async { Ok(()) })
     }

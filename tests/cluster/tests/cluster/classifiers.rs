@@ -1,4 +1,4 @@
-//! An image classifier in the registry, and the library commands.
+//! An image classifier and an external detector in the registry, and the library commands.
 
 use std::{fs, path::Path, process::Stdio};
 
@@ -102,12 +102,57 @@ async fn a_classifier_is_registered_shown_and_traced() {
     assert_eq!(json(&network, &["verify", &outside])["proves"][0]["record_type"], TYPE);
     assert_fails(&network, &["verify", &outside, "--check"], 5, &[]);
 
+    // An external detector: any file, with the manifest of an exported training set.
+    let listed = directory.join("manifest.jsonl");
+    let list = |record: &Value| {
+        fs::write(&listed, format!("{}\n{record}\n", json!({"format": "precinto/training-set/1"})))
+            .unwrap()
+    };
+    let external = [
+        "--external",
+        &weights,
+        "--records",
+        listed.to_str().unwrap(),
+        "--engine",
+        "YOLO",
+        "--name",
+    ];
+    let detector = |name| [&register[..4], &external, &[name]].concat();
+    list(&altered);
+    assert_fails(&network, &detector("guns"), 1, &[&theirs, "no such version", "[invalid-model]"]);
+    list(&record);
+    assert_eq!(json(&network, &detector("guns"))["card"]["external"]["record_type"], TYPE);
+    assert!(text(&network, &detector("guns")).contains("already registered as guns/1"));
+    let by_default = crate::searching::get(&network, 1, "records/model").await;
+    assert_eq!(
+        by_default["records"].as_array().unwrap().len(),
+        1,
+        "earlier clients cannot read the card"
+    );
+    let decide = |action, name| ["--account", "supervisor", "model", action, name];
+    assert_fails(&network, &decide("activate", "guns/1"), 1, &["model approve", "[invalid-model]"]);
+    assert_fails(&network, &decide("approve", "images/1"), 1, &["[invalid-model]"]);
+    json(&network, &[&decide("approve", "guns/1")[..], &["--reason", "Tested in March"]].concat());
+    let shown = json(&network, &["model", "show", "guns/1"]);
+    assert_eq!([&shown["status"], &shown["history"][1]["reason"]], ["approved", "Tested in March"]);
+    json(
+        &network,
+        &["model", "trace", "guns/1", reference, "--member", "br-rfb", "--proof", &inside],
+    );
+    assert!(text(&network, &["verify", &inside, "--check"]).starts_with("IN THE SET: version 1"));
+
     let chief = network.node(1).client("supervisor");
     chief.change_agreement("pool", "suspend", Some(WAIT)).await.unwrap();
     for command in [&["agreement", "show", "pool"][..], &["agreement", "list"]] {
         assert!(text(&network, command).contains("suspended by a party"), "{command:?}");
     }
     assert_eq!(json(&network, &["model", "show", "images/1"])["changes"]["unusable"], 1);
+    let health = &json(&network, &["model", "show", "guns/1"])["health"];
+    assert_eq!(
+        [&health["uncovered"], &health["warnings"][0]["code"]],
+        [&json!(1), &json!("uncovered-data")]
+    );
+    assert_fails(&network, &detector("knives"), 1, &["not shared for risk-model-training"]);
     write_model(directory, "test", 2, &record);
     assert_fails(&network, &register, 1, &["risk-model-training", "[agreement-ended]"]);
     json(&network, &["--account", "supervisor", "model", "retire", "images/1"]);

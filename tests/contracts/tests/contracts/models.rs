@@ -31,6 +31,7 @@ native_and_wasm!(
     activation_needs_a_second_person,
     each_activation_keeps_its_reason,
     a_card_never_changes,
+    an_approval_needs_a_second_person_and_leaves_the_active_model,
     an_active_model_is_retired_before_it_is_withdrawn,
 );
 
@@ -64,6 +65,29 @@ fn change(ledger: &mut MockLedger, by: u8, method: &str, id: u8) -> Result<(), S
 fn newest(ledger: &MockLedger, id: u8) -> Version<ModelFacts> {
     let query = RecordQuery { member: "uy-dna".into(), id: RecordId([id; 16]) };
     cbor::decode::<Option<_>>(&ledger.query("record", &query).unwrap()).unwrap().unwrap()
+}
+
+fn an_approval_needs_a_second_person_and_leaves_the_active_model(mut ledger: MockLedger) {
+    register(&mut ledger, 1);
+    register(&mut ledger, 2);
+    change(&mut ledger, SUPERVISOR, "activate", 1).unwrap();
+    assert_eq!(change(&mut ledger, ANALYST, "approve", 2).unwrap_err(), "same-person");
+    for _ in 0..2 {
+        change(&mut ledger, SUPERVISOR, "approve", 2).unwrap();
+        let approved = newest(&ledger, 2);
+        assert_eq!(
+            (approved.facts.status, approved.approved_by),
+            (Candidate, Some([SUPERVISOR; 16]))
+        );
+        for id in [1, 2] {
+            assert_eq!(
+                change(&mut ledger, SUPERVISOR, "approve", id).unwrap_err(),
+                "wrong-model-status"
+            );
+        }
+        change(&mut ledger, SUPERVISOR, "retire", 2).unwrap();
+    }
+    assert_eq!(newest(&ledger, 1).facts.status, Active);
 }
 
 fn a_member_has_one_active_model(mut ledger: MockLedger) {

@@ -33,8 +33,11 @@ pub(crate) struct EvaluationParams {
 
 /// Tests one or two risk models on the member's own control results.
 ///
-/// Each case is scored with the results that were known before its day. The response has `from`, `until`, `cases`,
-/// `findings`, `warnings`, and for two models their `difference`. Each entry of `models` has a `verdict`, the `evaluation` and
+/// A built-in model scores each case with the results that were known before its day. The scores of an external model are
+/// those in `selection.score` of the results whose `selection.model` names it.
+///
+/// The response has `from`, `until`, `cases`, `findings`, `warnings`, and for two models their `difference`.
+/// Each entry of `models` has a `verdict`, the `evaluation` and
 /// `threats` of a card, and the `months` and `calibration` of the `random` and of the `selected` controls. `holdout` is true
 /// if the model was trained on the cases, so that the model of its card's test stood in.
 ///

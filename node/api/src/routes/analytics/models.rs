@@ -12,6 +12,8 @@ use utoipa::ToSchema;
 use super::reasons;
 use crate::{
     access::auth::Caller,
+    codes,
+    error::ApiError,
     http::extract::{ApiPath, ApiQuery, OptionalJson},
     model::{TransactionAnswer, WaitParams},
     ports::port::OfficerCall,
@@ -22,7 +24,7 @@ use crate::{
     state::AppState,
 };
 
-/// Details of an activation.
+/// Details of an activation or an approval.
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ModelActivationForm {
@@ -60,6 +62,46 @@ pub(crate) async fn activate(
         activation.args = reasons::arguments(&*state.node, &*state.records, id, reason).await?;
     }
     run(&*state.node, supervisor, &wait, activation).await
+}
+
+/// Approves an external model. The active model stays.
+///
+/// Requires the role `supervisor`. The caller must not be the model's author. The new version of the model's record is a
+/// `candidate` with `approved_by`. An earlier module of the contract `models` gives `contract-outdated`.
+#[utoipa::path(
+    post, path = "/v1/records/model/{id}/approve", operation_id = "approve_model", tag = "analytics",
+    request_body = Option<ModelActivationForm>,
+    params(("id" = String, Path, description = "Id of the model's record"), WaitParams),
+    responses(
+        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
+        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
+    ),
+)]
+pub(crate) async fn approve(
+    State(state): State<AppState>,
+    caller: Caller,
+    ApiPath(id): ApiPath<String>,
+    ApiQuery(wait): ApiQuery<WaitParams>,
+    OptionalJson(form): OptionalJson<ModelActivationForm>,
+) -> Answer {
+    let supervisor = caller.acting_as(Role::Supervisor, &state.node.channel())?;
+    let (id, reason) = (read_id(&id)?, reasons::validate(form.reason.as_deref())?);
+    state.analytics.check_external(id).await?;
+    let mut approval = call("approve", id);
+    if let Some(reason) = reason {
+        approval.args = reasons::arguments(&*state.node, &*state.records, id, reason).await?;
+    }
+    run(&*state.node, supervisor, &wait, approval).await.map_err(|error| {
+        if !reasons::is_outdated(&error) {
+            return error;
+        }
+        let hint = "Upgrade the contract by a proposal (docs/operating/UPGRADING.md).";
+        ApiError::new(
+            codes::CONTRACT_OUTDATED,
+            "this channel's contract `models` cannot approve a model",
+        )
+        .with_hint(hint)
+    })
 }
 
 /// Retires a risk model.

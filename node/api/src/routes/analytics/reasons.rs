@@ -62,15 +62,14 @@ pub(super) async fn arguments(
 }
 
 impl ActivationReason {
-    /// Reads the reason of a version of any record. Only an activation by the node's member can have one.
+    /// Reads the reason of a version of any record. Only an activation or an approval by the node's member can have one.
     pub(in crate::routes) async fn of(
         node: &dyn NodePort,
         keeper: &dyn RecordsPort,
         version: &Version<Facts>,
     ) -> Result<ActivationReason, ApiError> {
-        let is_active =
-            matches!(&version.facts, Facts::Model(it) if it.status == ModelStatus::Active);
-        if !is_active || version.member != node.member() {
+        let is_decision = matches!(&version.facts, Facts::Model(it) if it.status != ModelStatus::Retired && version.number > 1);
+        if !is_decision || version.member != node.member() {
             return Ok(ActivationReason::default());
         }
         let encrypted = match stored(node, version.id, version.number).await {
@@ -93,6 +92,6 @@ async fn stored(
     Ok(ask_contract(node, (model::CONTRACT, "reason"), &query, ConsistencyParam::Local).await?.0)
 }
 
-fn is_outdated(error: &ApiError) -> bool {
+pub(super) fn is_outdated(error: &ApiError) -> bool {
     error.problem().code == "unknown-method"
 }

@@ -189,14 +189,14 @@ impl FiledAnswer {
     responses((status = 200, description = "The result for each document", body = FiledAnswer)),
 )]
 pub(crate) async fn file(
-    State(node): State<Arc<dyn NodePort>>,
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(state): State<crate::state::AppState>,
     caller: Caller,
     OccasionalReading(reading): OccasionalReading,
     ApiPath(record_type): ApiPath<String>,
     ApiQuery(params): ApiQuery<FileParams>,
     ApiJson(form): ApiJson<RecordsForm>,
 ) -> Result<Json<FiledAnswer>, ApiError> {
+    let (node, keeper) = (state.node.clone(), state.records.clone());
     let record_type = read_type(&record_type)?;
     let officer = caller.acting_as_one_of(authors(record_type), &node.channel())?;
     let limit = WaitParams { wait: params.wait, timeout_ms: params.timeout_ms }.limit()?;
@@ -224,6 +224,9 @@ pub(crate) async fn file(
         }
         checked.into_iter().map(FilingAnswer::checked).collect()
     } else {
+        for card in form.records.iter().filter(|_| record_type == RecordType::Model) {
+            state.analytics.check_card(card.get().into()).await?;
+        }
         let strict = form.mode == BatchMode::Strict;
         let filer = keeper.clone();
         let filed = change_records(documents, move |documents| async move {

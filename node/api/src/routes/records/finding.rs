@@ -104,6 +104,9 @@ pub(crate) struct FindParams {
     /// `true`: add `total`. The node reads up to 10,000 matching records for this, so request it once for a list.
     #[serde(default)]
     total: bool,
+    /// For models: `true` also lists external models. A search by `reference` always finds them.
+    #[serde(default)]
+    external: bool,
     /// Maximum page size: up to 100, default 50. With `outline`, up to 1000.
     limit: Option<u32>,
 }
@@ -233,7 +236,15 @@ pub(crate) async fn find(
     }
     check_range(("from", question.from_ms), ("until", question.until_ms))?;
     let reader = Reader { purpose: question.purpose, ..Reader::of(&caller) };
-    let found = keeper.find(record_type, question.clone()).await?;
+    // Clients of earlier releases take every card without `classifier` for a built-in risk model.
+    let hides = record_type == RecordType::Model && !params.external && params.reference.is_none();
+    let find = |question| {
+        keeper.find(record_type, question).map_ok(move |mut found| {
+            found.records.retain(|it| !(hides && is_external(it)));
+            found
+        })
+    };
+    let found = find(question.clone()).await?;
     let (mut total, read) = (None, Mutex::new(BTreeSet::new()));
     let note = |records: &[KeptRecord]| {
         let of = |it: &KeptRecord| RecordRef {
@@ -249,7 +260,7 @@ pub(crate) async fn find(
         let page = |after: Option<String>| {
             let question =
                 RecordQuestion { after, limit: MAX_OUTLINES as usize, ..question.clone() };
-            keeper.find(record_type, question).map_ok(|it| {
+            find(question).map_ok(|it| {
                 note(if discloses { &it.records } else { &[] });
                 (it.records.len(), it.next)
             })
@@ -286,6 +297,12 @@ pub(crate) async fn find(
         total,
         unknown_identifiers,
     }))
+}
+
+fn is_external(model: &KeptRecord) -> bool {
+    let card =
+        model.document.as_ref().and_then(|it| serde_json::from_str::<serde_json::Value>(it).ok());
+    card.is_some_and(|it| it.get("external").is_some())
 }
 
 /// Reads a `resume` value, a date or a time.

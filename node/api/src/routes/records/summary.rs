@@ -26,6 +26,8 @@ use crate::{
 pub(crate) struct SummaryParams {
     /// Only results that this member owns. Default: all members.
     member: Option<String>,
+    /// `false`: leave `hit_rates` empty, so that the node need not load the rates for scoring. Default: `true`.
+    hit_rates: Option<bool>,
 }
 
 /// The counts of control results.
@@ -55,7 +57,13 @@ pub(crate) async fn summary(
     check_reader(&caller, RecordType::ControlResult)?;
     check_member(&*state.node, "member", params.member.as_deref()).await?;
     let asked = json!({ "member": params.member });
+    let (hit_rates, is_counted) = match params.hit_rates {
+        Some(false) => (Vec::new(), true),
+        _ => state.analytics.hit_rates(params.member.clone()).await?,
+    };
     let summary = state.search.control_summary(params.member).await?;
+    let summary =
+        ControlSummary { hit_rates, indexing: summary.indexing || !is_counted, ..summary };
     reading.record(asked, None, None)?;
     Ok(Json(SummaryAnswer { loading: progress(&state, summary.indexing), content: summary }))
 }

@@ -14,7 +14,10 @@ use precinto_client::{
     types::{Coverage, ResultsQuery, TrainingResult, WrittenIdentifier},
 };
 use precinto_protocol::{
-    aeo::Scheme, agreements::Purpose, hash::Hash, proof::trace::TrainingRecord,
+    aeo::{Date, Scheme},
+    agreements::Purpose,
+    hash::Hash,
+    proof::trace::TrainingRecord,
 };
 use serde::Serialize;
 use serde_json::Value;
@@ -71,14 +74,27 @@ pub(super) async fn read(
     expected: Option<&Coverage>,
     json: bool,
 ) -> anyhow::Result<Vec<Input>> {
+    read_with(client, query, expected, json, |_, _, _| ()).await
+}
+
+/// Like [`read`]. `amend` gets each result with its owner and its document.
+pub(super) async fn read_with(
+    client: &Client,
+    query: ResultsQuery,
+    expected: Option<&Coverage>,
+    json: bool,
+    mut amend: impl FnMut(&str, &Value, &mut ControlResult),
+) -> anyhow::Result<Vec<Input>> {
     let total = expected.map(|it| it.sources.iter().map(|source| source.held as usize).sum());
     let mut inputs = Vec::new();
     each(client, query, Progress::new("Reading", total, !json), |result| {
         let text = result.record.as_ref().map_or("null", |it| it.get());
         let document: Value = serde_json::from_str(text)?;
+        let mut read = ControlResult::read(&document, &result.member, result.recorded_ms);
+        amend(&result.member, &document, &mut read);
         inputs.push(Input {
             record: record(&result)?,
-            result: Arc::new(ControlResult::read(&document, &result.member, result.recorded_ms)),
+            result: Arc::new(read),
             agreement: result.agreement,
             findings_only: result.findings_only,
         });
@@ -117,7 +133,7 @@ async fn aliases(
 
 /// Returns the node's exchange rates and HS correlations, and the aliases of the operators of results and of declarations.
 /// An older node has none.
-async fn references(
+pub(super) async fn references(
     client: &Client,
     inputs: &[Input],
     declarations: &[&Consignment],
@@ -150,6 +166,11 @@ pub(crate) async fn usable(
     inputs.retain(|it| !it.findings_only);
     let references = references(client, &inputs, declarations).await?;
     Ok((inputs, references))
+}
+
+/// Returns the present day (UTC).
+pub(crate) fn today() -> anyhow::Result<Date> {
+    Ok(Date::of_ms(std::time::UNIX_EPOCH.elapsed()?.as_millis() as u64))
 }
 
 /// Counts results.

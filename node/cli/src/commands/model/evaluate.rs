@@ -2,7 +2,7 @@
 
 use clap::Args;
 use precinto_analytics::{
-    Controls, Review, Reviewed,
+    Controls, Period, Review, Reviewed,
     card::{Estimate, Method},
 };
 use precinto_client::{Client, types::EvaluationOptions};
@@ -29,11 +29,23 @@ pub struct Evaluate {
     /// Last day of the controls, YYYY-MM-DD
     #[arg(long, value_name = "DATE", value_parser = input::day)]
     until: Option<Date>,
+    /// Take the scores of an external model from this table, with the columns reference and score; nothing is stored
+    #[arg(long, value_name = "FILE", requires = "model")]
+    scores: Option<std::path::PathBuf>,
 }
 
 impl Evaluate {
     pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let review = self.request(client).await?;
+        let review = match self.scores.as_ref().zip(self.model.as_deref()) {
+            Some((file, model)) => {
+                let period = Period { from: self.from, until: self.until };
+                let models = (model, self.against.as_deref());
+                serde_json::to_value(
+                    super::scores::evaluate(client, file, models, period, json).await?,
+                )?
+            }
+            None => self.request(client).await?,
+        };
         if json {
             output::json(&review);
             return Ok(());
@@ -72,6 +84,7 @@ pub(super) async fn comparison(
         against: Some(against.into()),
         from: None,
         until: None,
+        scores: None,
     };
     Ok(summary(&serde_json::from_value(evaluate.request(client).await?)?))
 }
@@ -83,7 +96,7 @@ fn cases(review: &Review) -> String {
             "Tested on {cases} own controls from {from} to {until}, {findings} of them irregular (95 % intervals)."
         ),
         None => format!(
-            "There is nothing to test: a fair test can begin on {from}, and the period has no own controls from then on."
+            "There is nothing to test: a fair test can begin on {from}, and the period has no own controls with a score from then on."
         ),
     }
 }

@@ -1,6 +1,6 @@
 //! `precinto model import`: registering a model that other software trained on a feature table.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::ensure;
 use clap::Args;
@@ -15,7 +15,13 @@ use super::{
     registry::{self, Unregistered},
     table,
 };
-use crate::exit::Failure;
+use crate::{exit::Failure, input};
+
+/// Largest difference between a trainer's prediction and the node's score, which rounding explains.
+const TOLERANCE: f64 = 1e-4;
+
+/// Size limit of a file of predictions: some five million.
+const MAX_PREDICTIONS_BYTES: usize = 128 << 20;
 
 /// Options of an import.
 #[derive(Debug, Args)]
@@ -28,6 +34,9 @@ pub struct Import {
     /// Model with the same settings, trained on the rows with holdout 0; needed for the evaluation in the model card
     #[arg(long, value_name = "FILE")]
     holdout_model: Option<PathBuf>,
+    /// The trainer's own predictions for the first rows of the table, one on each line; the node's scores must equal them
+    #[arg(long, value_name = "FILE")]
+    predictions: Option<PathBuf>,
     /// SHA-256 that the model file must have
     #[arg(long, value_name = "HEX")]
     sha256: Option<Hash>,
@@ -64,6 +73,9 @@ impl Import {
         let hint = "check the labels and the settings of the training";
         let constant = "the model has no split, so it would give every declaration the same score";
         ensure!(model.overall().depth() > 0, Failure::failed("no-splits", constant, hint));
+        if let Some(predictions) = &self.predictions {
+            check_predictions(&model, predictions, &self.table)?;
+        }
         registry::check_can_register(client).await?;
         let member = client.status().await?.member;
         let mut own = lineage.data.sources.iter().filter(|it| it.agreement.is_none());
@@ -124,6 +136,31 @@ impl Import {
         card::print_registered(&model.register(client, &self.name, json).await?, json);
         Ok(())
     }
+}
+
+/// Refuses a model that the node scores differently than its trainer does.
+fn check_predictions(model: &Model, file: &Path, table: &Path) -> anyhow::Result<()> {
+    let refuse = |cause: String| {
+        let hint = "write the model's probabilities for the table's first rows, in their order; if they are right, the node \
+                    cannot run this model: register it with `model register --external`";
+        Failure::failed("invalid-model", format!("{}: {cause}", file.display()), hint)
+    };
+    let text = String::from_utf8_lossy(&input::whole(file, MAX_PREDICTIONS_BYTES)?).into_owned();
+    ensure!(!text.trim().is_empty(), refuse("the file is empty".into()));
+    let mut rows = table::features(table)?;
+    for (number, line) in (1..).zip(text.trim_end().lines()) {
+        let stated: f64 =
+            line.trim().parse().map_err(|_| refuse(format!("line {number} is not a number")))?;
+        let row = rows.next().ok_or_else(|| refuse(format!("the table has no row {number}")))??;
+        let score = model.overall().predict(&row);
+        ensure!(
+            (score - stated).abs() <= TOLERANCE,
+            refuse(format!(
+                "the trainer scores row {number} with {stated:.6}, but the node with {score:.6}"
+            ))
+        );
+    }
+    Ok(())
 }
 
 /// Refuses a holdout model that cannot be one, and returns the warning for any other.

@@ -4,6 +4,7 @@ mod card;
 mod classifier;
 pub(crate) mod data;
 pub(crate) mod evaluate;
+mod external;
 mod federation;
 pub(crate) mod health;
 mod import;
@@ -12,6 +13,7 @@ mod plots;
 mod register;
 pub(crate) mod registry;
 mod report;
+mod scores;
 mod show;
 pub(crate) mod table;
 pub(crate) mod trace;
@@ -51,7 +53,7 @@ pub enum ModelCommand {
     },
     /// Register an XGBoost model that was trained on a feature table. Needs the role `analyst`
     Import(import::Import),
-    /// Register an image classifier that `python -m precinto.training train` wrote. Needs the role `analyst`
+    /// Register an image classifier that `python -m precinto.training train` wrote, or any --external model. Needs the role `analyst`
     Register(register::Register),
     /// Approve a risk model for scoring, and retire the previous model. Needs the role `supervisor`; the approver must not
     /// be the model's author
@@ -60,6 +62,14 @@ pub enum ModelCommand {
         model: String,
         /// Record this reason in the model's history: one line of at most 500 characters. Only your administration can
         /// read it. It cannot be changed or erased, so do not enter personal data
+        #[arg(long, value_name = "TEXT")]
+        reason: Option<String>,
+    },
+    /// Approve an external model; the active model stays. Needs the role `supervisor`; the approver must not be the model's author
+    Approve {
+        /// Name of the model, such as lgbm/1
+        model: String,
+        /// Record this reason in the model's history, as `model activate` does
         #[arg(long, value_name = "TEXT")]
         reason: Option<String>,
     },
@@ -92,6 +102,9 @@ pub async fn run(command: ModelCommand, client: &Client, json: bool) -> anyhow::
         ModelCommand::Activate { model, reason } => {
             registry::activate(client, &model, reason.as_deref(), json).await
         }
+        ModelCommand::Approve { model, reason } => {
+            registry::approve(client, &model, reason.as_deref(), json).await
+        }
         ModelCommand::Retire { model } => registry::retire(client, &model, json).await,
         ModelCommand::Trace(trace) => trace.run(client, json).await,
         ModelCommand::Monitor { model } => monitor::run(client, model.as_deref(), json).await,
@@ -101,8 +114,9 @@ pub async fn run(command: ModelCommand, client: &Client, json: bool) -> anyhow::
 /// Reads and validates a model file.
 pub(crate) fn read_model(path: &Path) -> anyhow::Result<(Vec<u8>, Model)> {
     let file = input::whole(path, MAX_MODEL_BYTES)?;
-    let model = Model::read(&file).map_err(|error| {
-        let hint = "docs/using/ANALYTICS.md describes the model file";
+    let model = Model::read(&file).and_then(|it| Model::check_keys(&file).map(|()| it));
+    let model = model.map_err(|error| {
+        let hint = "docs/using/ANALYTICS.md describes the model file; `model register --external` takes any other";
         Failure::failed("invalid-model", format!("{}: {error}", path.display()), hint)
     })?;
     Ok((file, model))

@@ -1,6 +1,7 @@
 //! `precinto model monitor`.
 
-use precinto_analytics::monitor;
+use std::sync::Arc;
+
 use precinto_client::{Client, types::ResultsQuery};
 
 use super::{card::percent, data, health, registry};
@@ -13,7 +14,8 @@ pub(super) async fn run(client: &Client, model: Option<&str>, json: bool) -> any
     let query =
         ResultsQuery { member: Some(client.status().await?.member), ..ResultsQuery::default() };
     let inputs = data::read(client, query, None, json).await?;
-    let mut rates = monitor(inputs.iter().map(|it| &*it.result));
+    let history = data::history(&inputs, Arc::default());
+    let mut rates: Vec<_> = history.hit_rates().map(|it| it.1).collect();
     rates.retain(|it| model.is_none() || it.model.is_none() || it.model.as_deref() == model);
     match registry::find(client, model).await {
         Ok(model) => health::report(health::of(client, &model).await?.as_ref()),

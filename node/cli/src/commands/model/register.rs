@@ -1,4 +1,4 @@
-//! `precinto model register`: registering an image classifier that the Python SDK trained.
+//! `precinto model register`: registering an image classifier that the Python SDK trained, or an [`external`] model.
 
 use std::{
     collections::BTreeMap,
@@ -6,7 +6,7 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use clap::Args;
+use clap::{Args, builder::ArgPredicate};
 use precinto_analytics::classifier::{AnyCard, ClassifierCard};
 use precinto_client::{Client, types::BatchMode};
 use precinto_protocol::{
@@ -20,7 +20,7 @@ use serde_json::{Value, json, value::to_raw_value};
 
 use super::{
     classifier::{self, UsableScans},
-    federation,
+    external, federation,
     registry::{self, MODEL, Registered},
     trace::SCANS,
 };
@@ -30,16 +30,41 @@ const CARD: &str = "card.json";
 const WEIGHTS: &str = "model.safetensors";
 const RECORDS: &str = "records.jsonl";
 
+/// The format in the header of a training set's `manifest.jsonl`.
+pub(super) const TRAINING_SET: &str = "precinto/training-set/";
+
 /// Size limit of the weights and of the list of records.
 const MAX_FILE_BYTES: usize = 64 * 1024 * 1024;
 
 /// Options of `model register`.
 #[derive(Debug, Args)]
 pub struct Register {
-    /// Directory with card.json, model.safetensors and records.jsonl
-    directory: PathBuf,
+    /// Directory with a classifier's card.json, model.safetensors and records.jsonl
+    #[arg(required_unless_present = "external", conflicts_with = "external")]
+    directory: Option<PathBuf>,
     /// Name of the model; the registry appends a number, as in images/1
-    #[arg(long, default_value = "images", value_parser = registry::family)]
+    #[arg(long, default_value = "images", default_value_if("external", ArgPredicate::IsPresent, "external"), value_parser = registry::family)]
+    name: String,
+    #[command(flatten)]
+    external: Option<external::Options>,
+}
+
+impl Register {
+    pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        match self.external {
+            Some(external) => external.register(client, &self.name, json).await,
+            None => {
+                Classifier { directory: self.directory.unwrap_or_default(), name: self.name }
+                    .register(client, json)
+                    .await
+            }
+        }
+    }
+}
+
+/// An image classifier to register.
+struct Classifier {
+    directory: PathBuf,
     name: String,
 }
 
@@ -53,8 +78,8 @@ struct Written {
     warnings: Value,
 }
 
-impl Register {
-    pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+impl Classifier {
+    async fn register(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let written: Written =
             self.read(CARD, MAX_RECORD_BYTES, |file| Ok(serde_json::from_slice(&file)?))?;
         let weights =
@@ -73,42 +98,24 @@ impl Register {
             "classifier": written.classifier,
             "warnings": written.warnings,
         });
-        let named = |reference: String| {
-            let mut card = unnamed.clone();
-            card["reference"] = reference.into();
-            card
-        };
+        let mut named = unnamed.clone();
+        named["reference"] = format!("{}/0", self.name).into();
 
         registry::check_can_register(client).await?;
-        let card = self.check_card(client, named(format!("{}/0", self.name))).await?;
-        // A concurrent registration of the same model takes one of these names, and the next attempt finds that model.
-        for (attempt, name) in
-            registry::next_names(client, &self.name).await?.into_iter().enumerate()
-        {
-            if let Some(model) = find_same(client, &card, &manifest, json).await? {
-                let (name, status) = (model.card.reference(), &model.status);
-                let text = format!("This model is already registered as {name} ({status}).");
-                output::result(json, &model, format_args!("{text}"));
-                return Ok(());
-            }
-            if attempt == 0 {
-                if let Some(run) = &card.classifier.federation {
-                    federation::check_manifest(
-                        run,
-                        &client.status().await?.member,
-                        &manifest.records,
-                    )
+        let card = self.check_card(client, named).await?;
+        let is_same = |other: &AnyCard| matches!(other, AnyCard::Classifier(it) if it.file == card.file && it.trained == card.trained && it.classifier == card.classifier);
+        let store = async || {
+            if let Some(run) = &card.classifier.federation {
+                federation::check_manifest(run, &client.status().await?.member, &manifest.records)
                     .map_err(|cause| invalid(&self.directory.join(RECORDS), &cause.to_string()))?;
-                    federation::check_approved(client, run).await?;
-                }
-                check_records(client, &manifest.records, json).await?;
-                registry::store(client, &weights, &manifest, json).await?;
+                federation::check_approved(client, run).await?;
             }
-            if let Some(model) = registry::file_card(client, named(name)).await? {
-                return print(model, json);
-            }
-        }
-        Err(registry::names_taken(&self.name))
+            check_records(client, &manifest.records, json).await?;
+            registry::store(client, &weights, &manifest, json).await
+        };
+        let model =
+            register_once(client, (&self.name, &unnamed, &manifest), is_same, store, json).await?;
+        model.map_or(Ok(()), |it| print(it, json))
     }
 
     /// Reads and parses a file of the directory.
@@ -182,8 +189,8 @@ fn check_weights(file: &[u8]) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Returns the listed records in the order of a manifest.
-fn read_records(file: &[u8]) -> anyhow::Result<Vec<TrainingRecord>> {
+/// Returns the listed records in the order of a manifest. The header of a training set, and a repeated line, are skipped.
+pub(super) fn read_records(file: &[u8]) -> anyhow::Result<Vec<TrainingRecord>> {
     #[derive(Deserialize)]
     struct Line {
         member: String,
@@ -199,39 +206,60 @@ fn read_records(file: &[u8]) -> anyhow::Result<Vec<TrainingRecord>> {
     };
     let mut records = Vec::new();
     for (index, line) in std::str::from_utf8(file)?.lines().enumerate() {
-        if !line.trim().is_empty() {
+        if !line.trim().is_empty() && (index > 0 || !line.contains(TRAINING_SET)) {
             records.push(parse(line).with_context(|| format!("line {}", index + 1))?);
         }
     }
     ensure!(!records.is_empty(), "no records are listed");
     records.sort_unstable();
+    records.dedup();
     for (a, b) in records.iter().zip(&records[1..]) {
-        ensure!(a.owner != b.owner || a.id != b.id, "scan {} of {} is listed twice", a.id, a.owner);
+        ensure!(
+            a.owner != b.owner || a.id != b.id,
+            "record {} of {} is listed twice, with different versions",
+            a.id,
+            a.owner
+        );
     }
     Ok(records)
 }
 
-/// Returns the registered model with the same weights, card and records, unless it is withdrawn.
-async fn find_same(
+/// Files a card under the next name of a family, after `store` has uploaded its files. If a model that `is_same` has the
+/// same records and is not withdrawn, prints that one, and returns `None`.
+pub(super) async fn register_once(
     client: &Client,
-    card: &ClassifierCard,
-    manifest: &Manifest,
+    (family, unnamed, manifest): (&str, &Value, &Manifest),
+    is_same: impl Fn(&AnyCard) -> bool,
+    store: impl AsyncFn() -> anyhow::Result<()>,
     json: bool,
-) -> anyhow::Result<Option<Registered>> {
-    for model in registry::all(client).await? {
-        let AnyCard::Classifier(other) = &model.card else { continue };
-        // The manifests' digests differ in any case, because each has a random seed.
-        let is_same = other.file == card.file
-            && other.trained == card.trained
-            && other.classifier == card.classifier;
-        if is_same
-            && model.status != "withdrawn"
-            && model.manifest(client, json).await?.records == manifest.records
-        {
+) -> anyhow::Result<Option<Registered<Value>>> {
+    // A concurrent registration of the same model takes one of these names, and the next attempt finds that model.
+    for (attempt, name) in registry::next_names(client, family).await?.into_iter().enumerate() {
+        for model in registry::all(client).await? {
+            // The manifests' digests differ in any case, because each has a random seed.
+            if is_same(&model.card)
+                && model.status != "withdrawn"
+                && model.manifest(client, json).await?.records == manifest.records
+            {
+                let (name, status) = (model.card.reference(), &model.status);
+                output::result(
+                    json,
+                    &model,
+                    format_args!("This model is already registered as {name} ({status})."),
+                );
+                return Ok(None);
+            }
+        }
+        if attempt == 0 {
+            store().await?;
+        }
+        let mut card = unnamed.clone();
+        card["reference"] = name.into();
+        if let Some(model) = registry::file_card(client, card).await? {
             return Ok(Some(model));
         }
     }
-    Ok(None)
+    Err(registry::names_taken(family))
 }
 
 /// Refuses unless each version is on the ledger and its record may still be used for training.
@@ -306,7 +334,7 @@ mod tests {
         assert_eq!(read(&[line("uy-dna"), line("br-rfb")]).unwrap()[0].owner, "br-rfb");
         let cause = |lines: &[String]| format!("{:#}", read(lines).unwrap_err());
         assert!(cause(&[]).contains("no records"));
-        assert!(cause(&[line("uy-dna"), line("uy-dna")]).contains("twice"));
+        assert!(cause(&[line("uy-dna"), line("uy-dna").replace(":1", ":2")]).contains("twice"));
         assert!(cause(&[line("uy-dna"), "{}".into()]).starts_with("line 2: missing field"));
     }
 }

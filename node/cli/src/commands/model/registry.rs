@@ -13,9 +13,7 @@ use precinto_analytics::{
 };
 use precinto_client::{
     Client, ClientError,
-    types::{
-        BatchMode, Fault, KeptRecord, ModelHealth, RecordFilter, RecordScope, TransactionAnswer,
-    },
+    types::{BatchMode, Fault, KeptRecord, ModelHealth, TransactionAnswer},
 };
 use precinto_protocol::{
     cbor,
@@ -51,7 +49,7 @@ const NAME_ATTEMPTS: u64 = 100;
 pub(crate) struct Registered<C = AnyCard> {
     /// Id of the model's record.
     pub(super) id: String,
-    /// `candidate`, `active`, `retired` or `withdrawn`.
+    /// `candidate`, `active`, `retired` or `withdrawn`; for an external model also `approved`.
     pub(super) status: String,
     pub(crate) card: C,
     #[serde(skip)]
@@ -108,11 +106,10 @@ impl Unregistered {
     /// Returns the model's card under a name.
     pub(super) fn card(&self, reference: String) -> anyhow::Result<Card> {
         let model = Model::read(&self.file)?;
-        let now = std::time::UNIX_EPOCH.elapsed()?;
         let of_evaluation = self.evaluation.iter().flat_map(Evaluation::warnings);
         let card = Card {
             reference,
-            trained: format!("{}Z", output::time(now.as_millis() as u64).replace(' ', "T")),
+            trained: now()?,
             engine: self.engine.clone(),
             feature_version: self.feature_version,
             parameters: Shape {
@@ -155,6 +152,12 @@ impl Unregistered {
         }
         Err(names_taken(family))
     }
+}
+
+/// Returns the present time as a card has it.
+pub(super) fn now() -> anyhow::Result<String> {
+    let now = std::time::UNIX_EPOCH.elapsed()?;
+    Ok(format!("{}Z", output::time(now.as_millis() as u64).replace(' ', "T")))
 }
 
 /// Describes a file as a card lists it.
@@ -210,7 +213,7 @@ pub(super) async fn file_card<C: Serialize>(
     }
     let faults = describe_faults(&filing.faults);
     let id = filing.id.with_context(|| {
-        format!("the node refused the model card: {faults}. The node must know the schema model/3, and a table schema-model must publish it")
+        format!("the node refused the model card: {faults}. The node must know the schema model/3, or model/5 for an external model, and a table schema-model must publish it")
     })?;
     filing.transaction.as_ref().map_or(Ok(()), tx::check_final)?;
     let (status, member) = (ModelStatus::Candidate.to_string(), client.status().await?.member);
@@ -226,6 +229,9 @@ pub(super) fn describe_faults(faults: &[Fault]) -> String {
 /// Returns the status in a version of a model's record.
 pub(super) fn status(record: &KeptRecord) -> String {
     let status = record.public.facts["status"].as_str().unwrap_or_default();
+    // Only an approval leaves a later version a candidate.
+    let is_approved = status == ModelStatus::Candidate.name() && record.version > 1;
+    let status = if is_approved { "approved" } else { status };
     if record.withdrawn.is_some() { "withdrawn" } else { status }.into()
 }
 
@@ -234,8 +240,7 @@ pub(super) async fn all(client: &Client) -> anyhow::Result<Vec<Registered>> {
     check_contract(client).await?;
     let (mut models, mut cursor) = (Vec::new(), None::<String>);
     loop {
-        let all = (&RecordFilter::default(), &RecordScope::default());
-        let page = client.find_records_with(MODEL, all, None, cursor.as_deref(), None).await?;
+        let page = client.models(cursor.as_deref()).await?;
         for record in page.records {
             let Some(document) = &record.record else { continue };
             let card = AnyCard::read(document.get());
@@ -359,6 +364,16 @@ pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
                 let members: BTreeSet<_> = classifier.sources.iter().map(|it| &it.member).collect();
                 ("classifier", format!("{} images", classifier.images()), members, classifier.auc())
             }
+            AnyCard::External(card) => {
+                let sources = &card.external.sources;
+                let records: u64 = sources.iter().map(|it| it.records).sum();
+                (
+                    "external",
+                    format!("{records} records"),
+                    sources.iter().map(|it| &it.member).collect(),
+                    None,
+                )
+            }
         };
         let current = health.iter().flat_map(|it| &it.warnings).map(|it| it.code.as_str());
         let mut warnings: Vec<&str> = current.collect();
@@ -425,6 +440,19 @@ pub(super) async fn activate(
             )),
         }
     }
+    Ok(())
+}
+
+pub(super) async fn approve(
+    client: &Client,
+    name: &str,
+    reason: Option<&str>,
+    json: bool,
+) -> anyhow::Result<()> {
+    let model = find(client, Some(name)).await?;
+    let done = client.approve_model(&model.id, reason, Some(WAIT)).received().await?;
+    conclude(&done, &format!("Model {name} is approved."), json)?;
+    health::report(health::of(client, &model).await?.as_ref());
     Ok(())
 }
 

@@ -13,7 +13,9 @@ use super::{
     data::Changes,
     federation, health,
     registry::{self, MODEL, Registered},
-    report, write_file,
+    report,
+    trace::{DataKind, RESULTS},
+    write_file,
 };
 use crate::{
     exit::Failure,
@@ -29,7 +31,7 @@ pub struct Show {
     /// Write a risk model's card as a self-contained HTML page with plots
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
-    /// Write the model file: a risk model's trees as XGBoost JSON, or a classifier's weights as safetensors
+    /// Write the model file: a risk model's trees as XGBoost JSON, a classifier's weights as safetensors, or an external model
     #[arg(long, value_name = "FILE")]
     model_file: Option<PathBuf>,
     /// Write a proof of the registration, which discloses the model's name, the digest of its file, and its federated run
@@ -74,8 +76,8 @@ struct StatusChange {
 impl Show {
     pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let model = registry::find(client, self.model.as_deref()).await?;
-        if self.report.is_some() && matches!(model.card, AnyCard::Classifier(_)) {
-            let message = "--report is for risk models, and this model is an image classifier";
+        if self.report.is_some() && !matches!(model.card, AnyCard::Risk(_)) {
+            let message = "--report is for built-in risk models, not for an image classifier or an external model";
             let hint = "leave out --report; --json prints the whole card";
             return Err(Failure::failed("invalid-model", message, hint).into());
         }
@@ -103,6 +105,7 @@ impl Show {
             match &model.card {
                 AnyCard::Risk(card) => card::print(card, &model.status),
                 AnyCard::Classifier(card) => classifier::print(card, &model.status),
+                AnyCard::External(card) => super::external::print(card, &model.status),
             }
             output::line(format_args!("\nRecord {}", model.id));
             output::table(&life.table());
@@ -160,9 +163,9 @@ impl Life {
             });
         }
         let records = model.manifest(client, json).await?.records;
-        let changes = match model.card {
-            AnyCard::Risk(_) => Some(Changes::of(client, &records, json).await?),
-            AnyCard::Classifier(_) => match UsableScans::read(client, json).await {
+        let changes = match DataKind::of(&model.card) {
+            RESULTS => Some(Changes::of(client, &records, json).await?),
+            _ => match UsableScans::read(client, json).await {
                 Ok(usable) => Some(usable.changes(&records)),
                 Err(error) if is_role_required(&error) => {
                     output::notice(format_args!(

@@ -2,6 +2,7 @@
 
 use std::{
     fs::{self, DirBuilder, File},
+    io::{BufRead, BufReader},
     os::unix::fs::DirBuilderExt,
     path::Path,
 };
@@ -35,6 +36,9 @@ const TABLE: &str = "features.csv";
 const WEIGHTS: &str = "weights.csv";
 const LINEAGE: &str = "table.json";
 const MANIFEST: &str = "manifest.cbor";
+
+/// The columns before the features.
+const KEYS: [&str; 6] = ["member", "record", "line", "day", "holdout", "label"];
 
 /// Largest lineage or manifest file, in bytes: some 30 million records.
 const MAX_BYTES: usize = 2 * 1024 * 1024 * 1024;
@@ -134,8 +138,7 @@ pub(super) async fn write(
 
 fn write_rows(rows: &[Row<'_>], path: &Path) -> anyhow::Result<()> {
     let (destination, out) = Destination::open(Some(path), is_xlsx(path))?;
-    let keys = ["member", "record", "line", "day", "holdout", "label"];
-    let headings = keys.into_iter().chain(FEATURES.map(|it| it.name));
+    let headings = KEYS.into_iter().chain(FEATURES.map(|it| it.name));
     let columns = headings.map(|it| (it, !matches!(it, "member" | "record" | "day")));
     let mut table = TableWriter::new(out, is_xlsx(path), columns)?;
     for row in rows {
@@ -151,6 +154,22 @@ fn write_rows(rows: &[Row<'_>], path: &Path) -> anyhow::Result<()> {
     }
     table.finish()?;
     destination.publish()
+}
+
+/// Returns the features of each row of a table that [`read`] has checked.
+pub(super) fn features(
+    directory: &Path,
+) -> anyhow::Result<impl Iterator<Item = anyhow::Result<Features>>> {
+    let parse = |line: std::io::Result<String>| {
+        let mut features = [f32::NAN; FEATURES.len()];
+        for (value, cell) in features.iter_mut().zip(line?.split(',').skip(KEYS.len())) {
+            if !cell.is_empty() {
+                *value = cell.parse()?;
+            }
+        }
+        Ok(features)
+    };
+    Ok(BufReader::new(File::open(directory.join(TABLE))?).lines().skip(1).map(parse))
 }
 
 /// Reads a table's lineage and manifest, and checks that its three files belong together.

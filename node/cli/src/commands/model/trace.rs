@@ -21,7 +21,7 @@ use super::{
 use crate::{exit::Failure, output, proof};
 
 /// The kind of record that a kind of model is trained on.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct DataKind {
     pub(crate) record_type: &'static str,
     pub(crate) contract: &'static str,
@@ -79,10 +79,7 @@ impl Trace {
                 format!("ask {owner} to trace the scan in its own registration of the model");
             return Err(Failure::failed("invalid-model", message, hint).into());
         }
-        let kind = match model.card {
-            AnyCard::Risk(_) => RESULTS,
-            AnyCard::Classifier(_) => SCANS,
-        };
+        let kind = DataKind::of(&model.card);
         let id = self.record_id(client, kind, owner).await?;
         let bundle = async |record_type, member, id: &str, fields: &str| {
             let of = ProofOf::Record { record_type, member, id, version: None, fields };
@@ -136,6 +133,14 @@ impl Trace {
 }
 
 impl DataKind {
+    pub(super) fn of(card: &AnyCard) -> DataKind {
+        match card {
+            AnyCard::Risk(_) => RESULTS,
+            AnyCard::External(card) if card.external.record_type == RESULTS.record_type => RESULTS,
+            AnyCard::Classifier(_) | AnyCard::External(_) => SCANS,
+        }
+    }
+
     /// States the outcome of a trace. `version` is the one that the model was trained on, if any.
     pub(crate) fn describe(
         self,

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use precinto_analytics::{
-    Consignment, FEATURE_VERSION, Feature, History, Input, Model, Observed, Period,
+    Candidate, Consignment, FEATURE_VERSION, Feature, History, Input, Model, Observed, Period,
     card::{Card, Warning},
     classifier::AnyCard,
     review,
@@ -97,8 +97,9 @@ impl ScoreArgs {
             let days = cases.iter().map(|it| it.day());
             let period = Period { from: days.clone().min(), until: days.max() };
             let results: Vec<_> = inputs.iter().map(|it| it.result.clone()).collect();
+            let model = Candidate::BuiltIn(Box::new(model), card.map(Box::new));
             let review =
-                review(&member, (&results, &references), &[(&model, card.as_ref())], period);
+                review(&member, (&results, &references), &[model], (period, data::today()?));
             notices = evaluate::summary(&review);
             warnings.extend(review.warnings);
         }
@@ -139,7 +140,7 @@ impl ScoreArgs {
         }
         let registered = registry::find(client, self.model.as_deref()).await?;
         let AnyCard::Risk(card) = &registered.card else {
-            let message = "this model is an image classifier: it cannot score declarations";
+            let message = "this model is an image classifier or an external model: it cannot score declarations";
             return Err(Failure::failed("invalid-model", message, "specify a risk model").into());
         };
         let model = Model::read(&registered.fetch(client, &card.file, json).await?)?;

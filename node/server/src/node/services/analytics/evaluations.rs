@@ -16,13 +16,13 @@ use tokio::{
     time::timeout,
 };
 
-use super::{models::Loaded, rates::Rates};
+use super::{models::Tested, rates::Rates};
 
 /// Most questions that are remembered, and most that wait. A waiting one holds its models.
 const MAX_KEPT: usize = 200;
 const MAX_WAITING: usize = 8;
 
-/// A verdict stands until this share of the results has changed, and after any change for at most [`STANDS_FOR`].
+/// A verdict stands until this share of the results has changed, and for at most [`STANDS_FOR`], because its cases age.
 const TOLERATED_CHANGES: f64 = 0.02;
 const STANDS_FOR: Duration = Duration::from_secs(24 * 3600);
 
@@ -36,7 +36,7 @@ const KEPT_FOR: Duration = Duration::from_secs(30);
 /// One or two models, and a period.
 #[derive(Clone)]
 pub(super) struct Question {
-    pub(super) models: Vec<Arc<Loaded>>,
+    pub(super) models: Vec<Tested>,
     pub(super) period: Period,
 }
 
@@ -44,7 +44,7 @@ type Key = (Vec<Hash>, Period);
 
 impl Question {
     fn key(&self) -> Key {
-        (self.models.iter().map(|it| it.commitment).collect(), self.period)
+        (self.models.iter().map(Tested::commitment).collect(), self.period)
     }
 }
 
@@ -118,10 +118,11 @@ impl Done {
             return self.at.elapsed() < KEPT_FOR.max(self.took);
         };
         let changes = now.changes.saturating_sub(stamp.changes);
-        let is_tolerated = need != Need::Figures
-            && self.at.elapsed() < STANDS_FOR
-            && changes as f64 <= TOLERATED_CHANGES * stamp.results as f64;
-        Arc::ptr_eq(&now.references, &stamp.references) && (changes == 0 || is_tolerated)
+        let is_tolerated =
+            need != Need::Figures && changes as f64 <= TOLERATED_CHANGES * stamp.results as f64;
+        self.at.elapsed() < STANDS_FOR
+            && Arc::ptr_eq(&now.references, &stamp.references)
+            && (changes == 0 || is_tolerated)
     }
 }
 

@@ -15,7 +15,7 @@ use super::{models::Models, rates::Rates};
 use crate::node::owner;
 
 /// Largest manifest that is read, in bytes: some four million records.
-const MAX_MANIFEST_BYTES: u64 = 256 << 20;
+pub(super) const MAX_MANIFEST_BYTES: u64 = 256 << 20;
 
 /// Most models in memory.
 const MAX_MODELS: usize = 200;
@@ -28,7 +28,7 @@ const RETRY_AFTER: Duration = Duration::from_secs(10);
 
 /// The records of one model.
 pub(super) struct Lineage {
-    trained_on: TrainedOn,
+    pub(super) trained_on: TrainedOn,
     /// The last comparison: [`Rates::added`] and [`Rates::removed`] at that time, and the uncovered records by owner.
     compared: Mutex<Option<([u64; 2], Vec<u64>)>>,
 }
@@ -63,7 +63,7 @@ impl Lineages {
         Lineages { models, cache: Mutex::default(), turn: Arc::default() }
     }
 
-    /// Returns the lineage of a risk model that is not withdrawn.
+    /// Returns the lineage of a model that is not withdrawn.
     pub(super) async fn of(self: &Arc<Self>, id: RecordId) -> Read {
         let (record, commitment) = self.models.locate(id, &id.to_string())?;
         if let Some(read) = self.cached(id) {
@@ -78,7 +78,7 @@ impl Lineages {
             let _turn = turn;
             let read = async {
                 let card = this.models.card(&record, &commitment)?;
-                let file = this.models.file(&record, &card.manifest, MAX_MANIFEST_BYTES).await?;
+                let file = this.models.file(&record, card.manifest(), MAX_MANIFEST_BYTES).await?;
                 let decode =
                     move || cbor::decode::<Manifest>(&file).map(|it| TrainedOn::new(&it.records));
                 let trained_on =

@@ -6,6 +6,7 @@
 
 mod answers;
 mod evaluations;
+mod external;
 mod lineage;
 mod models;
 mod rates;
@@ -21,17 +22,17 @@ use std::{
     time::{Duration, Instant},
 };
 
-use precinto_analytics::{Consignment, Observed, card::Warning};
+use precinto_analytics::{Consignment, HitRate, Observed, card::Warning, classifier::AnyCard};
 use precinto_api::{
-    AnalyticsPort, EvaluationQuery, ModelHealth, NodeError, PortFuture, ResultsPage, ResultsQuery,
-    ScoreRequest, Scores, codes,
+    AnalyticsPort, EvaluationQuery, HitRateRow, ModelHealth, NodeError, PortFuture, ResultsPage,
+    ResultsQuery, ScoreRequest, Scores, codes,
 };
 use precinto_exchange::IdKeys;
 use precinto_protocol::{hash::Hash, outcome::code::UNKNOWN_CONTRACT, records::RecordId};
 use precinto_records::{RecordType, read_declaration};
 use serde_json::Value;
 use tokio::{
-    sync::{OwnedRwLockReadGuard, Semaphore},
+    sync::{OwnedMutexGuard, OwnedRwLockReadGuard, Semaphore},
     time::{interval, timeout},
 };
 use zeroize::Zeroizing;
@@ -39,8 +40,8 @@ use zeroize::Zeroizing;
 pub(in crate::node) use self::rates::Rates;
 use self::{
     evaluations::{Evaluations, Stamp},
-    lineage::Lineages,
-    models::{Loaded, Models},
+    lineage::{Lineages, MAX_MANIFEST_BYTES},
+    models::{Models, Tested},
     tables::Tables,
 };
 use super::{
@@ -83,6 +84,8 @@ pub(in crate::node) struct Analytics {
     /// Whether the rates have been requested since the node started.
     has_rates: AtomicBool,
     turns: Arc<Semaphore>,
+    /// Held while an external model's manifest is checked, so that concurrent requests do not multiply the memory.
+    manifests: Arc<tokio::sync::Mutex<()>>,
 }
 
 impl Analytics {
@@ -103,6 +106,7 @@ impl Analytics {
             controls,
             has_rates: AtomicBool::default(),
             turns: Arc::new(Semaphore::new(CONCURRENT_REQUESTS)),
+            manifests: Arc::default(),
             exchange,
         });
         owner::spawn_task("rates", analytics.clone().follow());
@@ -194,6 +198,13 @@ impl Analytics {
         Ok(())
     }
 
+    async fn turn_of_manifests(&self) -> Result<OwnedMutexGuard<()>, NodeError> {
+        let busy = |_| {
+            NodeError::new(codes::OVERLOADED, "the node is checking another manifest").retryable()
+        };
+        timeout(WAIT, self.manifests.clone().lock_owned()).await.map_err(busy)
+    }
+
     /// Waits for something that the node loads after a start.
     async fn patiently<T>(
         &self,
@@ -204,23 +215,15 @@ impl Analytics {
         timeout(WAIT, loading).await.map_err(late)?
     }
 
-    async fn model(&self, keys: &IdKeys, name: Option<&str>) -> Result<Arc<Loaded>, NodeError> {
-        let loaded = match name {
-            Some(name) => {
-                let ledger = Notarized::newest(&self.exchange.ledger);
-                match ledger
-                    .and_then(|it| self.exchange.locate((&it, keys), RecordType::Model, name))
-                {
-                    Ok(located) => self.models.load(located.record.id, name).await,
-                    Err(error) => Err(error),
-                }
-            }
-            None => match active_model(&self.exchange) {
-                Ok(id) => self.models.load(id, &id.to_string()).await,
-                Err(error) => Err(error),
-            },
+    /// Returns the id of the model with a name, or of the active model, and its name for errors.
+    fn find(&self, keys: &IdKeys, name: Option<&str>) -> Result<(RecordId, String), NodeError> {
+        let found = match name {
+            Some(name) => Notarized::newest(&self.exchange.ledger)
+                .and_then(|it| self.exchange.locate((&it, keys), RecordType::Model, name))
+                .map(|it| (it.record.id, name.into())),
+            None => active_model(&self.exchange).map(|id| (id, id.to_string())),
         };
-        loaded.map_err(|error| match error.code.as_str() {
+        found.map_err(|error| match error.code.as_str() {
             UNKNOWN_CONTRACT => NodeError { hint: Some(WITHOUT_REGISTRY.into()), ..error },
             _ => error,
         })
@@ -229,7 +232,8 @@ impl Analytics {
     async fn score_all(&self, request: ScoreRequest) -> Result<Scores, NodeError> {
         self.exchange.check_caught_up().await?;
         let keys = self.exchange.id_keys().await?;
-        let loaded = self.model(&keys, request.model.as_deref()).await?;
+        let (id, name) = self.find(&keys, request.model.as_deref())?;
+        let loaded = self.models.load(id, &name).await?;
         let most = MAX_EXPLAINED_NODES / loaded.model.overall().nodes();
         if request.reasons > 0 && request.declarations.len() > most {
             let message = format!("this model can explain at most {most} declarations at a time");
@@ -326,12 +330,22 @@ impl AnalyticsPort for Analytics {
     fn health(&self, id: RecordId) -> PortFuture<'_, ModelHealth> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
+            let model = self.models.tested(id, &id.to_string()).await?;
+            if let Tested::External(it) = model.clone() {
+                let turn = self.turn_of_manifests().await?;
+                let manifest =
+                    self.models.file(&it.record, &it.card.manifest, MAX_MANIFEST_BYTES).await?;
+                let exchange = self.exchange.clone();
+                let check = move || (external::health(&exchange, &it.card, &manifest), turn).0;
+                let health = owner::blocking(check).await?;
+                let stamp = Stamp::of(&self.patiently(self.current_rates()).await?.0);
+                return Ok(answers::health(health, self.verdict(&model, &stamp).await));
+            }
             let (lineage, (rates, _)) = self
                 .patiently(async { Ok((self.lineages.of(id).await?, self.current_rates().await?)) })
                 .await?;
             let (stamp, health) =
                 owner::blocking(move || (Stamp::of(&rates), lineage.health(&rates))).await;
-            let model = self.models.load(id, &id.to_string()).await?;
             Ok(answers::health(health, self.verdict(&model, &stamp).await))
         })
     }
@@ -350,5 +364,47 @@ impl AnalyticsPort for Analytics {
 
     fn check_model(&self, id: RecordId) -> PortFuture<'_, ()> {
         Box::pin(async move { self.models.load(id, &id.to_string()).await.map(drop) })
+    }
+
+    fn check_external(&self, id: RecordId) -> PortFuture<'_, ()> {
+        Box::pin(async move {
+            let (record, commitment) = self.models.locate(id, &id.to_string())?;
+            let card = self.models.card(&record, &commitment)?;
+            if matches!(card, AnyCard::External(_)) {
+                return Ok(());
+            }
+            let message = format!("model {} is not an external model", card.reference());
+            let hint = Some(
+                "A supervisor activates a built-in risk model with `precinto model activate`."
+                    .into(),
+            );
+            Err(NodeError { hint, ..NodeError::new(codes::INVALID_MODEL, message) })
+        })
+    }
+
+    fn check_card(&self, card: String) -> PortFuture<'_, ()> {
+        Box::pin(async move {
+            // The schema refuses a card that cannot be read.
+            let Ok(AnyCard::External(card)) = AnyCard::read(&card) else { return Ok(()) };
+            self.exchange.check_caught_up().await?;
+            let turn = self.turn_of_manifests().await?;
+            let exchange = self.exchange.clone();
+            owner::blocking(move || (external::check(&exchange, &card), turn).0).await
+        })
+    }
+
+    fn hit_rates(&self, member: Option<String>) -> PortFuture<'_, (Vec<HitRateRow>, bool)> {
+        Box::pin(async move {
+            self.exchange.check_caught_up().await?;
+            self.begin_rates().await?;
+            let (controls, is_current) = self.controls.latest().await?;
+            let row = |(member, rate): (&str, &HitRate)| {
+                let HitRate { month, model, controls, findings, unlabelled } = rate.clone();
+                HitRateRow { member: member.into(), month, model, controls, findings, unlabelled }
+            };
+            let rates = controls.rates.history.hit_rates();
+            let rates = rates.filter(|it| member.as_deref().is_none_or(|id| id == it.0));
+            Ok((rates.map(row).collect(), is_current))
+        })
     }
 }

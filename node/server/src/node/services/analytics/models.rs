@@ -20,6 +20,7 @@ use precinto_protocol::{
 use precinto_records::RecordType;
 use tokio::sync::Mutex as Turn;
 
+use super::external::Registered;
 use crate::node::{
     owner,
     services::{exchange::Exchange, ledger_state::Notarized},
@@ -35,6 +36,30 @@ pub(super) struct Loaded {
     pub(super) record: RecordRef,
     pub(super) card: Card,
     pub(super) model: Model,
+}
+
+/// A model that the node can evaluate.
+#[derive(Clone)]
+pub(super) enum Tested {
+    BuiltIn(Arc<Loaded>),
+    External(Arc<Registered>),
+}
+
+impl Tested {
+    /// Returns the commitment of the model's card.
+    pub(super) fn commitment(&self) -> Hash {
+        match self {
+            Tested::BuiltIn(it) => it.commitment,
+            Tested::External(it) => it.commitment,
+        }
+    }
+
+    pub(super) fn name(&self) -> &str {
+        match self {
+            Tested::BuiltIn(it) => &it.card.reference,
+            Tested::External(it) => &it.card.reference,
+        }
+    }
 }
 
 pub(super) struct Models {
@@ -93,7 +118,26 @@ impl Models {
     }
 
     async fn read(&self, record: RecordRef, commitment: Hash) -> Result<Loaded, NodeError> {
-        let card = self.card(&record, &commitment)?;
+        let refuse = |name: &str, kind: &str, hint: &str| {
+            let message =
+                format!("model {name} is {kind}: it cannot score declarations or be activated");
+            Err(NodeError {
+                hint: Some(hint.into()),
+                ..NodeError::new(codes::INVALID_MODEL, message)
+            })
+        };
+        let card = match self.card(&record, &commitment)? {
+            AnyCard::Risk(card) => *card,
+            AnyCard::Classifier(card) => {
+                let hint = "Specify a risk model. A classifier needs no activation: download its \
+                            weights with `precinto model show NAME --model-file FILE`.";
+                return refuse(&card.reference, "an image classifier", hint);
+            }
+            AnyCard::External(card) => {
+                let hint = "Your own system runs an external model. A supervisor approves it with `precinto model approve`.";
+                return refuse(&card.reference, "an external model", hint);
+            }
+        };
         let version = card.feature_version;
         if version > FEATURE_VERSION {
             let problem = format!(
@@ -114,8 +158,8 @@ impl Models {
         Ok(Loaded { commitment, record, card, model })
     }
 
-    /// Returns the card of a risk model.
-    pub(super) fn card(&self, record: &RecordRef, commitment: &Hash) -> Result<Card, NodeError> {
+    /// Returns the card of a model.
+    pub(super) fn card(&self, record: &RecordRef, commitment: &Hash) -> Result<AnyCard, NodeError> {
         let entry = self.exchange.readable(commitment)?.ok_or_else(|| {
             if self.exchange.vault.is_lost(record, commitment) {
                 return invalid(
@@ -126,19 +170,28 @@ impl Models {
             let message = format!("the card of model {} has not reached this node", record.id);
             NodeError::new(codes::FILE_NOT_HERE, message).retryable()
         })?;
-        match AnyCard::read(&entry.text).map_err(|error| invalid(record, &error))? {
-            AnyCard::Risk(card) => Ok(*card),
-            AnyCard::Classifier(card) => {
-                let message = format!(
-                    "model {} is an image classifier: it cannot score declarations or be activated",
-                    card.reference
-                );
-                let hint = "Specify a risk model. A classifier needs no activation: download its \
-                            weights with `precinto model show NAME --model-file FILE`.";
-                let error = NodeError::new(codes::INVALID_MODEL, message);
-                Err(NodeError { hint: Some(hint.into()), ..error })
-            }
-        }
+        AnyCard::read(&entry.text).map_err(|error| invalid(record, &error))
+    }
+
+    /// Returns a built-in or an external model that is not withdrawn. Errors call it `name`.
+    pub(super) async fn tested(
+        self: &Arc<Self>,
+        id: RecordId,
+        name: &str,
+    ) -> Result<Tested, NodeError> {
+        let (record, commitment) = self.locate(id, name)?;
+        let AnyCard::External(card) = self.card(&record, &commitment)? else {
+            return self.load(id, name).await.map(Tested::BuiltIn);
+        };
+        let first = Notarized::newest(&self.exchange.ledger)?.numbered(&record, 1)?;
+        let registered_ms =
+            first.ok_or_else(|| invalid(&record, &"it has no first version"))?.0.recorded_ms;
+        Ok(Tested::External(Arc::new(Registered {
+            commitment,
+            record,
+            card: *card,
+            registered_ms,
+        })))
     }
 
     /// Returns a file that a card lists, if it has at most `most` bytes.

@@ -6,15 +6,17 @@ use std::{
 };
 
 use precinto_analytics::{
-    Assignment, MAX_MODEL_BYTES, Observed, Period, Score, Verdict, card::Warning,
+    Assignment, Described, External, MAX_MODEL_BYTES, Observed, Period, Score, Verdict,
+    card::Warning,
 };
 use precinto_api::{EvaluationQuery, ModelStanding, NodeError, codes};
+use precinto_protocol::aeo::Date;
 use serde_json::Value;
 
 use super::{
     Analytics, WAIT,
     evaluations::{Latest, Need, Outcome, Question, Stamp},
-    models::Loaded,
+    models::{Loaded, Tested},
 };
 use crate::{
     evaluating,
@@ -35,7 +37,7 @@ impl Analytics {
             let (started, mut stamp) = (Instant::now(), None);
             let outcome = self.run(&question, &mut stamp).await;
             if let Err(error) = &outcome {
-                tracing::warn!(model = question.models[0].card.reference, %error, "failed to evaluate a model");
+                tracing::warn!(model = question.models[0].name(), %error, "failed to evaluate a model");
             }
             self.evaluations.finish(&question, started, stamp, outcome);
         }
@@ -44,14 +46,16 @@ impl Analytics {
     async fn run(&self, question: &Question, stamp: &mut Option<Stamp>) -> Outcome {
         let mut models = Vec::new();
         for it in &question.models {
-            let file = self.models.file(&it.record, &it.card.file, MAX_MODEL_BYTES as u64).await?;
-            models.push((file, it.card.clone()));
+            models.push(self.describe(it).await?);
         }
         let (rates, tables) = self.current_rates().await?;
         *stamp = Some(Stamp::of(&rates));
         let (member, period) = (self.exchange.member.clone(), question.period);
-        let assign =
-            move || Assignment::new(&member, (&rates.history, &tables.tables), models, period);
+        let today =
+            Date::of_ms(std::time::UNIX_EPOCH.elapsed().map_or(0, |it| it.as_millis() as u64));
+        let assign = move || {
+            Assignment::new(&member, (&rates.history, &tables.tables), models, (period, today))
+        };
         let assignment = owner::blocking(assign).await;
         let review = match assignment.is_empty() {
             true => owner::blocking(move || assignment.run().map_err(|it| it.to_string())).await,
@@ -60,12 +64,36 @@ impl Analytics {
         review.map(Arc::new).map_err(|cause| NodeError::new(codes::INTERNAL, cause))
     }
 
+    /// Returns what a review needs of a model.
+    async fn describe(&self, model: &Tested) -> Result<(Vec<u8>, Described), NodeError> {
+        match model {
+            Tested::BuiltIn(it) => {
+                let file =
+                    self.models.file(&it.record, &it.card.file, MAX_MODEL_BYTES as u64).await?;
+                Ok((file, Described::BuiltIn(Box::new(it.card.clone()))))
+            }
+            Tested::External(it) => {
+                let lineage = self.lineages.of(it.record.id).await?;
+                let (rates, _) = self.current_rates().await?;
+                let unseen_from =
+                    owner::blocking(move || lineage.trained_on.unseen_from(&rates.history).0).await;
+                let external = External {
+                    name: model.name().into(),
+                    unseen_from,
+                    judged_from_ms: it.registered_ms,
+                };
+                Ok((Vec::new(), Described::External(external)))
+            }
+        }
+    }
+
     pub(super) async fn evaluation(&self, query: EvaluationQuery) -> Result<Value, NodeError> {
         self.exchange.check_caught_up().await?;
         let keys = self.exchange.id_keys().await?;
-        let mut models = vec![self.model(&keys, query.model.as_deref()).await?];
-        if let Some(name) = &query.against {
-            models.push(self.model(&keys, Some(name)).await?);
+        let mut models = Vec::new();
+        for name in [query.model.as_deref()].into_iter().chain(query.against.as_deref().map(Some)) {
+            let (id, name) = self.find(&keys, name)?;
+            models.push(self.models.tested(id, &name).await?);
         }
         let question = Question { models, period: Period { from: query.from, until: query.until } };
         let stamp = Stamp::of(&self.patiently(self.current_rates()).await?.0);
@@ -76,11 +104,12 @@ impl Analytics {
 
     /// Returns the latest verdict at once.
     pub(super) fn known_verdict(&self, model: &Arc<Loaded>, stamp: &Stamp) -> Judged {
+        let model = &Tested::BuiltIn(model.clone());
         judged(model, self.evaluations.latest(&since_training(model), Need::Background, stamp))
     }
 
     /// Waits a moment for a current verdict. A list of models would wait for each, so a queue ends the waiting.
-    pub(super) async fn verdict(&self, model: &Arc<Loaded>, stamp: &Stamp) -> Judged {
+    pub(super) async fn verdict(&self, model: &Tested, stamp: &Stamp) -> Judged {
         let patience = if self.evaluations.is_busy() { VERDICT_WAIT / 5 } else { VERDICT_WAIT };
         let question = since_training(model);
         judged(model, self.evaluations.awaited(&question, (Need::Verdict, stamp), patience).await)
@@ -114,15 +143,17 @@ impl Analytics {
     }
 }
 
-fn since_training(model: &Arc<Loaded>) -> Question {
+fn since_training(model: &Tested) -> Question {
     Question { models: vec![model.clone()], period: Period::default() }
 }
 
 /// The warnings of an outdated verdict hold until the next one.
-fn judged(model: &Loaded, Latest { outcome, is_current }: Latest) -> Judged {
+fn judged(model: &Tested, Latest { outcome, is_current }: Latest) -> Judged {
     let judgement = outcome.as_ref().and_then(|it| Some(&it.as_ref().ok()?.models[0].judgement));
     let mut warnings = judgement.map_or_else(Vec::new, |it| it.warnings.clone());
-    if judgement.is_none_or(|it| it.verdict == Verdict::TooFewCases) {
+    if let Tested::BuiltIn(model) = model
+        && judgement.is_none_or(|it| it.verdict == Verdict::TooFewCases)
+    {
         warnings.extend(model.card.evaluation.as_ref().and_then(|it| it.weakness()));
     }
     let (verdict, summary) = match (&outcome, judgement) {

@@ -2,9 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use precinto_analytics::{Hit, HitRate, HitRates};
 use precinto_api::{
-    CategoryCount, ChapterCount, ControlSummary, DelayCount, HitRateRow, OriginCount, SummaryRow,
+    CategoryCount, ChapterCount, ControlSummary, DelayCount, OriginCount, SummaryRow,
 };
 use precinto_protocol::{
     aeo::DAY_MS,
@@ -40,7 +39,7 @@ type Tally = (u64, u64);
 
 /// The counters of all members.
 #[derive(Default)]
-pub(in crate::node) struct Counters(BTreeMap<MemberId, (BTreeMap<Key, Tally>, HitRates)>);
+pub(in crate::node) struct Counters(BTreeMap<MemberId, BTreeMap<Key, Tally>>);
 
 impl Projection for Counters {
     const NAME: &str = "control-results";
@@ -48,34 +47,30 @@ impl Projection for Counters {
 
     type Read = Self::Item;
 
-    /// The counters that include the result, whether it has an irregularity, and its hit.
-    type Item = (Box<[Key]>, bool, Option<Box<Hit>>);
+    /// The counters that include the result, and whether it has an irregularity.
+    type Item = (Box<[Key]>, bool);
 
     fn read(version: &Version<Facts>, document: &Value) -> Self::Item {
-        let hit =
-            Hit::read(document, (&version.member, version.id), version.recorded_ms).map(Box::new);
-        let Facts::Control(facts) = &version.facts else { return (Box::default(), false, hit) };
+        let Facts::Control(facts) = &version.facts else { return (Box::default(), false) };
         let is_irregular = matches!(facts.finding, Finding::Minor | Finding::Discrepancy);
-        (keys(facts, document).into_iter().collect(), is_irregular, hit)
+        (keys(facts, document).into_iter().collect(), is_irregular)
     }
 
     fn include(
         &mut self,
         version: &Version<Facts>,
-        (keys, is_irregular, hit): Self::Item,
+        (keys, is_irregular): Self::Item,
     ) -> Self::Item {
-        let (counters, rates) = self.0.entry(version.member.clone()).or_default();
-        hit.iter().for_each(|it| rates.add(it));
+        let counters = self.0.entry(version.member.clone()).or_default();
         for key in &keys {
             let tally = counters.entry(*key).or_default();
             *tally = (tally.0 + 1, tally.1 + u64::from(is_irregular));
         }
-        (keys, is_irregular, hit)
+        (keys, is_irregular)
     }
 
-    fn exclude(&mut self, owner: &str, (keys, is_irregular, hit): Self::Item) {
-        let (counters, rates) = self.0.entry(owner.into()).or_default();
-        hit.iter().for_each(|it| rates.remove(it));
+    fn exclude(&mut self, owner: &str, (keys, is_irregular): Self::Item) {
+        let counters = self.0.entry(owner.into()).or_default();
         for key in keys {
             if let Some((count @ 2.., findings)) = counters.remove(&key) {
                 counters.insert(key, (count - 1, findings - u64::from(is_irregular)));
@@ -116,13 +111,7 @@ impl Counters {
         let delays = DELAYS.map(|days| DelayCount { days, count: 0 }).into();
         let mut summary = ControlSummary { delays, ..ControlSummary::default() };
         let mut totals: BTreeMap<Key, Tally> = BTreeMap::new();
-        for (member, (counters, rates)) in
-            self.0.iter().filter(|it| wanted.is_none_or(|id| id == it.0))
-        {
-            summary.hit_rates.extend(rates.rates().cloned().map(|rate| {
-                let HitRate { month, model, controls, findings, unlabelled } = rate;
-                HitRateRow { member: member.clone(), month, model, controls, findings, unlabelled }
-            }));
+        for (member, counters) in self.0.iter().filter(|it| wanted.is_none_or(|id| id == it.0)) {
             for (&key, &(count, findings)) in counters {
                 if let Key::Row(month, finding, random) = key {
                     let (month, member) = (month.to_string(), member.clone());

@@ -1,0 +1,60 @@
+/** External models: their list, and the sections of a card. */
+import type { ReactElement } from "react";
+import { useFormat, useText } from "../../text";
+import { Facts, Section } from "../../ui/layout";
+import { Member } from "../../ui/marks";
+import { type Column, Table } from "../../ui/tables";
+import type { ExternalCard, Model } from "./card";
+import { VerdictCell, WarningsCell } from "./Warnings";
+
+export const recordsOf = ({ external }: ExternalCard): number =>
+  external.sources.reduce((sum, it) => sum + it.records, 0);
+
+/** `identity` has the first columns of every list of models. */
+export function ExternalModels(props: { models: Model<ExternalCard>[]; identity: Column<Model>[] }): ReactElement {
+  const t = useText("analytics");
+  const format = useFormat();
+  return (
+    <Section title={t("externalModels")}>
+      <Table<Model<ExternalCard>>
+        label={t("externalModels")}
+        rows={props.models}
+        rowKey={(it) => it.id}
+        empty=""
+        columns={[
+          ...props.identity,
+          { title: t("engine"), text: (it) => it.card.engine },
+          { title: t("trainingRecords"), numeric: true, text: (it) => format.number(recordsOf(it.card)) },
+          { title: t("sinceTraining"), cell: (it) => <VerdictCell model={it} /> },
+          { title: t("warnings"), numeric: true, cell: (it) => <WarningsCell model={it} /> },
+        ]}
+      />
+    </Section>
+  );
+}
+
+export function ExternalSections({ of }: { of: ExternalCard["external"] }): ReactElement {
+  const t = useText("analytics");
+  const c = useText("common");
+  const format = useFormat();
+  return (
+    <>
+      {of.metrics.length > 0 && (
+        <Section title={t("teamFigures")}>
+          <Facts items={of.metrics.map((it) => [it.name, it.value])} />
+        </Section>
+      )}
+      <Section title={t("trainingData")}>
+        <Table
+          label={t("administrations")}
+          rows={of.sources}
+          empty=""
+          columns={[
+            { title: c("administration"), cell: (it) => <Member id={it.member} /> },
+            { title: t("trainingRecords"), numeric: true, text: (it) => format.number(it.records) },
+          ]}
+        />
+      </Section>
+    </>
+  );
+}

@@ -1,0 +1,97 @@
+//! The models that a review tests: built-in ones, which it runs, and external ones, whose scores the results have.
+
+use precinto_protocol::aeo::Date;
+use serde::{Deserialize, Serialize};
+
+use crate::{Model, ModelError, card::Card};
+
+/// A model that a team runs itself.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct External {
+    /// The name under which the results have the model's scores.
+    pub name: String,
+    /// The day after the newest control in the model's manifest, as days since 1970. Every case with a training record begins
+    /// before that day.
+    pub unseen_from: u32,
+    /// The verdict counts only the controls from this time on, Unix time in milliseconds.
+    pub judged_from_ms: u64,
+}
+
+/// What a review needs of a registered model, besides a built-in model's file.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub enum Described {
+    /// The card of a built-in model.
+    BuiltIn(Box<Card>),
+    /// An external model.
+    External(External),
+}
+
+/// A model under review.
+pub enum Candidate {
+    /// A built-in model, with its card if it has one.
+    BuiltIn(Box<Model>, Option<Box<Card>>),
+    /// An external model.
+    External(External),
+}
+
+/// Returns the day after the training data of a card.
+fn after(card: &Card) -> Date {
+    Date::parse(&card.data.until).map_or(Date(0), |it| Date(it.0 + 1))
+}
+
+impl Described {
+    /// Returns the model. `file` is ignored for an external one.
+    ///
+    /// # Errors
+    /// If a built-in model's file is invalid.
+    pub fn load(self, file: &[u8]) -> Result<Candidate, ModelError> {
+        Ok(match self {
+            Described::BuiltIn(card) => {
+                let model =
+                    Model::read(file)?.or_in(card.currency).or_of_version(card.feature_version);
+                Candidate::BuiltIn(Box::new(model), Some(card))
+            }
+            Described::External(it) => Candidate::External(it),
+        })
+    }
+
+    pub(crate) fn unseen_from(&self) -> Date {
+        match self {
+            Described::BuiltIn(card) => after(card),
+            Described::External(it) => Date(it.unseen_from),
+        }
+    }
+}
+
+impl Candidate {
+    /// Returns the model's name; empty for a file without a card.
+    pub(crate) fn name(&self) -> &str {
+        match self {
+            Candidate::BuiltIn(_, card) => card.as_ref().map_or("", |it| &it.reference),
+            Candidate::External(it) => &it.name,
+        }
+    }
+
+    pub(crate) fn card(&self) -> Option<&Card> {
+        if let Candidate::BuiltIn(_, card) = self { card.as_deref() } else { None }
+    }
+
+    pub(crate) fn model(&self) -> Option<&Model> {
+        if let Candidate::BuiltIn(model, _) = self { Some(model) } else { None }
+    }
+
+    pub(crate) fn external(&self) -> Option<&External> {
+        if let Candidate::External(it) = self { Some(it) } else { None }
+    }
+
+    /// Returns the day after the model's training data.
+    pub(crate) fn unseen_from(&self) -> Date {
+        let external = self.external().map(|it| Date(it.unseen_from));
+        external.or(self.card().map(after)).unwrap_or(Date(0))
+    }
+
+    /// Returns the model that the card tested, and the first day of that test.
+    pub(crate) fn holdout(&self) -> Option<&(Box<Model>, Date)> {
+        self.model()?.holdout.as_ref()
+    }
+}

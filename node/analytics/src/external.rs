@@ -1,0 +1,67 @@
+//! The card of an external model: a file that a team trained and runs itself, and that the node never parses.
+//!
+//! `schemas/records/model/5.json` is the schema.
+
+use precinto_protocol::proof::trace::TrainingRecord;
+use serde::{Deserialize, Serialize};
+
+use crate::card::{File, Warning};
+
+/// Description of one external model.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ExternalCard {
+    /// Name of the model, such as `lgbm/1`.
+    pub reference: String,
+    /// Time of the registration, RFC 3339.
+    pub trained: String,
+    /// Software that trained the model.
+    pub engine: String,
+    /// The model, in any format.
+    pub file: File,
+    /// The training manifest.
+    pub manifest: File,
+    /// Root of the manifest's tree.
+    pub manifest_root: String,
+    /// The training data, and the team's own figures.
+    pub external: Origin,
+    /// Warnings for the approver.
+    pub warnings: Vec<Warning>,
+}
+
+/// The training data of an external model, and the team's own figures.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Origin {
+    /// Type of the training records: `control-result` or `reference-data`.
+    pub record_type: String,
+    /// The manifest's records by owner.
+    pub sources: Vec<Owned>,
+    /// The team's figures, which nobody has verified.
+    pub metrics: Vec<Metric>,
+}
+
+/// The training records of one member.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Owned {
+    /// The member.
+    pub member: String,
+    /// Number of records.
+    pub records: u64,
+}
+
+/// A figure that the team states.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Metric {
+    /// What was measured.
+    pub name: String,
+    /// The result.
+    pub value: String,
+}
+
+impl Owned {
+    /// Counts records that are sorted by owner.
+    pub fn count(records: &[TrainingRecord]) -> Vec<Owned> {
+        let owned =
+            |it: &[TrainingRecord]| Owned { member: it[0].owner.clone(), records: it.len() as u64 };
+        records.chunk_by(|a, b| a.owner == b.owner).map(owned).collect()
+    }
+}

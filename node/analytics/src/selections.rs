@@ -1,0 +1,96 @@
+//! Judges a model in use by the hit rate of its own selections, against that of random controls.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    Candidate, Verdict,
+    evaluation::Case,
+    label::Selection,
+    threat::OVERALL,
+    verdict::{MAX_AGE_DAYS, RECENT_DAYS, Scored, age},
+};
+
+/// The ratio of the hit rates that a model is taken to promise is that on its card, within these bounds.
+const LIFTS: (f64, f64) = (2.0, 4.0);
+
+/// Cases of each kind below which the interval of the ratio is unreliable.
+const MIN_CASES: u64 = 20;
+
+/// The budget at which the card's ratio is taken, in percent.
+const BUDGET: u8 = 10;
+
+/// The outcomes of a model's newest selections, and of random controls.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Selections {
+    /// The selections are those of this many days.
+    pub days: u32,
+    /// Cases that the model selected.
+    pub selected: u64,
+    /// Those with a finding.
+    pub hits: u64,
+    /// Random controls.
+    pub controls: u64,
+    /// Those with a finding.
+    pub findings: u64,
+}
+
+impl Selections {
+    /// Returns the verdict of the hit rates; `None` if their ratio may be 1 as well as that which the model promised.
+    pub(crate) fn judge(cases: &[Scored<'_>], model: &Candidate) -> Option<(Verdict, Selections)> {
+        let count = |days: u32, selection: &Selection| {
+            let is_in = |it: &&Case<'_>| {
+                age(it, cases) < days && it.result.is_some_and(|it| it.selection == *selection)
+            };
+            let taken = cases.iter().map(|it| it.0).filter(is_in);
+            taken.fold((0, 0), |(all, found), it| (all + 1, found + u64::from(it.labels[OVERALL])))
+        };
+        let card = model.card().and_then(|it| it.evaluation.as_ref());
+        let recall = card.and_then(|it| it.metrics(true).or(it.metrics(false))?.at(BUDGET));
+        let promised = recall.map_or(0.0, |it| it.recall.low.0 * 100.0 / f64::from(BUDGET));
+        let own = Selection::Model(model.name().into());
+        let compare = |days: u32, (controls, findings): (u64, u64)| {
+            let (selected, hits) = count(days, &own);
+            let selections = Selections { days, selected, hits, controls, findings };
+            match selections.interval()? {
+                (low, _) if low > 1.0 => Some((Verdict::Works, selections)),
+                (_, high) if high < promised.clamp(LIFTS.0, LIFTS.1) => {
+                    Some((Verdict::NotBetterThanRandom, selections))
+                }
+                _ => None,
+            }
+        };
+        let random = count(MAX_AGE_DAYS, &Selection::Random);
+        // The random controls of the card are too old to show that the model works.
+        let by_card = || {
+            let tested = card?.random.as_ref()?;
+            compare(RECENT_DAYS, (tested.cases, tested.findings))
+                .filter(|it| it.0 != Verdict::Works)
+        };
+        compare(RECENT_DAYS, random).or_else(|| compare(MAX_AGE_DAYS, random)).or_else(by_card)
+    }
+
+    /// Returns the 95 % interval of the ratio of the hit rates, by its logarithm, with a half added to each count.
+    fn interval(&self) -> Option<(f64, f64)> {
+        let [selected, hits, controls, findings] =
+            [self.selected, self.hits, self.controls, self.findings].map(|it| it as f64 + 0.5);
+        let ratio = (hits / selected) / (findings / controls);
+        let error = (1.0 / hits - 1.0 / selected + 1.0 / findings - 1.0 / controls).sqrt();
+        let factor = (1.96 * error).exp();
+        (self.selected.min(self.controls) >= MIN_CASES).then_some((ratio / factor, ratio * factor))
+    }
+}
+
+impl fmt::Display for Selections {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Selections { days, selected, hits, controls, findings } = *self;
+        let percent = |part: u64, whole: u64| 100.0 * part as f64 / whole as f64;
+        write!(
+            f,
+            "its {selected} selections of the newest {days} days have a hit rate of {:.1} %, and {controls} random controls {:.1} %",
+            percent(hits, selected),
+            percent(findings, controls)
+        )
+    }
+}

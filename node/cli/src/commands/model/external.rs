@@ -1,0 +1,151 @@
+//! External models: their registration, and their cards in words. The node checks the right to train on each record.
+
+use std::{fs::File, io::Cursor, path::PathBuf};
+
+use anyhow::{Context, ensure};
+use clap::Args;
+use precinto_analytics::{
+    card::{self, Warning},
+    classifier::AnyCard,
+    external::{ExternalCard, Metric, Origin, Owned},
+};
+use precinto_client::Client;
+use precinto_protocol::{cbor, proof::trace::Manifest};
+use precinto_server::keyfile;
+
+use super::{
+    register::{TRAINING_SET, read_records, register_once},
+    registry,
+    trace::{RESULTS, SCANS},
+};
+use crate::{
+    commands::record::{digest, upload},
+    exit::Failure,
+    input,
+    output::{self, Table, plain},
+};
+
+/// Size limit of the list of records: about four million.
+const MAX_RECORDS_BYTES: usize = 1 << 30;
+
+/// Options of `model register --external`.
+#[derive(Debug, Args)]
+#[command(next_help_heading = "External models")]
+#[group(requires_all = ["external", "records", "engine"])]
+pub(super) struct Options {
+    /// Register this file, in any format, as a model that your own system runs; the node never parses it
+    #[arg(long, value_name = "FILE", required = false)]
+    external: PathBuf,
+    /// All records that the model has seen: JSON Lines with member, id, version and commitment, or a training set's manifest.jsonl
+    #[arg(long, value_name = "FILE", required = false)]
+    records: PathBuf,
+    /// Software and format of the model, such as "LightGBM 4.7"
+    #[arg(long, value_name = "TEXT", required = false)]
+    engine: String,
+    /// Type of the records [default: reference-data for a training set, otherwise control-result]
+    #[arg(long, value_name = "TYPE", value_parser = [RESULTS.record_type, SCANS.record_type])]
+    trained_on: Option<String>,
+    /// A figure of your own for the card, which marks it as unverified; may be repeated
+    #[arg(long, value_name = "NAME=VALUE", value_parser = metric)]
+    metric: Vec<Metric>,
+}
+
+fn metric(text: &str) -> Result<Metric, &'static str> {
+    let (name, value) = text.rsplit_once('=').ok_or("write a name, an equals sign and a value")?;
+    Ok(Metric { name: name.trim().into(), value: value.trim().into() })
+}
+
+impl Options {
+    pub(super) async fn register(
+        self,
+        client: &Client,
+        family: &str,
+        json: bool,
+    ) -> anyhow::Result<()> {
+        let invalid = |path: &PathBuf, cause: &dyn std::fmt::Display| {
+            let message = plain(&format!("{}: {cause:#}", path.display()));
+            Failure::failed(
+                "invalid-model",
+                message,
+                "docs/using/OWN-MODELS.md describes the files",
+            )
+        };
+        let listed = input::whole(&self.records, MAX_RECORDS_BYTES)?;
+        let records = read_records(&listed).map_err(|it| invalid(&self.records, &it))?;
+        let header = listed.split(|it| *it == b'\n').next().unwrap_or_default();
+        let usual =
+            if String::from_utf8_lossy(header).contains(TRAINING_SET) { SCANS } else { RESULTS };
+        let manifest = Manifest { seed: keyfile::random(), records };
+        let root = manifest
+            .root()
+            .ok_or_else(|| invalid(&self.records, &"the name of a member is not valid"))?;
+        let open = || {
+            File::open(&self.external)
+                .with_context(|| format!("cannot read {}", self.external.display()))
+        };
+        let (sha256, bytes) = digest(&mut open()?).map_err(|it| invalid(&self.external, &it))?;
+        ensure!(bytes > 0, invalid(&self.external, &"the file is empty"));
+        let encoded = cbor::encode(&manifest);
+        let unverified = "The node has not run this model. The list of its training records and any figures on this card are the team's statement.";
+        let card = ExternalCard {
+            reference: String::new(),
+            trained: registry::now()?,
+            engine: self.engine.clone(),
+            file: card::File {
+                sha256: sha256.to_hex(),
+                bytes,
+                media_type: "application/octet-stream".into(),
+            },
+            manifest: registry::listed(&encoded, "application/cbor"),
+            manifest_root: root.to_hex(),
+            external: Origin {
+                record_type: self.trained_on.clone().unwrap_or(usual.record_type.into()),
+                sources: Owned::count(&manifest.records),
+                metrics: self.metric.clone(),
+            },
+            warnings: vec![Warning::new("unverified-model", unverified)],
+        };
+        registry::check_can_register(client).await?;
+        let is_same = |other: &AnyCard| matches!(other, AnyCard::External(it) if it.file == card.file && it.reference.starts_with(&format!("{family}/")));
+        let store = async || {
+            upload(&mut open()?, client, json).await?;
+            upload(&mut Cursor::new(&encoded), client, json).await.map(drop)
+        };
+        let unnamed = serde_json::to_value(&card)?;
+        let Some(model) =
+            register_once(client, (family, &unnamed, &manifest), is_same, store, json).await?
+        else {
+            return Ok(());
+        };
+        if json {
+            output::json(&model);
+        } else {
+            let card: ExternalCard = serde_json::from_value(model.card)?;
+            print(&card, &model.status);
+            output::line(format_args!(
+                "\nA supervisor approves it with: precinto model approve {}",
+                card.reference
+            ));
+        }
+        Ok(())
+    }
+}
+
+/// Prints a card.
+pub(super) fn print(card: &ExternalCard, status: &str) {
+    let Origin { record_type, sources, metrics } = &card.external;
+    output::line(format_args!(
+        "Model {} ({status})\nExternal model ({}), trained on records of type {record_type}.\nFile: {} bytes, SHA-256 {}\n",
+        card.reference,
+        plain(&card.engine),
+        card.file.bytes,
+        card.file.sha256
+    ));
+    let mut table = Table::new(["MEMBER", "RECORDS"]);
+    sources.iter().for_each(|it| table.row([it.member.clone(), it.records.to_string()]));
+    output::table(&table);
+    for Metric { name, value } in metrics {
+        output::line(format_args!("{}: {} (unverified)", plain(name), plain(value)));
+    }
+    super::card::print_warnings(&card.warnings);
+}

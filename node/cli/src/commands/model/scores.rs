@@ -1,0 +1,163 @@
+//! `precinto model evaluate --scores`: the test of an external model whose scores are in a file. Nothing is stored.
+
+use std::{collections::BTreeMap, path::Path};
+
+use anyhow::ensure;
+use precinto_analytics::{
+    Described, External, Input, Period, Review, card::Warning, classifier::AnyCard, review,
+};
+use precinto_client::{Client, types::ResultsQuery};
+use precinto_tabular::{Error, Head, Options, Row, fold};
+
+use super::{
+    data,
+    registry::{self, Registered},
+};
+use crate::{exit::Failure, reading};
+
+const COLUMNS: [&str; 2] = ["reference", "score"];
+
+/// Tests `model` with the scores of a file, and `against` on the same cases.
+pub(super) async fn evaluate(
+    client: &Client,
+    file: &Path,
+    (model, against): (&str, Option<&str>),
+    period: Period,
+    json: bool,
+) -> anyhow::Result<Review> {
+    let mut scores = read(file)?;
+    let mut models = vec![registry::find(client, Some(model)).await?];
+    let hint = "a file of scores is for an external model, and --against for another model";
+    let is_fit = matches!(models[0].card, AnyCard::External(_)) && against != Some(model);
+    ensure!(
+        is_fit,
+        Failure::failed("invalid-model", format!("cannot test {model} with --scores"), hint)
+    );
+    if against.is_some() {
+        models.push(registry::find(client, against).await?);
+    }
+    let member = client.status().await?.member;
+    let listed = scores.len();
+    let mut inputs =
+        data::read_with(client, ResultsQuery::default(), None, json, |owner, document, result| {
+            let reference = document["reference"].as_str().filter(|_| owner == member);
+            result.set_score(model, reference.and_then(|it| scores.remove(it)));
+        })
+        .await?;
+    let unknown = scores.keys().next().map(|first| {
+        format!("{} of the {listed} references in {} name none of your control results; the first is {first:?}", scores.len(), file.display())
+    });
+    if let Some(message) = unknown.as_ref().filter(|_| scores.len() == listed) {
+        let hint = "write the references as they are on record, with their leading zeros";
+        return Err(Failure::failed("unknown-record", message, hint).into());
+    }
+    let mut candidates = Vec::new();
+    for it in &models {
+        let (file, described) =
+            describe(client, it, it.card.reference() == model, &inputs, json).await?;
+        candidates.push(described.load(&file)?);
+    }
+    inputs.retain(|it| !it.findings_only);
+    let references = data::references(client, &inputs, &[]).await?;
+    let results: Vec<_> = inputs.into_iter().map(|it| it.result).collect();
+    let mut review =
+        review(&member, (&results, &references), &candidates, (period, data::today()?));
+    review.warnings.extend(unknown.map(|it| Warning::new("unknown-references", it + ".")));
+    Ok(review)
+}
+
+/// Returns what a review needs of a model. The verdict on scores from a file counts all controls.
+async fn describe(
+    client: &Client,
+    model: &Registered,
+    is_from_file: bool,
+    inputs: &[Input],
+    json: bool,
+) -> anyhow::Result<(Vec<u8>, Described)> {
+    let name = model.card.reference().to_owned();
+    match &model.card {
+        AnyCard::Risk(card) => {
+            Ok((model.fetch(client, &card.file, json).await?, Described::BuiltIn(card.clone())))
+        }
+        AnyCard::External(_) => {
+            let records = model.manifest(client, json).await?.records;
+            let is_listed = |input: &&Input| {
+                records
+                    .binary_search_by_key(&(&input.record.owner, input.record.id), |it| {
+                        (&it.owner, it.id)
+                    })
+                    .is_ok()
+            };
+            let days =
+                inputs.iter().filter(is_listed).map(|it| it.result.consignment().day().0 + 1);
+            let judged_from_ms = match is_from_file {
+                true => 0,
+                false => {
+                    client.record_version(registry::MODEL, &model.id, None, 1).await?.recorded_ms
+                }
+            };
+            let external = External { name, unseen_from: days.max().unwrap_or(0), judged_from_ms };
+            Ok((Vec::new(), Described::External(external)))
+        }
+        AnyCard::Classifier(_) => {
+            let message =
+                format!("model {name} is an image classifier: it has no scores of controls");
+            Err(Failure::failed("invalid-model", message, "specify a risk model").into())
+        }
+    }
+}
+
+/// Reads a table with the columns `reference` and `score`.
+fn read(file: &Path) -> anyhow::Result<BTreeMap<String, f64>> {
+    let mut scores = BTreeMap::new();
+    let start = |head: Head| {
+        let at = |name: &str| {
+            let found = Vec::from_iter(
+                (0..head.headings.len()).filter(|at| fold(&head.headings[*at]) == name),
+            );
+            let [only] = found[..] else {
+                let message = format!("the table must have one column {name:?}");
+                return Err(Error::new(
+                    "bad-columns",
+                    message,
+                    "write the columns reference and score",
+                ));
+            };
+            Ok(only)
+        };
+        Ok([at(COLUMNS[0])?, at(COLUMNS[1])?])
+    };
+    let add = |columns: &mut [usize; 2], row: Row| {
+        let bad = |message: String, hint: &str| Error::new("bad-rows", message, hint).at(row.line);
+        if let Some(problem) = &row.problem {
+            return Err(bad(problem.clone(), "write one cell for each column"));
+        }
+        let [reference, text] = columns.map(|at| row.cells[at].text());
+        let score = text.parse().ok().filter(|it| (0.0..=1.0).contains(it));
+        let score = score.ok_or_else(|| {
+            bad(
+                format!("{text:?} is not a score"),
+                "write a number from 0 to 1, with a decimal point",
+            )
+        })?;
+        match scores.insert(reference.to_owned(), score) {
+            Some(other) if other != score => Err(bad(
+                format!("{reference:?} has two scores"),
+                "write one for each control result, such as the highest",
+            )),
+            _ => Ok(()),
+        }
+    };
+    let is_known = |heading: &str| COLUMNS.contains(&&*fold(heading));
+    precinto_tabular::read(reading::open(file)?, &Options::default(), is_known, start, add)
+        .map_err(|it| reading::failure(file, it))?;
+    ensure!(
+        !scores.is_empty(),
+        Failure::failed(
+            "bad-rows",
+            format!("{} has no scores", file.display()),
+            "add a row for each control result"
+        )
+    );
+    Ok(scores)
+}

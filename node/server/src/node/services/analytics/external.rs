@@ -1,0 +1,133 @@
+//! External models: the right to train on each record of a manifest. The node never parses such a model's file.
+
+use precinto_analytics::{
+    Health,
+    card::Warning,
+    external::{ExternalCard, Owned},
+};
+use precinto_api::{NodeError, codes};
+use precinto_protocol::{
+    agreements::{Purpose, RecordRef},
+    cbor,
+    hash::Hash,
+    proof::trace::{Manifest, TrainingRecord},
+};
+use precinto_records::RecordType;
+
+use super::lineage::MAX_MANIFEST_BYTES;
+use crate::node::{
+    port::internal,
+    services::exchange::{Agreed, Exchange},
+};
+
+/// A registered external model.
+pub(super) struct Registered {
+    /// Commitment of the model's card.
+    pub(super) commitment: Hash,
+    pub(super) record: RecordRef,
+    pub(super) card: ExternalCard,
+    /// Ledger time of the registration, Unix time in milliseconds.
+    pub(super) registered_ms: u64,
+}
+
+/// Returns the records on which the member may not train now, each with the cause.
+fn unusable(
+    exchange: &Exchange,
+    card: &ExternalCard,
+    records: Vec<TrainingRecord>,
+) -> Result<Vec<(TrainingRecord, &'static str)>, NodeError> {
+    let record_type: RecordType = card.external.record_type.parse().map_err(|it| invalid(&it))?;
+    let agreed = Agreed::newest(&exchange.ledger, &exchange.member)?;
+    let cause = |it: &TrainingRecord| {
+        let record = RecordRef { owner: it.owner.clone(), record_type, id: it.id };
+        let Some(newest) = agreed.ledger.version(&record)? else {
+            return Ok(Some("is not on the ledger"));
+        };
+        let used = match newest.number == it.version {
+            true => Some(newest.commitment),
+            false => agreed.ledger.numbered(&record, it.version)?.map(|it| it.0.commitment),
+        };
+        Ok::<_, NodeError>(if used != Some(it.commitment) {
+            Some("has no such version and commitment on the ledger")
+        } else if newest.withdrawn.is_some() {
+            Some("was withdrawn")
+        } else {
+            let basis =
+                exchange.basis(&agreed, (record_type, &newest), Some(Purpose::RiskModels))?;
+            basis.is_none().then_some("is not shared for risk-model-training")
+        })
+    };
+    let mut unusable = Vec::new();
+    for record in records {
+        unusable.extend(cause(&record)?.map(|it| (record, it)));
+    }
+    Ok(unusable)
+}
+
+/// Refuses a card unless its uploaded manifest fits it, and lists only records on which the member may train.
+pub(super) fn check(exchange: &Exchange, card: &ExternalCard) -> Result<(), NodeError> {
+    let digest: Hash = card.manifest.sha256.parse().map_err(|it| invalid(&it))?;
+    let mut file = Vec::new();
+    for index in 0.. {
+        let Some(chunk) =
+            exchange.vault.chunk(&digest, index).map_err(|it| internal(&it.into()))?
+        else {
+            break;
+        };
+        file.extend(chunk);
+        if file.len() as u64 > MAX_MANIFEST_BYTES {
+            return Err(invalid(&format_args!("the manifest exceeds {MAX_MANIFEST_BYTES} bytes")));
+        }
+    }
+    let manifest: Manifest = cbor::decode(&file)
+        .map_err(|_| invalid(&"the manifest is not uploaded, or is malformed"))?;
+    if manifest.root().is_none_or(|it| it.to_hex() != card.manifest_root)
+        || Owned::count(&manifest.records) != card.external.sources
+    {
+        return Err(invalid(&"the manifest does not match the card"));
+    }
+    let all = manifest.records.len();
+    let unusable = unusable(exchange, card, manifest.records)?;
+    let Some((first, cause)) = unusable.first() else { return Ok(()) };
+    let problem = format!(
+        "{} of its {all} records may not be used for training; the first, {} {} of {}, {cause}",
+        unusable.len(),
+        card.external.record_type,
+        first.id,
+        first.owner
+    );
+    let hint = "Check the type of the records. Export again for the purpose risk-model-training, and train on that export.";
+    Err(NodeError { hint: Some(hint.into()), ..invalid(&problem) })
+}
+
+/// Compares a registered model's manifest with the records on which the member may train now.
+pub(super) fn health(
+    exchange: &Exchange,
+    card: &ExternalCard,
+    manifest: &[u8],
+) -> Result<Health, NodeError> {
+    let Manifest { records, .. } = cbor::decode(manifest).map_err(|it| internal(&it.into()))?;
+    let all = records.len() as u64;
+    let unusable = unusable(exchange, card, records)?;
+    let warning = unusable.first().map(|(first, cause)| {
+        let message = format!(
+            "{} of the model's {all} training records are withdrawn, erased or no longer covered by an agreement. The \
+             first, {} of {}, {cause}. Train the model again without them.",
+            unusable.len(),
+            first.id,
+            first.owner
+        );
+        Warning::new("uncovered-data", message)
+    });
+    let uncovered = unusable.len() as u64;
+    Ok(Health {
+        records: all,
+        uncovered,
+        new_members: Vec::new(),
+        warnings: Vec::from_iter(warning),
+    })
+}
+
+fn invalid(problem: &dyn std::fmt::Display) -> NodeError {
+    NodeError::new(codes::INVALID_MODEL, format!("the external model is refused: {problem}"))
+}
