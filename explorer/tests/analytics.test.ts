@@ -219,7 +219,7 @@ story("a risk model is trained, compared, activated, used and retired", async ({
       const absent = { threats: undefined, calibration: undefined, currency: undefined, warnings: [weak] };
       return { ...it, record: { ...it.record, ...absent, feature_version: 1, evaluation } };
     }
-    await alter(other, /records\/model$/, (it) => ({ ...it, records: it.records.map(age) }));
+    await alter(other, /records\/model(\?.*)?$/, (it) => ({ ...it, records: it.records.map(age) }));
     await alter(other, /records\/model\/\w+$/, age);
     await other.goto("/analytics");
     await see(other, "Todos los controles tienen el mismo resultado");
@@ -416,7 +416,7 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     // A colleague's first model arrives while the dialog is open.
     await press(chile, "Train a model");
     const { records } = await (await page.request.get("/v1/records/model")).json();
-    await alter(chile, /records\/model$/, (it) => ({ ...it, records }));
+    await alter(chile, /records\/model(\?.*)?$/, (it) => ({ ...it, records }));
     const { job } = await (await page.request.get("/v1/analytics/training")).json();
     await alter(chile, /analytics\/training$/, () => ({ job }));
     await see(chile, "No model is active.");

@@ -61,6 +61,7 @@ async function preview(page: Page, ...references: string[]): Promise<void> {
   await page.goto("/controls/import");
   await page.locator("input[type=file]").first().setInputFiles({ name: "results.csv", mimeType: "text/csv", buffer });
   // The draft proposes the code KGM, and this story needs the unit as it is written.
+  await page.getByText("Other columns of the file").click();
   await press(page, /^Edit the conversion: .*Unit$/);
   await page.getByLabel("Read as 1").fill("kg");
   await press(page, "Apply");

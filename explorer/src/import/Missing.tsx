@@ -18,19 +18,20 @@ export function Missing({ of, onConfirm }: { of: Absence; onConfirm: (count: num
   const [t, c, i] = [useText("importStatuses"), useText("common"), useText("import")];
   const rows = of.authorizations.filter((it) => it.standing !== "suspended");
   const counts = { count: rows.length, all: of.in_force };
+  const suspends = rows.some((it) => it.request);
   return (
     rows.length > 0 && (
       <Section title={t("missing")}>
         <Note tone="suspended">
           <p>
             {t("lacks", counts)}{" "}
-            {of.problem ? t.code("problem", of.problem.code) : t(rows[0]?.request ? "willSuspend" : "stay")}
+            {of.problem ? t.code("problem", of.problem.code) : t(suspends ? "willSuspend" : "stay")}
           </p>
           {of.problem?.code === "truncated-list" && (
             <Button onClick={() => onConfirm(rows.length)}>{t("isComplete", counts)}</Button>
           )}
         </Note>
-        <details open={rows.length <= FEW || Boolean(rows[0]?.request)}>
+        <details open={rows.length <= FEW || suspends}>
           <summary>{t("showMissing")}</summary>
           <Table
             label={t("missing")}

@@ -139,6 +139,7 @@ function useTrust(
     const names = genesis && readNames(genesis);
     cause = "cause.names";
     const proven = proofs.flatMap((it) => provenMembers(verify(it, trust)));
+    if (proofs.length > 0 && proven.length === 0) throw new Refused("trust", "the file lists no members");
     members = [...(names?.founders ?? []), ...proven];
     const ids = [...new Set(signers.map((it) => it.member))].sort();
     show(trustState, (w) => {

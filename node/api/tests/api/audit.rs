@@ -44,6 +44,7 @@ const NOT_RECORDS: &[&str] = &[
     "/v1/ledger/genesis",
     "/v1/ledger/modules/0808080808080808080808080808080808080808080808080808080808080808",
     "/v1/members",
+    "/v1/members/proof",
     "/v1/nodes",
     "/v1/problems",
     "/v1/proposals",

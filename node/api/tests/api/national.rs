@@ -298,6 +298,15 @@ async fn nothing_is_suspended_for_a_file_that_may_be_incomplete() {
 }
 
 #[tokio::test]
+async fn a_number_that_the_list_has_only_with_other_zeros_is_reported_but_not_suspended() {
+    let (api, mut rows) = granted(4, "2029-03-31").await;
+    rows[3]["number"] = "N-003".into();
+    let answer = suspend_missing(&api, &rows, json!({})).await;
+    assert_eq!(answer["authorizations"][0]["number"], "N-3", "{answer}");
+    assert_eq!(reason(&api, 3, day("2026-07-01")).await, "due");
+}
+
+#[tokio::test]
 async fn a_partners_list_is_not_taken_for_the_members_own() {
     let (api, rows) = granted(1, "2029-03-31").await;
     api.post(&format!("{PATH}/plan"), json!({ "rows": rows, "sender": "BR" }))

@@ -76,14 +76,16 @@ impl Missing {
             }
         }
         absent.retain(|it| unlisted.contains_key(it.0.authorization.number.as_str()));
-        // A spreadsheet may have dropped the zeros of a number. Its row is then in conflict, but not absent.
+        // A spreadsheet may have dropped the zeros of a number. Only a person can tell, so it is not suspended.
         let unpadded: BTreeSet<_> = unknown.into_iter().map(without_zeros).collect();
-        absent.retain(|it| !unpadded.contains(&without_zeros(&it.0.authorization.number)));
+        let is_due = |it: &StandingAuthorization| {
+            counts(it) && !unpadded.contains(&without_zeros(&it.authorization.number))
+        };
         absent.sort_by_key(|it| &it.0.authorization.number);
-        let due = absent.iter().filter(|it| counts(it.0)).count();
+        let due = absent.iter().filter(|it| is_due(it.0)).count();
         let refusal = list.suspend.filter(|_| due > 0).and_then(|_| list.refusal(due, in_force));
         let suspension = |(it, follows): (&StandingAuthorization, usize)| {
-            let request = list.suspend.filter(|_| counts(it) && refusal.is_none()).map(|reason| {
+            let request = list.suspend.filter(|_| is_due(it) && refusal.is_none()).map(|reason| {
                 json!({
                     "action": Action::Suspend.name(),
                     "number": it.authorization.number,

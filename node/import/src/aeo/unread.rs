@@ -115,7 +115,7 @@ fn is_only(list: &Phrases, words: impl Iterator<Item = String>) -> bool {
 }
 
 pub(super) fn status_error(heading: &str, problem: &str) -> Error {
-    let hint = "write all statuses in one column named status, or ignore the column";
+    let hint = "assign one column with all statuses to the field status; without it, every row counts as valid, also if you ignore this column";
     Error::new("bad-columns", format!("the column {heading:?} {problem}"), hint)
         .with(Remedy::new("ignore", &[heading]))
 }

@@ -286,6 +286,12 @@ async fn import_table(
         }
     }
     report.print_names(talk);
+    if talk && report.rows < all {
+        output::notice(format_args!(
+            "Skipped {} of {all} rows, which are invalid",
+            all - report.rows
+        ));
+    }
     Ok(report)
 }
 
