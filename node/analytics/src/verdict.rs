@@ -228,11 +228,19 @@ impl Judgement {
             (random.metrics.is_some(), random.findings) >= (all.metrics.is_some(), all.findings);
         let recent = if random.metrics.is_some() || is_better { random } else { all };
         let Some(metrics) = &recent.metrics else {
+            let cause = match model.external() {
+                Some(_) if cases.iter().all(|it| it.1.is_none()) => {
+                    "No control that counts has a score of this model.".into()
+                }
+                Some(_) => {
+                    format!("Findings that count, with or without a score: {}.", recent.findings)
+                }
+                None => format!("Findings so far: {}.", recent.findings),
+            };
             let summary = format!(
                 "There are too few cases to tell whether the model still works. That needs {FEW_TEST_FINDINGS} findings \
                  and some clean results, nearly all with a score, among recent controls that no model has filtered; or a clear \
-                 difference between the hit rates of its selections and of random controls. Findings so far: {}.",
-                recent.findings
+                 difference between the hit rates of its selections and of random controls. {cause}"
             );
             return Judgement {
                 verdict: Verdict::TooFewCases,
@@ -325,5 +333,7 @@ fn weakness(metrics: &Metrics, count: u64, cases: &str) -> Option<Warning> {
 
 fn is_clearly_below(now: Estimate, then: Estimate) -> bool {
     let error = |it: Estimate| (it.high.0 - it.low.0) / (2.0 * 1.96);
-    then.value.0 - now.value.0 >= MIN_LOSS.max(STANDARD_ERRORS * error(now).hypot(error(then)))
+    // Not `hypot`, which would need glibc 2.35.
+    let error = (error(now).powi(2) + error(then).powi(2)).sqrt();
+    then.value.0 - now.value.0 >= MIN_LOSS.max(STANDARD_ERRORS * error)
 }

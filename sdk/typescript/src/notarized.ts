@@ -104,6 +104,8 @@ function readVersion(reader: Reader, readFacts: (reader: Reader) => Facts): Reco
   const recordedMs = reader.u64();
   const withdrawn = reader.optional(9, fields, () => reader.oneOf(REASONS));
   reader.optional(10, fields, () => reader.bytes(16)); // pseudonym of who approved it
+  // Only an approval or a withdrawal leaves a later version of a model a candidate.
+  if (facts["status"] === "candidate" && number > 1 && !withdrawn) facts["status"] = "approved";
   return { member, id, number, commitment, schema, facts, recordedMs, withdrawn };
 }
 

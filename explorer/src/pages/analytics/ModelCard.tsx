@@ -213,7 +213,7 @@ function History({ versions, card }: { versions: Version[]; card?: Card }): Reac
               (person(approved_by) ?? <Hash value={approved_by} />),
           },
           {
-            title: t("activationReason"),
+            title: t(card?.external ? "approvalReason" : "activationReason"),
             cell: (it) =>
               it.reason_unreadable ? <i>{t("reasonUnreadable")}</i> : <span className={css.words}>{it.reason}</span>,
           },

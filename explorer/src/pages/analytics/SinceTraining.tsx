@@ -50,7 +50,10 @@ function Results({ review, card }: { review: Review; card: TestedCard }): ReactE
             })
           : t("noLaterCases", { from: format.day(review.from) })}{" "}
         {selections && t("selections", selections)}{" "}
-        {!selections && cases > 0 && t("recent", { cases, findings, random, from: format.day(recent.from) })}{" "}
+        {!selections &&
+          review.until &&
+          cases > 0 &&
+          t("recent", { cases, findings, random, from: format.day(recent.from) })}{" "}
         {metrics &&
           t("recentFigures", {
             ...{ auc: decimal(metrics.auc.value), chance: decimal(0.5) },

@@ -157,7 +157,7 @@ export const aucOf = ({ results, federation }: Classifier, method: string, label
       it.method === method && it.label === label && it.owner === (federation ? "own" : "all") && it.nature === "all",
   )?.auc;
 
-/** `registered` is a candidate on the ledger: an image classifier, which awaits no activation. So is `approved`. */
+/** `registered` is a candidate on the ledger: an image classifier, which awaits no activation. */
 export type ModelStatus = "candidate" | "registered" | "approved" | "active" | "retired" | "withdrawn";
 
 export const TONES: Record<ModelStatus, Tone> = {
@@ -185,7 +185,6 @@ export const usable = (models: Model[]): Model<RiskCard>[] =>
 
 export function statusOf(version: Schemas["RecordAnswer"], card: Card | undefined): ModelStatus {
   const status = version.withdrawn ? "withdrawn" : (version.public.facts as { status: ModelStatus }).status;
-  if (status === "candidate" && version.version > 1) return "approved";
   return status === "candidate" && card?.classifier ? "registered" : status;
 }
 

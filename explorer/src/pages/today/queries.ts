@@ -18,7 +18,7 @@ export const AEO_PROPOSALS = {
 export const hasEnded = ({ valid_until }: { valid_until?: string | null }): boolean =>
   Boolean(valid_until && valid_until < isoDay());
 
-/** An image classifier is never activated, and only its card tells it from a risk model. A later version is approved. */
+/** An image classifier is never activated, and only its card tells it from a risk model. */
 export async function candidateModels(member: string): Promise<Schemas["RecordAnswer"][]> {
   const models = await allPages(async (cursor) => {
     const params = { path: { type: "model" }, query: { member, cursor, external: true } };
@@ -26,12 +26,8 @@ export async function candidateModels(member: string): Promise<Schemas["RecordAn
     return { rows: page.records, next: page.next };
   });
   return models.filter(
-    ({ withdrawn, version, record, public: { facts } }) =>
-      !withdrawn &&
-      version === 1 &&
-      !("classifier" in (record ?? {})) &&
-      "status" in facts &&
-      facts.status === "candidate",
+    ({ withdrawn, record, public: { facts } }) =>
+      !withdrawn && !("classifier" in (record ?? {})) && "status" in facts && facts.status === "candidate",
   );
 }
 

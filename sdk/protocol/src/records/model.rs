@@ -11,7 +11,7 @@
 
 use minicbor::{Decode, Encode};
 
-use super::RecordId;
+use super::{RecordId, Version};
 use crate::names::named;
 
 /// Name of the contract.
@@ -30,6 +30,16 @@ named! {
         Active = 1, "active";
         /// Withdrawn from use, or replaced by another model.
         Retired = 2, "retired";
+    }
+}
+
+impl ModelStatus {
+    /// Returns the name of this status in a version. A later version that is still a candidate is `approved`: only an
+    /// approval or a withdrawal writes one.
+    #[doc(hidden)]
+    pub fn name_in<F>(self, version: &Version<F>) -> &'static str {
+        let is_later = version.number > 1 && version.withdrawn.is_none();
+        if self == ModelStatus::Candidate && is_later { "approved" } else { self.name() }
     }
 }
 

@@ -139,7 +139,11 @@ async fn a_classifier_is_registered_shown_and_traced() {
         &network,
         &["model", "trace", "guns/1", reference, "--member", "br-rfb", "--proof", &inside],
     );
-    assert!(text(&network, &["verify", &inside, "--check"]).starts_with("IN THE SET: version 1"));
+    let proven = text(&network, &["verify", &inside, "--check"]);
+    assert!(
+        proven.starts_with("IN THE SET: version 1") && proven.contains(" approved"),
+        "{proven}"
+    );
 
     let chief = network.node(1).client("supervisor");
     chief.change_agreement("pool", "suspend", Some(WAIT)).await.unwrap();

@@ -66,8 +66,8 @@ pub(crate) async fn activate(
 
 /// Approves an external model. The active model stays.
 ///
-/// Requires the role `supervisor`. The caller must not be the model's author. The new version of the model's record is a
-/// `candidate` with `approved_by`. An earlier module of the contract `models` gives `contract-outdated`.
+/// Requires the role `supervisor`. The caller must not be the model's author. The new version of the model's record is
+/// `approved`. An earlier module of the contract `models` gives `contract-outdated`.
 #[utoipa::path(
     post, path = "/v1/records/model/{id}/approve", operation_id = "approve_model", tag = "analytics",
     request_body = Option<ModelActivationForm>,

@@ -161,14 +161,14 @@ pub(crate) enum FactsAnswer {
     },
     /// Facts of a risk model.
     Model {
-        /// Status of the model: `candidate`, `active` or `retired`.
+        /// Status of the model: `candidate`, `active` or `retired`; for an external model also `approved`.
         status: &'static str,
     },
 }
 
-impl From<Facts> for FactsAnswer {
-    fn from(facts: Facts) -> FactsAnswer {
-        match facts {
+impl FactsAnswer {
+    fn of(version: &Version<Facts>) -> FactsAnswer {
+        match &version.facts {
             Facts::Control(facts) => FactsAnswer::Control {
                 month: facts.month.to_string(),
                 finding: facts.finding.name(),
@@ -183,9 +183,9 @@ impl From<Facts> for FactsAnswer {
                 annotation: facts.annotation.name(),
                 licence: facts.licence.name(),
             },
-            Facts::Details(facts) => FactsAnswer::Details { number: facts.number },
+            Facts::Details(facts) => FactsAnswer::Details { number: facts.number.clone() },
             Facts::Document(facts) => FactsAnswer::Kind { kind: facts.kind.name() },
-            Facts::Model(facts) => FactsAnswer::Model { status: facts.status.name() },
+            Facts::Model(facts) => FactsAnswer::Model { status: facts.status.name_in(version) },
             Facts::Table(facts) => FactsAnswer::Kind { kind: facts.kind.name() },
         }
     }
@@ -217,7 +217,8 @@ impl TryFrom<KeptRecord> for RecordAnswer {
     type Error = ApiError;
 
     fn try_from(kept: KeptRecord) -> Result<RecordAnswer, ApiError> {
-        let Version { member, id, number, commitment, schema, tags, facts, .. } = kept.version;
+        let facts = FactsAnswer::of(&kept.version);
+        let Version { member, id, number, commitment, schema, tags, .. } = kept.version;
         let delay = kept.document.as_ref().and_then(|it| Delay::of(it, kept.version.recorded_ms));
         let record = kept.document.map(RawValue::from_string).transpose();
         let record = record.map_err(|error| {
@@ -240,7 +241,7 @@ impl TryFrom<KeptRecord> for RecordAnswer {
                 tags: tags.iter().map(Hash::to_hex).collect(),
                 endorsed_by: kept.version.endorsed_by,
                 approved_by: kept.version.approved_by.map(hex::encode),
-                facts: facts.into(),
+                facts,
             },
             delay: delay.map(DelayAnswer::from),
             record,

@@ -106,7 +106,7 @@ impl Options {
             warnings: vec![Warning::new("unverified-model", unverified)],
         };
         registry::check_can_register(client).await?;
-        let is_same = |other: &AnyCard| matches!(other, AnyCard::External(it) if it.file == card.file && it.reference.starts_with(&format!("{family}/")));
+        let is_same = |other: &AnyCard| matches!(other, AnyCard::External(it) if (&it.file, &it.engine, &it.external) == (&card.file, &card.engine, &card.external) && it.reference.starts_with(&format!("{family}/")));
         let store = async || {
             upload(&mut open()?, client, json).await?;
             upload(&mut Cursor::new(&encoded), client, json).await.map(drop)

@@ -229,9 +229,6 @@ pub(super) fn describe_faults(faults: &[Fault]) -> String {
 /// Returns the status in a version of a model's record.
 pub(super) fn status(record: &KeptRecord) -> String {
     let status = record.public.facts["status"].as_str().unwrap_or_default();
-    // Only an approval leaves a later version a candidate.
-    let is_approved = status == ModelStatus::Candidate.name() && record.version > 1;
-    let status = if is_approved { "approved" } else { status };
     if record.withdrawn.is_some() { "withdrawn" } else { status }.into()
 }
 
@@ -278,7 +275,7 @@ pub(crate) async fn find(client: &Client, name: Option<&str>) -> anyhow::Result<
         }
         Some(name) => Failure::failed(
             "unknown-model",
-            format!("model {name:?} not found"),
+            format!("model {name:?} not found: it was never registered, or was erased"),
             suggest::hint(name, &known),
         ),
         None => {

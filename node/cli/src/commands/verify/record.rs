@@ -79,7 +79,7 @@ pub(super) fn versions(listing: &Listing, contract: &str) -> Option<Vec<ShownVer
             |value: &[u8]| Some(version(cbor::decode(value).ok()?, document_facts))
         }
         table::CONTRACT => |value: &[u8]| Some(version(cbor::decode(value).ok()?, table_facts)),
-        model::CONTRACT => |value: &[u8]| Some(version(cbor::decode(value).ok()?, model_facts)),
+        model::CONTRACT => |value: &[u8]| Some(model_version(cbor::decode(value).ok()?)),
         _ => return None,
     };
     let in_contract = |value| Some(ShownVersion { contract: contract.into(), ..shown(value)? });
@@ -139,8 +139,9 @@ fn table_facts(it: &TableFacts) -> Facts {
     BTreeMap::from([("kind", it.kind.to_string())])
 }
 
-fn model_facts(it: &ModelFacts) -> Facts {
-    BTreeMap::from([("status", it.status.to_string())])
+fn model_version(it: Version<ModelFacts>) -> ShownVersion {
+    let facts = BTreeMap::from([("status", it.facts.status.name_in(&it).into())]);
+    ShownVersion { facts, ..version(it, |_| Facts::new()) }
 }
 
 fn names(categories: &[Category]) -> String {
