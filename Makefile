@@ -23,7 +23,7 @@ build: ## build everything that the tests need
 run: ## build the node and run the development network until Ctrl-C (RELEASE=1 for speed trials)
 	@scripts/run.sh
 
-package: ## build the Debian package, the archive and the Python wheel into dist/ (BINARY=path skips the build)
+package: ## build the Debian package, the archive, the Python wheel and the list of dependencies into dist/ (BINARY=path skips the build)
 	@scripts/package.sh
 
 deployment-test: ## test the package and the archive in dist/ on containers, following docs/operating/DEPLOYMENT.md (needs root)

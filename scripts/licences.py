@@ -28,15 +28,12 @@ COMMON_LICENCE = re.compile(r"/usr/share/common-licenses/[\w.+-]*\w")
 LIBRARIES_PREFACE = """\
 Shared libraries in lib/precinto
 
-Each library is an unmodified file of the package that is named below. Where a library offers a choice
-between the GPL and another licence, as RocksDB and Zstandard do, Precinto uses it under the other licence.
+Each library is a file of the package that is named below. RocksDB's file is modified: it asks for an older
+symbol version of libstdc++. Where a library offers a choice between the GPL and another licence, as RocksDB
+and Zstandard do, Precinto uses it under the other licence.
 
-libstdc++ and libgcc_s are under the GNU GPL, version 3, with the GCC Runtime Library Exception. The
-complete source code of each library, with its build scripts, is the source package that is named below.
+The complete source code of each library, with its build scripts, is the source package that is named below.
 It is available at no charge at the stated address, or with: apt-get source NAME=VERSION
-
-If you distribute this archive, or an image that contains it, you must keep the source code of these two
-libraries available to the recipients, and say where it is next to the download (GPL version 3, section 6).
 """
 # The permanent archive of each distribution's source packages.
 SOURCE_ARCHIVES = {
@@ -113,18 +110,22 @@ def texts(package: Package, standard: Path) -> Iterator[tuple[str, str]]:
         yield f"standard text; authors: {package.authors or 'not stated'}", file.read_text("utf-8").strip()
 
 
-def main(output: Path) -> None:
-    """Writes the texts, each once, to the directory."""
-    rust = Path(run("rustc --print sysroot")) / "share/doc/rust"
-    packages = {
+def third_party() -> set[Package]:
+    """Returns the packages whose code or data is in the binary."""
+    return {
         *crates(ROOT, "--package precinto", run("rustc --print host-tuple")),
         *crates(ROOT / "contracts", "--workspace", "wasm32-unknown-unknown"),
         Package("data Unicode CLDR v48", "Unicode-3.0", "Unicode, Inc.", ROOT / "node/import/data/cldr"),
         *npm_packages(ROOT / "explorer"),
         *npm_packages(ROOT / "sdk/typescript"),
     }
+
+
+def main(output: Path) -> None:
+    """Writes the texts, each once, to the directory."""
+    rust = Path(run("rustc --print sysroot")) / "share/doc/rust"
     users: dict[str, set[str]] = defaultdict(set)
-    for package in sorted(packages):
+    for package in sorted(third_party()):
         for origin, text in texts(package, rust / "licenses"):
             users[text].add(f"{package.name} ({package.licence}): {origin}")
     lines = [

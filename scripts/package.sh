@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Builds the Debian package, the relocatable archive, the Python wheel and their SHA256SUMS.
+# Builds the Debian package, the relocatable archive, the Python wheel, the list of dependencies and their SHA256SUMS.
 #
-#   package.sh [deb] [archive] [wheel]    only the named files
+#   package.sh [deb] [archive] [wheel] [sbom]    only the named files
 #
 #   BINARY=path              package this binary instead of building a release
 #   DIST=directory           where the files go; default: dist
@@ -16,9 +16,9 @@ binary="${BINARY:+$(realpath -e "$BINARY")}"
 dist="${DIST:+$(realpath -m "$DIST")}"
 cd "$(dirname "$0")/.."
 dist="${dist:-$PWD/dist}"
-[ $# -gt 0 ] || set -- deb archive wheel
+[ $# -gt 0 ] || set -- deb archive wheel sbom
 for format in "$@"; do
-  [[ $format =~ ^(deb|archive|wheel)$ ]] || fail "unknown format $format; expected one of: deb, archive, wheel"
+  [[ $format =~ ^(deb|archive|wheel|sbom)$ ]] || fail "unknown format $format; expected one of: deb, archive, wheel, sbom"
 done
 scripts/setup.sh package
 # shellcheck source=scripts/env.sh
@@ -121,6 +121,9 @@ owner() {
   echo "${found%%: *}"
 }
 
+# Whether a Debian package has the C or C++ runtime, which the archive takes from the system.
+is_runtime() { [[ ${1%:*} =~ ^(libc6|libgcc-s1|libstdc\+\+6)$ ]]; }
+
 # Prints the newest glibc version whose symbols the ELF files need.
 least_glibc() {
   # Packed relocations have a version name without a number; they need glibc 2.36.
@@ -136,15 +139,18 @@ build_archive() {
   mkdir -p "$root/lib/precinto" "$root/lib/systemd/system"
   while read -r library; do
     package="$(owner "$library")"
-    [ "${package%:*}" != libc6 ] || continue
+    ! is_runtime "$package" || continue
     install -m 644 -t "$root/lib/precinto" "$library"
     packages+=("${library##*/}=$package")
   done < <(loaded_libraries "$binary")
-  # Unlike RUNPATH, RPATH also applies to the libraries' own dependencies, so the libraries remain unmodified.
+  for library in "$root"/lib/precinto/*; do
+    python3 -B scripts/older_libstdcxx.py "$library"
+  done
+  # Unlike RUNPATH, RPATH also applies to the libraries' own dependencies.
   # shellcheck disable=SC2016 # The dynamic loader expands $ORIGIN.
   patchelf --force-rpath --set-rpath '$ORIGIN/../lib/precinto' "$root/bin/precinto"
   while read -r library; do
-    [[ $library == "$root"/* || $(owner "$library") == libc6:* ]] || fail "the archive's binary loads the system's $library"
+    [[ $library == "$root"/* ]] || is_runtime "$(owner "$library")" || fail "the archive's binary loads the system's $library"
   done < <(loaded_libraries "$root/bin/precinto")
   python3 -B scripts/licences.py --libraries "$root/share/precinto/licences" "${packages[@]}"
   install -m 644 LICENSE "$root/share/precinto/licences/precinto.txt"
@@ -166,6 +172,15 @@ build_wheel() {
   (cd sdk/python && PYTHONDONTWRITEBYTECODE=1 "$venv/bin/python" -m hatchling build --target wheel --directory "$work/dist" >/dev/null)
 }
 
+build_sbom() {
+  local library package packages=()
+  while read -r library; do
+    package="$(owner "$library")"
+    is_runtime "$package" || packages+=("$package")
+  done < <(loaded_libraries "$binary")
+  python3 -B scripts/sbom.py "$version" "${packages[@]}" >"$work/dist/precinto-$version.cdx.json"
+}
+
 collect_common
 for format in "$@"; do
   "build_$format"
@@ -174,7 +189,7 @@ done
 
 # Only the new version remains, so that `apt install ./dist/precinto_*.deb` names one file.
 mkdir -p "$dist"
-rm -f "$dist"/precinto_*.deb "$dist"/precinto-*.{tar.gz,whl}
+rm -f "$dist"/precinto_*.deb "$dist"/precinto-*.{tar.gz,whl,cdx.json}
 mv "$work"/dist/* "$dist"
 echo "package: created in $dist:"
 cat "$dist/SHA256SUMS"

@@ -15,6 +15,7 @@ from machine import Machine, create_bridge, eventually
 
 PREFIX = "/srv/aduana año 2/pre cinto"
 GLIBC = {"libc.so.6", "libm.so.6", "libpthread.so.0", "libdl.so.2", "librt.so.1"}
+RUNTIME = GLIBC | {"libgcc_s.so.1", "libstdc++.so.6"}
 MANUAL = "share/doc/precinto/docs/operating/DEPLOYMENT.md"
 CERTIFIED, IMPORTED = "211003420017", "214033020011"
 TABLE = f"""scheme,identifier,number,types,roles,valid_from,valid_until,consent,publish
@@ -31,11 +32,11 @@ def check_contents(machine: Machine) -> None:
     assert "rocksdb" not in machine.shell("ldconfig --print-cache")
     loaded = dict(re.findall(r"(\S+) => (.*) \(0x", machine.shell(f"ldd '{PREFIX}/bin/precinto'")))
     bundled = {name for name, path in loaded.items() if path.startswith(PREFIX)}
-    assert bundled == loaded.keys() - GLIBC == {it.name for it in (prefix / "lib/precinto").iterdir()}, loaded
+    assert bundled == loaded.keys() - RUNTIME == {it.name for it in (prefix / "lib/precinto").iterdir()}, loaded
 
     licences = (prefix / "share/precinto/licences/shared-libraries.txt").read_text()
     assert set(re.findall(r"^(\S+): package \S+ \d\S*\n  source: ", licences, re.M)) == bundled
-    assert "GCC RUNTIME LIBRARY EXCEPTION" in licences and "Version 3, 29 June 2007" in licences
+    assert "Apache License" in licences
     assert b"Exit codes" in gzip.decompress((prefix / "share/man/man1/precinto.1.gz").read_bytes())
     (needed,) = re.findall(r"glibc \d+\.\d+ or newer", (prefix / "share/doc/precinto/INSTALL").read_text())
     assert needed in (prefix / MANUAL).read_text(), f"the manual does not state {needed}"

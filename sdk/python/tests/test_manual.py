@@ -56,7 +56,7 @@ def first_run(tmp_path_factory):
 )
 def test_the_commands_of_a_page(first_run, tmp_path, page, shows_output, least):
     # The test starts the network itself.
-    skipped = ("make ", "#", "precinto network run --samples")
+    skipped = ("make ", "#", "sudo apt install ./precinto_*.deb && precinto network run --samples")
     steps = [it for it in commands((ROOT / page).read_text()) if not it[0].startswith(skipped)]
     assert len(steps) >= least
     shutil.copytree(first_run, tmp_path / "network", symlinks=True)
