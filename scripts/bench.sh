@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the benchmarks on this machine, with the release profile. Each step writes its own file. A later run skips the steps
+# Runs the benchmarks on this machine, with the packages' profile, `dist`. Each step writes its own file. A later run skips the steps
 # whose files are of the same build and machine, so it continues after a failure or an interruption.
 #
 #   bench.sh         renews docs/assurance/BENCHMARKS.md and the README's figures
@@ -21,11 +21,11 @@ scripts/setup.sh chaos bench python
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
 
-scripts/build.sh --release --bin precinto --bin precinto-load --bin precinto-news --bin precinto-bench-report
-[ "$suite" = long ] || cargo bench --workspace --bench '*' --no-run
+scripts/build.sh --profile dist --bin precinto --bin precinto-load --bin precinto-news --bin precinto-bench-report
+[ "$suite" = long ] || cargo bench --profile dist --workspace --bench '*' --no-run
 python="$(scripts/python.sh --venv | tail -n 1)/bin/python"
 
-bin="$CARGO_TARGET_DIR/release"
+bin="$CARGO_TARGET_DIR/dist"
 results="$CARGO_TARGET_DIR/bench/$suite"
 # Networks belong on a disk; /tmp may be memory.
 export TMPDIR="$CARGO_TARGET_DIR/bench/tmp" CRITERION_HOME="$results/criterion"
@@ -37,7 +37,7 @@ load() { "$bin/precinto-load" "${@:1:$#-1}" --out "${!#}"; }
 single_steps() {
   rm -rf "$CRITERION_HOME"
   # The report uses only the median, so criterion's confidence intervals need few resamples.
-  cargo bench --workspace --bench '*' -- --noplot --nresamples 2000 "${@:1:$#-1}" && load machine "${!#}"
+  cargo bench --profile dist --workspace --bench '*' -- --noplot --nresamples 2000 "${@:1:$#-1}" && load machine "${!#}"
 }
 training_set() {
   PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=sdk/python/src "$python" sdk/python/tests/measure_library.py \

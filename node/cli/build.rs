@@ -58,6 +58,11 @@ fn main() -> ExitCode {
 fn run() -> Result<()> {
     let root = Path::new(&env::var("CARGO_MANIFEST_DIR")?).join("../..").canonicalize()?;
     let out = PathBuf::from(env::var("OUT_DIR")?);
+    // Cargo's variable `PROFILE` has only the profile from which a custom one inherits.
+    let build = out.ancestors().find(|it| it.ends_with("build"));
+    let profile =
+        build.and_then(Path::parent).and_then(Path::file_name).unwrap_or("unknown".as_ref());
+    println!("cargo::rustc-env=PRECINTO_PROFILE={}", profile.display());
     println!("cargo::rerun-if-env-changed=PRECINTO_CONTRACTS");
     let prebuilt = env::var_os("PRECINTO_CONTRACTS").map(|dir| root.join(dir));
     let built = prebuilt.clone().unwrap_or_else(|| out.join("target/contracts"));

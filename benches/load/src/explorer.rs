@@ -131,7 +131,7 @@ pub(crate) async fn measure(records: usize) -> anyhow::Result<Explorer> {
         requests.push(timed(what.into(), times));
     }
     let checks = checks::measure(network, records).await?;
-    let figures = Explorer { records, optimized: !cfg!(debug_assertions), requests, checks };
+    let figures = Explorer { records, requests, checks };
     say(format_args!("{}", figures.table()))?;
     Ok(figures)
 }

@@ -21,7 +21,7 @@ pub(crate) async fn measure(rows: usize) -> anyhow::Result<Imports> {
         };
         commands.push((format!("{command} --dry-run"), [run(rows / 10).await?, run(rows).await?]));
     }
-    let figures = Imports { optimized: !cfg!(debug_assertions), commands };
+    let figures = Imports { commands };
     say(format_args!("{}", figures.table()))?;
     Ok(figures)
 }

@@ -40,22 +40,17 @@ pub(crate) struct LinkArgs {
 }
 
 /// Restarts this process in new namespaces, and measures a new network for each round-trip time and rate.
-pub(crate) async fn measure(args: &LinkArgs, other_binary: bool) -> anyhow::Result<SlowLinks> {
+pub(crate) async fn measure(args: &LinkArgs) -> anyhow::Result<SlowLinks> {
     let (means, reason) = inside::enter()?;
     let reason = reason.unwrap_or_default();
     let links = means.links.with_context(|| format!("namespaces are not allowed ({reason})"))?;
-    let build = match other_binary {
-        true => "binary from --binary",
-        false if cfg!(debug_assertions) => "development build",
-        false => "release build",
-    };
     let mut rows = Vec::new();
     for &round_trip_ms in &args.round_trip_ms {
         for &mbit in &args.mbit {
             rows.push(row(&links, args, round_trip_ms, mbit).await?);
         }
     }
-    let results = SlowLinks { build: build.to_owned(), queue_ms: args.queue_ms, rows };
+    let results = SlowLinks { queue_ms: args.queue_ms, rows };
     say(format_args!("{}", results.table()))?;
     Ok(results)
 }

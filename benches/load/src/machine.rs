@@ -34,6 +34,7 @@ pub(crate) fn describe(directory: &Path, binary: &Path) -> anyhow::Result<Machin
     let memory_kib = memory.split_whitespace().nth(1).context("no MemTotal")?;
     let binary = binary.to_string_lossy();
     let digest = said("sha256sum", &[&binary]);
+    let version = said(&binary, &["--version"]);
     Ok(Machine {
         cpu: field("model name").to_owned(),
         cores: available_parallelism()?.get(),
@@ -41,8 +42,8 @@ pub(crate) fn describe(directory: &Path, binary: &Path) -> anyhow::Result<Machin
         memory_mib: memory_kib.parse::<u64>()? / 1024,
         kernel: said("uname", &["-sr"]),
         disk: disk_of(directory),
-        profile: if cfg!(debug_assertions) { "development" } else { "release" }.into(),
-        commit: commit_in(&said(&binary, &["--version"])).unwrap_or("unknown").to_owned(),
+        profile: profile_in(&version).unwrap_or("unknown").to_owned(),
+        commit: commit_in(&version).unwrap_or("unknown").to_owned(),
         binary: digest.get(..12).with_context(|| format!("cannot hash {binary}"))?.to_owned(),
         load_average: load_average()?,
         sync: sync_time(directory)?,
@@ -68,6 +69,11 @@ fn commit_in(version: &str) -> Option<&str> {
         word.get(..12).is_some_and(|start| start.bytes().all(|it| it.is_ascii_hexdigit()))
     };
     version.split(|it: char| !it.is_alphanumeric() && it != '-').find(is_commit)
+}
+
+/// Returns the profile in the output of `precinto --version`.
+fn profile_in(version: &str) -> Option<&str> {
+    version.split_once("; profile ")?.1.strip_suffix(')')
 }
 
 /// What a program prints; nothing if it is not there.

@@ -320,9 +320,7 @@ async fn main() -> anyhow::Result<()> {
         Command::Feed { authorizations, results } => {
             serde_json::to_value(feed::measure(*authorizations as usize, *results as usize).await?)?
         }
-        Command::Links(args) => {
-            serde_json::to_value(links::measure(args, cli.build.binary.is_some()).await?)?
-        }
+        Command::Links(args) => serde_json::to_value(links::measure(args).await?)?,
         Command::Failover => {
             let mut bench = Bench::start(None).await?;
             bench.fill(Extent::new(false).records).await?;

@@ -15,8 +15,6 @@ const TARGET_MS: f64 = 100.0;
 pub struct Explorer {
     /// Number of authorizations, which is also the number of control results.
     pub records: usize,
-    /// Whether the node was built with the release profile.
-    pub optimized: bool,
     /// One entry for each kind of request.
     pub requests: Vec<Timed>,
     /// One entry for each kind of list check; empty in the results of earlier releases.
@@ -47,8 +45,7 @@ pub struct Timed {
 impl Explorer {
     /// Returns the slowest request of each group and the list checks beside their targets, as a Markdown table.
     pub fn table(&self) -> String {
-        let build = if self.optimized { "release" } else { "development" };
-        let title = format!("{} records of each kind, {build} build", whole(self.records as f64));
+        let title = format!("{} records of each kind", whole(self.records as f64));
         let mut table = Table::new(&[title.as_str(), "p50 ms", "p95 ms", "target for p95"]);
         let mut row = |what: &str, it: &Timed, target_ms: Option<f64>| {
             let target =

@@ -9,8 +9,6 @@ use crate::targets::whole;
 /// The results of `precinto-load import`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Imports {
-    /// Whether the binary was built with the release profile.
-    pub optimized: bool,
     /// Each command, with its runs on a tenth of the rows and on all.
     pub commands: Vec<(String, [Checked; 2])>,
 }
@@ -29,10 +27,9 @@ pub struct Checked {
 impl Imports {
     /// Returns the figures beside their targets, as a Markdown table.
     pub fn table(&self) -> String {
-        let build = if self.optimized { "release" } else { "development" };
-        let mut table = format!(
-            "| {build} build | rows | s | MB | time against a tenth of the rows | target: under 500 MB, at most 12 times |\n\
-             | --- | --- | --- | --- | --- | --- |\n"
+        let mut table = String::from(
+            "| command | rows | s | MB | time against a tenth of the rows | target: under 500 MB, at most 12 times |\n\
+             | --- | --- | --- | --- | --- | --- |\n",
         );
         for (command, [tenth, all]) in &self.commands {
             let (growth, megabytes) = (all.seconds / tenth.seconds, all.peak_bytes as f64 / 1e6);

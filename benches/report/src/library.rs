@@ -9,8 +9,6 @@ use crate::targets::whole;
 /// The results of `sdk/python/tests/measure_library.py`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct TrainingSets {
-    /// Whether the nodes were built with the release profile.
-    pub optimized: bool,
     /// Each kind of build, with its runs on a tenth of the images and on all.
     pub builds: Vec<(String, [Built; 2])>,
 }
@@ -29,10 +27,9 @@ pub struct Built {
 impl TrainingSets {
     /// Returns the figures beside their targets, as a Markdown table.
     pub fn table(&self) -> String {
-        let profile = if self.optimized { "release" } else { "development" };
-        let mut table = format!(
-            "| nodes of the {profile} build | images | s | MB | time against a tenth of the images | target: under 500 MB, at most 12 times |\n\
-             | --- | --- | --- | --- | --- | --- |\n"
+        let mut table = String::from(
+            "| run | images | s | MB | time against a tenth of the images | target: under 500 MB, at most 12 times |\n\
+             | --- | --- | --- | --- | --- | --- |\n",
         );
         for (what, [tenth, all]) in &self.builds {
             let (growth, megabytes) = (all.seconds / tenth.seconds, all.peak_bytes as f64 / 1e6);

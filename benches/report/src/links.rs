@@ -15,8 +15,6 @@ const MAX_OVERHEAD_MS: f64 = 25.0;
 /// The results of `precinto-load links`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct SlowLinks {
-    /// Description of the nodes' binary, such as "release build".
-    pub build: String,
     /// Size of each queue, as the milliseconds needed to drain it.
     pub queue_ms: u64,
     /// One result for each link.
@@ -50,10 +48,10 @@ impl SlowLinks {
     /// Returns the results as a Markdown table.
     pub fn table(&self) -> String {
         let mut table = format!(
-            "| {}, queues of {} ms | at the leader, p50 / p99 ms | at a follower, p50 / p99 ms \
+            "| links with queues of {} ms | at the leader, p50 / p99 ms | at a follower, p50 / p99 ms \
              | latency target | batches, transactions/s | failed | import, s | at both partners, s \
              | elections (in the import) |\n| --- | --- | --- | --- | --- | --- | --- | --- | --- |\n",
-            self.build, self.queue_ms
+            self.queue_ms
         );
         let latency = |done: &Done| format!("{:.0} / {:.0}", done.latency.p50, done.latency.p99);
         let seconds =

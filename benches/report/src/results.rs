@@ -22,7 +22,7 @@ pub struct Machine {
     pub kernel: String,
     /// Device and file system that hold the networks' data.
     pub disk: String,
-    /// Optimized build (`release`) or `development`.
+    /// Cargo profile of the nodes' binary: `dist`, `release` or `debug`.
     pub profile: String,
     /// Commit of the nodes' binary, with `-dirty` if files differed from it.
     pub commit: String,

@@ -74,12 +74,17 @@ impl Scale {
                 let times = format!("{:.1}", large / small);
                 table.row([what.to_owned(), shown(small), shown(large), times, targets.join("; ")]);
             };
-        row("peak memory of the node, MB", |it| it.peak_bytes as f64 / 1e6, Some(2_000.0), false);
+        row("peak memory of the node, MB", |it| it.peak_bytes as f64 / 1e6, Some(1_000.0), false);
         row("node's directory, MB", |it| it.disk_bytes as f64 / 1e6, None, false);
         row("filing and delivery, s", |it| it.filing_s, None, true);
         row("export, s", |it| it.export_s, None, true);
         row("training, s", |it| it.training_s, None, true);
-        row("peak memory of training, MB", |it| it.training_bytes as f64 / 1e6, None, false);
+        row(
+            "peak memory of training, MB",
+            |it| it.training_bytes as f64 / 1e6,
+            Some(1_500.0),
+            false,
+        );
         row("backup, s", |it| it.backup_s, None, true);
         row("restart until AEO queries, s", |it| it.restart.aeo_s, Some(30.0), true);
         row("restart until search, s", |it| it.restart.search_s, Some(120.0), true);

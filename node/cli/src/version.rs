@@ -4,18 +4,19 @@ use std::sync::LazyLock;
 
 use precinto_protocol::limits::{NEWEST_VERSION, PROTOCOL_VERSION};
 
-/// Returns the release, the commit, the supported protocol versions and the storage formats that this build writes.
+/// Returns the release, the commit, the supported protocol versions, the storage formats that this build writes, and its profile.
 pub(crate) fn text() -> &'static str {
     static TEXT: LazyLock<String> = LazyLock::new(|| {
         format!(
             "{} (commit {}; protocol {PROTOCOL_VERSION} to {NEWEST_VERSION}; storage: ledger {}, snapshot {}, \
-             vault {}, backup {})",
+             vault {}, backup {}; profile {})",
             env!("CARGO_PKG_VERSION"),
             option_env!("PRECINTO_COMMIT").unwrap_or("unknown"),
             precinto_storage::FORMAT_VERSION,
             precinto_storage::snapshot::SNAPSHOT_VERSION,
             precinto_exchange::VAULT_FORMAT,
             precinto_admin::setup::backup::FORMAT,
+            env!("PRECINTO_PROFILE"),
         )
     });
     &TEXT

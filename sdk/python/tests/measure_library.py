@@ -109,7 +109,7 @@ def main() -> None:
         finally:
             network.close()
     if asked.out:
-        results = {"optimized": asked.program.parent.name == "release", "builds": list(builds.items())}
+        results = {"builds": list(builds.items())}
         asked.out.write_text(json.dumps(results, indent=1))
 
 
