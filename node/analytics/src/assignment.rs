@@ -9,7 +9,7 @@ use precinto_protocol::{
 };
 
 use crate::{
-    ControlResult, Described, History, ModelError, Period, PublishedTables, References, Review,
+    Described, History, ModelError, PackedResult, Period, PublishedTables, References, Review,
     date_imported,
     review::{allows_holdouts, review},
 };
@@ -24,7 +24,7 @@ pub struct Assignment {
     models: Vec<(Vec<u8>, Described)>,
     period: Period,
     today: Date,
-    results: Vec<Arc<ControlResult>>,
+    results: Vec<PackedResult>,
     references: Arc<References>,
     tables: PublishedTables,
 }
@@ -38,10 +38,9 @@ impl Assignment {
         (period, today): (Period, Date),
     ) -> Assignment {
         let from = models.iter().map(|it| it.1.unseen_from()).max();
-        let is_case =
-            |it: &Arc<ControlResult>| *it.member == *member && Some(it.consignment.day) >= from;
-        let has_cases =
-            allows_holdouts(models.len(), period) || history.results.iter().any(is_case);
+        let mut results = history.results.iter().map(PackedResult::unpack);
+        let has_cases = allows_holdouts(models.len(), period)
+            || results.any(|it| *it.member == *member && Some(it.consignment.day) >= from);
         Assignment {
             member: member.into(),
             models,
@@ -58,15 +57,17 @@ impl Assignment {
         self.results.is_empty()
     }
 
-    /// Encodes the assignment for [`Assignment::decode`].
+    /// Encodes the assignment for [`Assignment::decode`], in parts that share the memory of the history's results.
     ///
     /// # Panics
     /// Never: writing to memory cannot fail.
-    pub fn encode(self) -> Vec<u8> {
+    pub fn encode(self) -> Vec<Arc<[u8]>> {
         let mut aliases = Aliases::new();
-        for (scheme, identifier) in self.results.iter().flat_map(|it| it.consignment.firms()) {
-            if let Some(firm) = self.references.linked(scheme, identifier) {
-                aliases.entry(scheme).or_default().insert(identifier.into(), firm);
+        for (scheme, identifier) in
+            self.results.iter().flat_map(|it| it.unpack().consignment.firms())
+        {
+            if let Some(firm) = self.references.linked(scheme, &identifier) {
+                aliases.entry(scheme).or_default().insert(identifier.to_string(), firm);
             }
         }
         let (files, cards): (Vec<&ByteSlice>, Vec<_>) =
@@ -75,9 +76,9 @@ impl Assignment {
         let head =
             (&self.member, files, json, self.period.from, self.period.until, self.today, aliases);
         let mut encoder = Encoder::new(Vec::new());
-        let results: Vec<&ControlResult> = self.results.iter().map(|it| &**it).collect();
-        encoder.encode(head).and_then(|it| it.encode(results)).expect("memory takes every write");
-        encoder.into_writer()
+        encoder.encode(head).expect("memory takes every write");
+        let results = self.results.into_iter().map(PackedResult::into_bytes);
+        [encoder.into_writer().into()].into_iter().chain(results).collect()
     }
 
     /// Reads what [`Assignment::encode`] wrote.
@@ -92,7 +93,10 @@ impl Assignment {
                 )?;
         let (cards, tables): (Vec<Described>, _) =
             serde_json::from_str(json).map_err(decode::Error::message)?;
-        let results = decoder.array_iter()?.map(|it| it.map(Arc::new)).collect::<Result<_, _>>()?;
+        let mut results = Vec::new();
+        while decoder.position() < bytes.len() {
+            results.push(PackedResult::read(&mut decoder)?);
+        }
         let firm = move |scheme, identifier: &str| aliases.get(&scheme)?.get(identifier).copied();
         Ok(Assignment {
             member,

@@ -4,8 +4,8 @@
 //! them, and they show one irregularity. The case is therefore the first control, with the findings of all.
 
 use std::{
+    borrow::Cow,
     collections::{BTreeSet, HashMap},
-    sync::Arc,
 };
 
 use minicbor::{Decode, Encode};
@@ -13,7 +13,7 @@ use precinto_protocol::{aeo::DAY_MS, records::ConsignmentScheme};
 use serde_json::Value;
 
 use crate::{
-    ControlResult, Fingerprint,
+    ControlResult, Fingerprint, PackedResult,
     consignment::{Key, entries, key},
     label::{Irregularity, Outcome},
 };
@@ -45,16 +45,14 @@ impl Identifier {
             let is_number = value.bytes().any(|it| it.is_ascii_digit());
             is_number.then(|| Identifier { scheme, key: key((member, scheme.name(), value)) })
         };
-        let mut all: Vec<_> = entries(&document["identifiers"]).filter_map(read).collect();
-        all.shrink_to_fit();
-        all
+        entries(&document["identifiers"]).filter_map(read).collect()
     }
 }
 
 /// Control results, with the links between those that have a label.
 #[derive(Default)]
 pub(crate) struct Results {
-    by_record: HashMap<Fingerprint, Arc<ControlResult>>,
+    by_record: HashMap<Fingerprint, PackedResult>,
     by_identifier: BTreeSet<(Key, Fingerprint)>,
 }
 
@@ -62,55 +60,82 @@ pub(crate) struct Results {
 type Records = Vec<Fingerprint>;
 
 impl Results {
-    pub(crate) fn get(&self, record: Fingerprint) -> Option<&Arc<ControlResult>> {
+    pub(crate) fn get(&self, record: Fingerprint) -> Option<&PackedResult> {
         self.by_record.get(&record)
     }
 
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &Arc<ControlResult>> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &PackedResult> {
         self.by_record.values()
     }
 
-    /// Adds the result of a record that has none.
-    pub(crate) fn insert(&mut self, record: Fingerprint, result: Arc<ControlResult>) {
+    /// Adds the result of a record that has none, and returns it.
+    pub(crate) fn insert(&mut self, record: Fingerprint, packed: PackedResult) -> ControlResult {
+        let result = packed.unpack();
         self.by_identifier.extend(identifiers(&result).iter().map(|it| (it.key, record)));
-        self.by_record.insert(record, result);
+        self.by_record.insert(record, packed);
+        result
     }
 
     pub(crate) fn remove(&mut self, record: Fingerprint) {
         let Some(result) = self.by_record.remove(&record) else { return };
-        for it in identifiers(&result) {
+        for it in identifiers(&result.unpack()) {
             self.by_identifier.remove(&(it.key, record));
         }
     }
 
+    fn unpacked(&self, record: Fingerprint) -> ControlResult {
+        self.by_record[&record].unpack()
+    }
+
     /// Returns each case, with the record of its first control, in no order.
-    pub(crate) fn cases(&self) -> impl Iterator<Item = (Fingerprint, Arc<ControlResult>)> {
-        let cases = self.by_record.keys().map(|it| (it, self.case_of(*it, None)));
-        cases.filter(|(record, case)| **record == case[0]).map(|(_, case)| self.joined(case))
+    pub(crate) fn cases(&self) -> impl Iterator<Item = (Fingerprint, PackedResult)> {
+        self.by_record.iter().filter_map(|(record, result)| {
+            let case = self.case_of(*record, None);
+            if case.len() == 1 {
+                return Some((*record, result.clone()));
+            }
+            let joined = (*record == case[0]).then(|| self.joined(&case));
+            joined.map(|(first, case)| (first, case.pack()))
+        })
     }
 
     /// Returns the cases to uncount (-1) and then to count (1) as a record comes, or with the `sign` -1 as it goes.
-    pub(crate) fn changes(
+    pub(crate) fn changes<'a>(
         &self,
         record: Fingerprint,
+        result: &'a ControlResult,
         sign: i64,
-    ) -> impl Iterator<Item = (Arc<ControlResult>, i64)> + use<> {
-        let [without, with] = self.cases_around(record);
+    ) -> Vec<(Cow<'a, ControlResult>, i64)> {
+        let near = self.near(record, result);
+        if near.is_empty() {
+            return vec![(Cow::Borrowed(result), sign)];
+        }
+        let [without, with] = self.cases_around(record, near);
         let (gone, new) = if sign > 0 { (without, with) } else { (with, without) };
-        gone.into_iter().map(|it| (it, -1)).chain(new.into_iter().map(|it| (it, 1)))
+        let gone = gone.into_iter().map(|it| (Cow::Owned(it), -1));
+        gone.chain(new.into_iter().map(|it| (Cow::Owned(it), 1))).collect()
     }
 
-    /// Returns the cases that exist only without a record, and those that exist only with it.
-    fn cases_around(&self, record: Fingerprint) -> [Vec<Arc<ControlResult>>; 2] {
-        let (result, mut near) = (&self.by_record[&record], BTreeSet::new());
+    /// Returns the other records whose cases a record may change.
+    fn near(&self, record: Fingerprint, result: &ControlResult) -> BTreeSet<Fingerprint> {
+        let mut near = BTreeSet::new();
         for identifier in identifiers(result) {
             let others = self.uses(identifier.key, Some(record));
             // With this record, the identifier becomes too frequent for all others.
             let is_last = others.len() == MAX_USES;
             let is_near =
-                |it: &Fingerprint| is_last || links(*identifier, result, &self.by_record[it]);
+                |it: &Fingerprint| is_last || links(*identifier, result, &self.unpacked(*it));
             near.extend(others.into_iter().filter(is_near));
         }
+        near
+    }
+
+    /// Returns the cases that exist only without a record, and those that exist only with it.
+    fn cases_around(
+        &self,
+        record: Fingerprint,
+        mut near: BTreeSet<Fingerprint>,
+    ) -> [Vec<ControlResult>; 2] {
         let cases = |records: &BTreeSet<Fingerprint>, without| -> BTreeSet<Records> {
             records.iter().map(|it| self.case_of(*it, without)).collect()
         };
@@ -120,7 +145,7 @@ impl Results {
         near.insert(record);
         let with = cases(&near, None);
         [without.difference(&with), with.difference(&without)]
-            .map(|cases| cases.map(|it| self.joined(it.clone()).1).collect())
+            .map(|cases| cases.map(|it| self.joined(it).1).collect())
     }
 
     /// Returns the records with an identifier; none if they are too many.
@@ -134,11 +159,11 @@ impl Results {
 
     fn case_of(&self, record: Fingerprint, without: Option<Fingerprint>) -> Records {
         let (mut case, mut next) = (vec![record], 0);
-        while let Some(result) = case.get(next).map(|it| &self.by_record[it]) {
+        while let Some(result) = case.get(next).map(|it| self.unpacked(*it)) {
             next += 1;
-            for identifier in identifiers(result) {
+            for identifier in identifiers(&result) {
                 for other in self.uses(identifier.key, without) {
-                    if !case.contains(&other) && links(*identifier, result, &self.by_record[&other])
+                    if !case.contains(&other) && links(*identifier, &result, &self.unpacked(other))
                     {
                         case.push(other);
                     }
@@ -153,14 +178,11 @@ impl Results {
     }
 
     /// Only a finding leads to further controls, so their kinds and details would give the outcome away.
-    fn joined(&self, mut records: Records) -> (Fingerprint, Arc<ControlResult>) {
-        records.sort_by_key(|it| {
-            let result = &self.by_record[it];
-            (result.controlled_ms, result.known_ms, result.seed)
-        });
-        let mut joined = self.by_record[&records[0]].clone();
-        for later in records[1..].iter().map(|it| &self.by_record[it]) {
-            let case = Arc::make_mut(&mut joined);
+    fn joined(&self, records: &[Fingerprint]) -> (Fingerprint, ControlResult) {
+        let mut results: Vec<_> = records.iter().map(|it| (*it, self.unpacked(*it))).collect();
+        results.sort_by_key(|(_, it)| (it.controlled_ms, it.known_ms, it.seed));
+        let (first, mut case) = results.remove(0);
+        for (_, later) in results {
             case.known_ms = case.known_ms.max(later.known_ms);
             case.recovered = later.recovered.or(case.recovered);
             if later.outcome == Outcome::Found {
@@ -182,16 +204,18 @@ impl Results {
                 }
             }
         }
-        (records[0], joined)
+        (first, case)
     }
 }
 
 /// Returns the cases of results in the order of their first controls' indices, each with that index.
 pub(crate) fn cases<'a>(
-    results: impl Iterator<Item = &'a Arc<ControlResult>>,
-) -> Vec<(usize, Arc<ControlResult>)> {
+    results: impl Iterator<Item = &'a PackedResult>,
+) -> Vec<(usize, PackedResult)> {
     let mut all = Results::default();
-    (0..).zip(results).for_each(|(at, it)| all.insert(Fingerprint(at), it.clone()));
+    for (at, result) in (0..).zip(results) {
+        all.insert(Fingerprint(at), result.clone());
+    }
     let mut cases: Vec<_> = all.cases().map(|(at, case)| (at.0 as usize, case)).collect();
     cases.sort_unstable_by_key(|it| it.0);
     cases

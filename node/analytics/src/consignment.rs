@@ -54,14 +54,14 @@ pub struct Consignment {
 /// An operator in one role.
 #[derive(Clone, Debug, Encode, Decode)]
 struct Operator {
-    /// The normalized identifier that the document has.
-    #[n(0)]
-    written: Key,
     /// The canonical identifier of the firm. Aliases come and go, so they are looked up when the operator is counted.
-    #[cbor(n(1), with = "crate::assignment::text")]
+    #[cbor(n(0), with = "crate::assignment::text")]
     firm: Arc<str>,
-    #[n(2)]
+    #[n(1)]
     scheme: Scheme,
+    /// The normalized identifier that the document has, unless it is the canonical one.
+    #[n(2)]
+    written: Option<Key>,
 }
 
 /// The keys by which a consignment's operators are grouped.
@@ -79,7 +79,7 @@ pub(crate) struct Line {
     pub(crate) number: Option<u16>,
     #[n(1)]
     pub(crate) hs: Option<Hs>,
-    #[n(2)]
+    #[cbor(n(2), with = "minicbor::bytes")]
     pub(crate) origin: Option<[u8; 2]>,
     #[n(3)]
     pub(crate) log_mass: Option<f32>,
@@ -112,8 +112,6 @@ impl Consignment {
         if lines.is_empty() {
             lines.push(Line::read(&Value::Null));
         }
-        // A node keeps millions of these.
-        lines.shrink_to_fit();
         Consignment {
             // Without a zone, this is the latest instant that is certainly not after the local midnight.
             day_ms: time.and_then(start_of_day).unwrap_or(latest_ms.saturating_sub(DAY_MS)),
@@ -136,9 +134,9 @@ impl Consignment {
     }
 
     /// Returns the canonical identifiers of the operators, which [`References::with_aliases`] must know.
-    pub fn firms(&self) -> impl Iterator<Item = (Scheme, &str)> {
-        let operators = [&self.importer, &self.exporter, &self.declarant].into_iter().flatten();
-        operators.map(|it| (it.scheme, &*it.firm))
+    pub fn firms(&self) -> impl Iterator<Item = (Scheme, Arc<str>)> + use<> {
+        let operators = [&self.importer, &self.exporter, &self.declarant].map(Clone::clone);
+        operators.into_iter().flatten().map(|it| (it.scheme, it.firm))
     }
 
     /// Whether both consignments name an importer, and these are different firms.
@@ -157,7 +155,7 @@ impl Consignment {
 
     /// Returns a key for each operator's identifier, whatever other identifiers the firm has.
     pub(crate) fn written_operators(&self) -> Operators {
-        self.keyed(|it| it.written)
+        self.keyed(|it| it.written.unwrap_or_else(|| key((it.scheme.name(), &*it.firm))))
     }
 
     fn keyed(&self, key: impl Fn(&Operator) -> Key) -> Operators {
@@ -248,7 +246,9 @@ fn operator(document: &Value, role: &str) -> Option<Operator> {
     let operator = entries(&document["operators"]).find(|it| it["role"] == role)?;
     let scheme: Scheme = operator["scheme"].as_str()?.parse().ok()?;
     let identifier = scheme.normalize_stored(operator["value"].as_str()?).ok()?;
-    let written = key((scheme.name(), &identifier));
-    let (scheme, firm) = firm::canonical(scheme, &identifier);
-    Some(Operator { written, firm: firm.into(), scheme })
+    let (canonical, firm) = firm::canonical(scheme, &identifier);
+    let firm: Arc<str> = firm.into();
+    let is_canonical = (canonical, &*firm) == (scheme, &*identifier);
+    let written = (!is_canonical).then(|| key((scheme.name(), &identifier)));
+    Some(Operator { firm, scheme: canonical, written })
 }

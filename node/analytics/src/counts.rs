@@ -275,7 +275,10 @@ impl Findings {
             }
             match self.by_type.iter_mut().find(|known| known.0 == it.kind && known.1 == it.heads) {
                 Some(known) => known.2 += sign,
-                None => self.by_type.push((it.kind.clone(), it.heads, sign)),
+                None => {
+                    self.by_type.reserve_exact(1);
+                    self.by_type.push((it.kind.clone(), it.heads, sign));
+                }
             }
         }
         self.by_type.retain(|it| it.2 != 0);

@@ -11,8 +11,8 @@ use std::{
 use precinto_protocol::aeo::Date;
 
 use crate::{
-    Consignment, ControlResult, Fingerprint, History, Input, Model, ModelError, Parameters, Part,
-    References, Threat, TrainingSet,
+    Consignment, ControlResult, Fingerprint, History, Input, Model, ModelError, PackedResult,
+    Parameters, Part, References, Threat, TrainingSet,
     card::{
         Evaluation, Figure, Method, Performance, RandomControls, Recovered, RecoveredShares,
         Segment, ThreatEvaluation, Warning,
@@ -85,16 +85,20 @@ impl TrainingSet {
     ) -> Result<Option<Evaluations>, ModelError> {
         let Some((from_ms, from)) = self.test else { return Ok(None) };
         let is_own = |it: &&Input| it.record.owner == self.member;
-        let controlled = self.cases.iter().filter(is_own).map(|it| &*it.result);
+        let controlled = self.cases().filter(|it| is_own(&it.0)).map(|it| it.1);
+        let controlled = Vec::from_iter(controlled.filter(|it| it.consignment.day_ms >= from_ms));
         let mut cases: Vec<Case<'_>> = match truth {
             Some(truth) => truth.iter().map(Case::declared).collect(),
-            None => controlled.map(|it| Case::controlled(it, &self.presence[&it.member])).collect(),
+            None => controlled
+                .iter()
+                .map(|it| Case::controlled(it, &self.presence[&it.member]))
+                .collect(),
         };
         cases.retain(|case| case.consignment.day_ms >= from_ms);
         // As in a review, so that the same cases have the same intervals.
         cases.sort_by_key(|it| (it.consignment.day, it.result.map(|it| it.seed)));
-        let lookup =
-            Lookup::new(self.cases.iter().map(|it| &*it.result).filter(|it| !self.is_holdout(it)));
+        let earlier = self.cases().map(|it| it.1).filter(|it| !self.is_holdout(it));
+        let lookup = Lookup::new(earlier, &cases);
         let test = Test { member: &self.member, references: &self.references, from, cases, lookup };
         let models: Vec<&Model> = [&*model].into_iter().chain(&holdout).collect();
         let ranked = test.rank(&models, self.inputs.iter().map(Input::entry));
@@ -119,7 +123,7 @@ impl TrainingSet {
         own: Vec<Input>,
         parameters: Parameters,
     ) -> Result<Option<Model>, ModelError> {
-        match TrainingSet::new(&self.member, own, self.references.clone()) {
+        match TrainingSet::new(&self.member, own, self.references.clone(), self.max_rows) {
             Ok(local) if local.can_fit(OVERALL, Part::BeforeTest) => {
                 Ok(Some(local.fit(Part::BeforeTest, (parameters, &[]), &mut || ())?.0))
             }
@@ -183,7 +187,7 @@ impl Test<'_> {
     pub(crate) fn rank<'r>(
         &self,
         models: &[&Model],
-        results: impl Iterator<Item = (Fingerprint, &'r Arc<ControlResult>)>,
+        results: impl Iterator<Item = (Fingerprint, &'r PackedResult)>,
     ) -> Vec<Vec<Ranked>> {
         let cases: Vec<_> = self.cases.iter().map(|case| &case.consignment).collect();
         let by_case =
@@ -303,25 +307,31 @@ fn performance((method, ranking): &(Method, Ranking)) -> Option<Performance> {
 /// Outcomes by HS subheading, departure, origin and mass. No real data can be predicted by this
 /// tuple alone, so a lookup that succeeds reveals duplicates or a leak.
 pub(crate) struct Lookup {
-    /// Lines and findings.
+    /// Lines and findings, for the keys of the test cases.
     seen: HashMap<Key, (f64, f64)>,
     overall: f64,
 }
 
 impl Lookup {
-    pub(crate) fn new<'a>(results: impl Iterator<Item = &'a ControlResult>) -> Lookup {
-        let mut seen: HashMap<Key, (f64, f64)> = HashMap::new();
-        for result in results {
-            for (line, share) in result.consignment.lines.iter().zip(result.shares(OVERALL)) {
-                if let Some(key) = Lookup::key(&result.consignment, line) {
-                    let (lines, findings) = seen.entry(key).or_default();
+    pub(crate) fn new(earlier: impl Iterator<Item = ControlResult>, cases: &[Case<'_>]) -> Lookup {
+        let keys = cases.iter().flat_map(|it| Lookup::keys(&it.consignment)).flatten();
+        let mut seen: HashMap<Key, (f64, f64)> = keys.map(|key| (key, (0.0, 0.0))).collect();
+        let mut all = (0.0, 0.0);
+        for result in earlier {
+            for (key, share) in Lookup::keys(&result.consignment).zip(result.shares(OVERALL)) {
+                let Some(key) = key else { continue };
+                for (lines, findings) in seen.get_mut(&key).into_iter().chain([&mut all]) {
                     *lines += 1.0;
                     *findings += share;
                 }
             }
         }
-        let (lines, findings) = seen.values().fold((0.0, 0.0), |a, b| (a.0 + b.0, a.1 + b.1));
-        Lookup { seen, overall: findings / f64::max(lines, 1.0) }
+        seen.retain(|_, (lines, _)| *lines > 0.0);
+        Lookup { seen, overall: all.1 / f64::max(all.0, 1.0) }
+    }
+
+    fn keys(consignment: &Consignment) -> impl Iterator<Item = Option<Key>> {
+        consignment.lines.iter().map(|line| Lookup::key(consignment, line))
     }
 
     fn key(consignment: &Consignment, line: &Line) -> Option<Key> {
@@ -335,8 +345,7 @@ impl Lookup {
 
     /// Returns the highest rate among the lines that were seen before.
     fn rate(&self, consignment: &Consignment) -> Option<f64> {
-        let keys = consignment.lines.iter().filter_map(|line| Lookup::key(consignment, line));
-        let seen = keys.filter_map(|key| self.seen.get(&key));
+        let seen = Lookup::keys(consignment).filter_map(|key| self.seen.get(&key?));
         seen.map(|(lines, findings)| findings / lines).reduce(f64::max)
     }
 }

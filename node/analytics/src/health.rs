@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use minicbor::{Decoder, decode};
 use precinto_protocol::{aeo::Date, proof::trace::TrainingRecord};
 use serde::Serialize;
 
@@ -27,12 +28,21 @@ pub struct Health {
 }
 
 impl TrainedOn {
-    /// Groups the records of a manifest.
-    pub fn new(records: &[TrainingRecord]) -> TrainedOn {
-        let of_owner = |records: &[TrainingRecord]| {
-            (records[0].owner.clone(), records.iter().map(Fingerprint::of).collect())
-        };
-        TrainedOn(records.chunk_by(|a, b| a.owner == b.owner).map(of_owner).collect())
+    /// Reads an encoded [`Manifest`](precinto_protocol::proof::trace::Manifest), one record at a time.
+    ///
+    /// # Errors
+    /// If the file is no manifest.
+    pub fn read(manifest: &[u8]) -> Result<TrainedOn, decode::Error> {
+        let mut decoder = Decoder::new(manifest);
+        decoder.array()?;
+        let _seed = decoder.bytes()?;
+        let mut by_owner: BTreeMap<String, Vec<Fingerprint>> = BTreeMap::new();
+        for record in decoder.array_iter::<TrainingRecord>()? {
+            let record = record?;
+            let fingerprint = Fingerprint::of(&record);
+            by_owner.entry(record.owner).or_default().push(fingerprint);
+        }
+        Ok(TrainedOn(by_owner))
     }
 
     /// Returns the number of records.
@@ -43,7 +53,7 @@ impl TrainedOn {
     /// Returns the day after the newest control among the records that `history` has.
     pub fn unseen_from(&self, history: &History) -> Date {
         let results = self.0.values().flatten().filter_map(|it| history.results.get(*it));
-        Date(results.map(|it| it.consignment.day.0 + 1).max().unwrap_or(0))
+        Date(results.map(|it| it.unpack().consignment.day.0 + 1).max().unwrap_or(0))
     }
 
     /// Returns the number of each owner's records that `history` lacks.

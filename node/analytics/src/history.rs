@@ -5,8 +5,8 @@ use std::sync::{Arc, OnceLock};
 use precinto_protocol::{proof::trace::TrainingRecord, records::RecordId};
 
 use crate::{
-    Consignment, ControlResult, Currency, HitRate, References, cases::Results, consignment::key,
-    counts::Counts, monitor::HitRates, version::Version, version1,
+    Consignment, ControlResult, Currency, HitRate, PackedResult, References, cases::Results,
+    consignment::key, counts::Counts, monitor::HitRates, version::Version, version1,
 };
 
 /// The identity of a record, whatever its version. It exists only in memory.
@@ -48,24 +48,24 @@ impl History {
     }
 
     /// Adds a result, in place of any earlier version of its record.
-    pub fn insert(&mut self, record: Fingerprint, result: Arc<ControlResult>) {
+    pub fn insert(&mut self, record: Fingerprint, result: PackedResult) {
         self.remove(record);
-        self.results.insert(record, result);
-        self.count(record, 1);
+        let result = self.results.insert(record, result);
+        self.count(record, &result, 1);
     }
 
     /// Removes a record's result, if the history has one.
     pub fn remove(&mut self, record: Fingerprint) {
-        self.count(record, -1);
+        let Some(result) = self.results.get(record) else { return };
+        self.count(record, &result.unpack(), -1);
         self.results.remove(record);
     }
 
-    fn count(&mut self, record: Fingerprint, sign: i64) {
-        let Some(result) = self.results.get(record) else { return };
+    fn count(&mut self, record: Fingerprint, result: &ControlResult, sign: i64) {
         if result.label().is_some() {
             self.labelled = self.labelled.saturating_add_signed(sign);
         }
-        for (case, sign) in self.results.changes(record, sign) {
+        for (case, sign) in self.results.changes(record, result, sign) {
             self.counts.count(&case, &self.references, sign);
             self.hit_rates.count(&case, sign);
         }
@@ -107,14 +107,16 @@ impl History {
         // The old counts go first, so that the memory never holds both.
         (self.counts, self.version2, self.references) =
             (Counts::default(), OnceLock::new(), references);
-        self.results.cases().for_each(|(_, case)| self.counts.count(&case, &self.references, 1));
+        for (_, case) in self.results.cases() {
+            self.counts.count(&case.unpack(), &self.references, 1);
+        }
     }
 
     /// Returns the counts of a feature version from 2 on.
     pub(crate) fn counts(&self, version: Version) -> &Counts {
         let of_results = || {
             let mut counts = Counts::new(version);
-            self.results.iter().for_each(|result| counts.count(result, &self.references, 1));
+            self.results.iter().for_each(|it| counts.count(&it.unpack(), &self.references, 1));
             counts
         };
         if version.0 == 2 { self.version2.get_or_init(of_results) } else { &self.counts }
@@ -130,7 +132,7 @@ impl History {
     pub(crate) fn version1(&self) -> &version1::Counts {
         self.version1.get_or_init(|| {
             let mut counts = version1::Counts::default();
-            self.results.iter().for_each(|result| counts.count(result, 1));
+            self.results.iter().for_each(|it| counts.count(&it.unpack(), 1));
             counts
         })
     }
@@ -139,20 +141,23 @@ impl History {
     /// that were known before that day. `see` gets the indices of the cases, and returns a value for each.
     pub fn replay<'a, T>(
         mut self,
-        results: impl Iterator<Item = (Fingerprint, &'a Arc<ControlResult>)>,
+        results: impl Iterator<Item = (Fingerprint, &'a PackedResult)>,
         cases: &[&Consignment],
         mut see: impl FnMut(&History, &[usize]) -> Vec<T>,
     ) -> Vec<T> {
-        let mut results: Vec<_> = results.collect();
         // The seed fixes the order of the floating-point sums, whatever the records' ids.
-        results.sort_by_cached_key(|(_, it)| (it.known_ms, it.consignment.day_ms, it.seed));
+        let place = |it: ControlResult| (it.known_ms, it.consignment.day_ms, it.seed);
+        let mut results = Vec::from_iter(results.map(|it| (place(it.1.unpack()), it)));
+        results.sort_by_key(|it| it.0);
         let mut results = results.into_iter().peekable();
         let mut order: Vec<usize> = (0..cases.len()).collect();
         order.sort_by_cached_key(|at| cases[*at].day_ms);
         let mut seen = Vec::with_capacity(cases.len());
         for day in order.chunk_by(|a, b| cases[*a].day_ms == cases[*b].day_ms) {
             let day_ms = cases[day[0]].day_ms;
-            while let Some((record, result)) = results.next_if(|(_, it)| it.known_ms < day_ms) {
+            while let Some((_, (record, result))) =
+                results.next_if(|((known_ms, ..), _)| *known_ms < day_ms)
+            {
                 self.insert(record, result.clone());
             }
             seen.extend(day.iter().copied().zip(see(&self, day)));

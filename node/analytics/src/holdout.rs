@@ -16,7 +16,7 @@ impl TrainingSet {
         if model.version != holdout.version {
             return refuse("has other features than the model".into());
         }
-        let cases: Vec<_> = self.cases.iter().map(|it| &it.result.consignment).collect();
+        let cases: Vec<_> = self.sample.iter().map(|it| &it.case.consignment).collect();
         let results = self.inputs.iter().map(Input::entry);
         let pairs =
             History::new(self.references.clone()).replay(results, &cases, |history, day| {

@@ -8,6 +8,7 @@ use precinto_records::parse_time;
 use serde_json::Value;
 
 use crate::{
+    PackedResult,
     cases::Identifier,
     consignment::{Consignment, entries},
     references::Money,
@@ -68,6 +69,7 @@ pub struct ControlResult {
 
 /// The most thorough check of a control. Each kind has its own rate of findings.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
+#[cbor(index_only)]
 pub(crate) enum Check {
     #[n(0)]
     Goods,
@@ -87,6 +89,7 @@ pub(crate) enum Check {
 pub(crate) const CHECKS: usize = 5;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+#[cbor(index_only)]
 pub(crate) enum Outcome {
     #[n(0)]
     Found,
@@ -236,24 +239,26 @@ impl ControlResult {
 /// Lets the results of an imported history count as known from their controls. Every other time of entry holds.
 ///
 /// One result cannot show whether it was imported or came late from a laboratory, so `results` are all that the member may use.
-pub fn date_imported<'a>(results: impl Iterator<Item = &'a mut Arc<ControlResult>>) {
+pub fn date_imported<'a>(results: impl Iterator<Item = &'a mut PackedResult>) {
     let mut all: HashMap<Arc<str>, usize> = HashMap::new();
-    let mut late: HashMap<_, Vec<&mut Arc<ControlResult>>> = HashMap::new();
-    for it in results {
+    let mut late: HashMap<_, Vec<(u64, &mut PackedResult)>> = HashMap::new();
+    for packed in results {
+        let it = packed.unpack();
         *all.entry(it.member.clone()).or_default() += 1;
         if it.known_ms - it.controlled_ms > LATE_DAYS * DAY_MS {
-            late.entry((it.member.clone(), it.known_ms / DAY_MS)).or_default().push(it);
+            let batch = late.entry((it.member, it.known_ms / DAY_MS)).or_default();
+            batch.push((it.controlled_ms, packed));
         }
     }
     late.retain(|(member, _), batch| {
-        let times = batch.iter().map(|it| it.controlled_ms);
+        let times = batch.iter().map(|it| it.0);
         let span_ms = times.clone().max().zip(times.min()).map_or(0, |(last, first)| last - first);
         span_ms >= IMPORTED_DAYS * DAY_MS
             && batch.len() >= IMPORTED_RESULTS
             && batch.len() as f64 >= IMPORTED_SHARE * all[member] as f64
     });
-    for result in late.into_values().flatten().map(Arc::make_mut) {
-        (result.known_ms, result.is_entry_assumed) = (result.controlled_ms, true);
+    for (known_ms, packed) in late.into_values().flatten() {
+        *packed = ControlResult { known_ms, is_entry_assumed: true, ..packed.unpack() }.pack();
     }
 }
 

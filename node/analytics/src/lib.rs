@@ -9,7 +9,8 @@
 //! A [`Consignment`] holds the fields that a declaration and a control result have in common, so
 //! one function computes the features for training and for scoring. Most features are rates of
 //! findings in a [`History`]. A [`TrainingSet`] replays the results in time order to compute its rows;
-//! a node keeps its history current, so a new finding changes scores without retraining.
+//! a node keeps its history current, so a new finding changes scores without retraining. Both hold each result as a
+//! [`PackedResult`]; only the cases behind at most [`MAX_ROWS`] rows are unpacked for long.
 //!
 //! A [`Model`] has a [`Head`] of gradient-boosted trees for all findings and one for each [`Threat`], and is
 //! stored as XGBoost JSON. Its [`card::Card`] describes the training data and the evaluation. Of an image
@@ -48,11 +49,13 @@ mod medians;
 mod metrics;
 mod model;
 mod monitor;
+mod packed;
 mod profile;
 mod rates;
 mod reason;
 mod references;
 mod review;
+mod sampling;
 mod score;
 mod selections;
 mod threat;
@@ -73,10 +76,12 @@ pub use history::{Fingerprint, History};
 pub use label::{ControlResult, date_imported};
 pub use model::{Head, MAX_DEPTH, MAX_MODEL_BYTES, MAX_TREES, Model, ModelError, Parameters};
 pub use monitor::HitRate;
+pub use packed::PackedResult;
 pub use profile::{Comparison, Known, Observed};
 pub use reason::Reason;
 pub use references::{Correlation, Currency, ExchangeRates, PublishedTables, References};
 pub use review::{Controls, Period, Portion, Review, Reviewed, review};
+pub use sampling::MAX_ROWS;
 pub use score::{AtStake, Score, Scorer, ThreatScore};
 pub use selections::Selections;
 pub use threat::Threat;

@@ -24,7 +24,7 @@ const MAX_SUCCESSORS: usize = 100;
 )]
 #[serde(into = "String", try_from = "String")]
 #[cbor(transparent)]
-pub struct Currency(#[n(0)] [u8; 3]);
+pub struct Currency(#[cbor(n(0), with = "minicbor::bytes")] [u8; 3]);
 
 impl Currency {
     /// Reads three capital letters.

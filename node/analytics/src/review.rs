@@ -9,12 +9,13 @@ use precinto_protocol::aeo::Date;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Candidate, ControlResult, Fingerprint, Model, References, Threat,
+    Candidate, ControlResult, Fingerprint, MAX_ROWS, Model, PackedResult, References, Threat,
     card::{Estimate, Evaluation, Figure, Metrics, ThreatEvaluation, Warning},
     cases::cases,
     evaluation::{Case, FEW_TEST_FINDINGS, Lookup, Ranked, Test},
     fields::Presence,
     metrics::{Ranking, estimate},
+    sampling::newest,
     threat::OVERALL,
     trained::assumed_entries,
     verdict::Judgement,
@@ -104,29 +105,53 @@ pub struct Portion {
     pub auc: Option<Estimate>,
 }
 
+/// What decides whether one of the member's cases is tested.
+struct Outline<'a> {
+    day: Date,
+    seed: u64,
+    has_finding: bool,
+    rows: usize,
+    case: &'a PackedResult,
+}
+
+/// Returns the member's labelled cases in time order, and how often they state each field.
+fn outlines<'a>(member: &str, cases: &'a [(usize, PackedResult)]) -> (Vec<Outline<'a>>, Presence) {
+    let (mut own, mut presence) = (Vec::new(), Presence::default());
+    for (_, case) in cases {
+        let it = case.unpack();
+        let Some(has_finding) = it.label().filter(|_| *it.member == *member) else { continue };
+        presence.count(&it, has_finding, 1);
+        let (day, rows) = (it.consignment.day, it.consignment.lines.len());
+        own.push(Outline { day, seed: it.seed, has_finding, rows, case });
+    }
+    own.sort_by_key(|it| (it.day, it.seed));
+    (own, presence)
+}
+
 /// Tests models at the border of `member`. `results` are all that the member may use, after [`date_imported`](crate::date_imported).
 pub fn review(
     member: &str,
-    (results, references): (&[Arc<ControlResult>], &Arc<References>),
+    (results, references): (&[PackedResult], &Arc<References>),
     candidates: &[Candidate],
     (period, today): (Period, Date),
 ) -> Review {
-    let all = cases(results.iter().filter(|it| it.label().is_some()));
-    let mut own: Vec<_> = all.iter().map(|it| &*it.1).filter(|it| *it.member == *member).collect();
-    own.sort_by_key(|it| (it.consignment.day, it.seed));
-    let mut presence = Presence::default();
-    own.iter().for_each(|it| presence.count(it, it.has_finding(OVERALL), 1));
-    own.retain(|it| period.until.is_none_or(|until| it.consignment.day <= until));
+    let all = cases(results.iter());
+    let (mut own, presence) = outlines(member, &all);
+    own.retain(|it| period.until.is_none_or(|until| it.day <= until));
     let (from, models) = fair_start(&own, candidates, period);
     // The baselines of an external model need only the rates.
     let blank = Model::blank();
     let models: Vec<&Model> = models.into_iter().map(|it| it.unwrap_or(&blank)).collect();
-    own.retain(|it| it.consignment.day >= from);
+    own.retain(|it| it.day >= from);
+    let omitted = newest(own.iter().map(|it| it.rows), MAX_ROWS);
+    let own: Vec<_> = own[omitted..].iter().map(|it| it.case.unpack()).collect();
 
     let from = own.first().map_or(from, |it| it.consignment.day);
     let from_ms = own.iter().map(|it| it.consignment.day_ms).min().unwrap_or(0);
-    let lookup = Lookup::new(all.iter().map(|it| &*it.1).filter(|it| it.known_ms < from_ms));
-    let cases = own.iter().map(|it| Case::controlled(it, &presence)).collect();
+    let cases: Vec<_> = own.iter().map(|it| Case::controlled(it, &presence)).collect();
+    let earlier = all.into_iter().map(|it| it.1.unpack());
+    let earlier = earlier.filter(|it| it.label().is_some() && it.known_ms < from_ms);
+    let lookup = Lookup::new(earlier, &cases);
     let mut test = Test { member, references, from, cases, lookup };
     let mut ranked = test.rank(&models, (0..).map(Fingerprint).zip(results));
     let judge = |(model, ranked): (&Candidate, &Vec<Ranked>)| {
@@ -141,6 +166,10 @@ pub fn review(
     };
     let judgements: Vec<Judgement> = candidates.iter().zip(&ranked).map(judge).collect();
     let mut warnings = external_warnings(&own, candidates);
+    let shortened = format!(
+        "A test takes at most {MAX_ROWS} lines, so it omits {omitted} controls up to {from}. Choose an earlier last day to test them."
+    );
+    warnings.extend((omitted > 0).then(|| Warning::new("shortened-test", shortened)));
     take_scores(&mut test, &mut ranked, candidates);
     let own: Vec<_> = test.cases.iter().filter_map(|it| it.result).collect();
     let ranking = |ranked: &[Ranked]| {
@@ -167,7 +196,7 @@ pub fn review(
             selected: Controls::new(scored.iter().filter(|it| !it.0.is_random())),
         }
     };
-    let assumed = results.iter().filter(|it| it.is_entry_assumed).count() as u64;
+    let assumed = results.iter().filter(|it| it.unpack().is_entry_assumed).count() as u64;
     warnings.extend(assumed_entries(assumed, results.len() as u64));
     Review {
         from: test.from.to_string(),
@@ -184,7 +213,7 @@ pub fn review(
 }
 
 /// Returns the limits of a test of external models on these cases.
-fn external_warnings(cases: &[&ControlResult], candidates: &[Candidate]) -> Vec<Warning> {
+fn external_warnings(cases: &[ControlResult], candidates: &[Candidate]) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for it in candidates.iter().filter_map(Candidate::external) {
         let judged = if it.judged_from_ms > 0 {
@@ -239,7 +268,7 @@ pub(crate) fn allows_holdouts(models: usize, period: Period) -> bool {
 
 /// Returns the first day of the test, and for each candidate the built-in model that has not seen the cases from that day on.
 fn fair_start<'a>(
-    own: &[&ControlResult],
+    own: &[Outline<'_>],
     candidates: &'a [Candidate],
     period: Period,
 ) -> (Date, Vec<Option<&'a Model>>) {
@@ -247,7 +276,7 @@ fn fair_start<'a>(
         candidates.iter().map(start).chain(period.from).max().unwrap_or(Date(0))
     };
     let mut from = latest(&Candidate::unseen_from);
-    let findings = own.iter().filter(|it| it.consignment.day >= from && it.has_finding(OVERALL));
+    let findings = own.iter().filter(|it| it.day >= from && it.has_finding);
     if (findings.count() as u64) < FEW_TEST_FINDINGS && allows_holdouts(candidates.len(), period) {
         let earliest = |model: &Candidate| {
             model.holdout().map_or(model.unseen_from(), |it| it.1.min(model.unseen_from()))
@@ -257,7 +286,7 @@ fn fair_start<'a>(
         let start = latest(&|it| {
             if earliest(it).0 + SAME_AGE_DAYS >= newest.0 { earliest(it) } else { it.unseen_from() }
         });
-        from = if own.last().is_some_and(|it| it.consignment.day >= start) { start } else { from };
+        from = if own.last().is_some_and(|it| it.day >= start) { start } else { from };
     }
     let fair = |model: &'a Candidate| {
         model.holdout().filter(|_| from < model.unseen_from()).map(|it| &*it.0).or(model.model())

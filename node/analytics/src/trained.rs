@@ -102,7 +102,7 @@ impl TrainingSet {
         warnings.extend(evaluation.is_none().then(|| Warning::new("no-evaluation", UNEVALUATED)));
         let card = |(threat, head): &(Threat, Head)| ThreatCard {
             threat: *threat,
-            findings: self.findings(threat.head()),
+            findings: self.findings[threat.head()],
             importance: Importance::of(head),
             evaluation: by_threat.as_mut().and_then(|it| it.remove(threat)),
         };
@@ -147,47 +147,62 @@ impl TrainingSet {
     /// Summarizes the data for the card.
     pub fn data(&self) -> Data {
         let mut sources: BTreeMap<_, Source> = BTreeMap::new();
-        for Input { record, agreement, .. } in &self.inputs {
+        let (mut days, mut assumed_known) = (BTreeSet::new(), 0);
+        for Input { record, agreement, result, .. } in &self.inputs {
             let source = sources.entry((&record.owner, agreement)).or_insert_with(|| Source {
                 member: record.owner.clone(),
                 agreement: agreement.clone(),
                 ..Source::default()
             });
             source.results += 1;
+            let result = result.unpack();
+            days.insert(result.consignment.day);
+            assumed_known += u64::from(result.is_entry_assumed);
         }
-        for Input { record, agreement, result, .. } in &self.cases {
+        let (mut unbiased_controls, mut unbiased_findings) = (0, 0);
+        for (Input { record, agreement, .. }, case) in self.cases() {
             let source = sources.entry((&record.owner, agreement)).or_default();
-            source.rows += result.consignment.lines.len() as u64;
-            source.findings += u64::from(result.has_finding(OVERALL));
+            source.rows += case.consignment.lines.len() as u64;
+            source.findings += u64::from(case.has_finding(OVERALL));
+            unbiased_controls += u64::from(case.is_unbiased());
+            unbiased_findings += u64::from(case.is_unbiased() && case.has_finding(OVERALL));
         }
-        let results = self.inputs.iter().map(|it| &it.result);
-        let unbiased = self.cases.iter().map(|it| &it.result).filter(|it| it.is_unbiased());
-        let days = results.clone().map(|it| it.consignment.day);
-        let text = |day: Option<Date>| day.expect("a training set is not empty").to_string();
+        let text = |day: Option<&Date>| day.expect("a training set is not empty").to_string();
         let ignored = self.presence.iter().flat_map(|(member, presence)| {
             let fields = presence.telling().iter();
             fields.map(|it| IgnoredField { member: member.to_string(), field: it.name().into() })
         });
         Data {
-            from: text(days.clone().min()),
-            until: text(days.max()),
+            from: text(days.first()),
+            until: text(days.last()),
             sources: sources.into_values().collect(),
             unlabelled: self.unlabelled,
             findings_only: self.findings_only,
-            unbiased_controls: unbiased.clone().count() as u64,
-            unbiased_findings: unbiased.filter(|it| it.has_finding(OVERALL)).count() as u64,
-            assumed_known: results.filter(|it| it.is_entry_assumed).count() as u64,
+            unbiased_controls,
+            unbiased_findings,
+            assumed_known,
             ignored_fields: ignored.collect(),
         }
     }
 
-    /// Returns the warnings about tables that the data needs. [`Data::warnings`] has the others about the data.
+    /// Returns the warnings about sampling, and about tables that the data needs. [`Data::warnings`] has the others about the data.
     pub fn warnings(&self) -> Vec<Warning> {
-        self.mixed_editions().into_iter().chain(self.unconverted()).collect()
+        [self.sampled(), self.mixed_editions(), self.unconverted()].into_iter().flatten().collect()
+    }
+
+    fn sampled(&self) -> Option<Warning> {
+        let (kept, cases) = (self.sample.len(), self.cases().len());
+        let findings = self.sample.iter().filter(|it| it.case.has_finding(OVERALL)).count();
+        let message = format!(
+            "The trees were fitted to a weighted sample: {kept} of {cases} cases, with {findings} of \
+             {} findings. Training takes about {} lines at most. The rates count all results.",
+            self.findings[OVERALL], self.max_rows
+        );
+        (kept < cases).then(|| Warning::new("sampled", message))
     }
 
     fn mixed_editions(&self) -> Option<Warning> {
-        let consignments = self.inputs.iter().map(|it| &it.result.consignment);
+        let consignments = self.inputs.iter().map(|it| it.result.unpack().consignment);
         let coded = consignments.filter(|it| it.lines.iter().any(|line| line.hs.is_some()));
         let mut editions: BTreeSet<u16> = coded.filter_map(|it| it.edition).collect();
         let newest = editions.pop_last()?;
@@ -202,7 +217,7 @@ impl TrainingSet {
 
     fn unconverted(&self) -> Option<Warning> {
         let (currency, mut values, mut missing) = (self.currency?, 0, BTreeMap::new());
-        for consignment in self.inputs.iter().map(|it| &it.result.consignment) {
+        for consignment in self.inputs.iter().map(|it| it.result.unpack().consignment) {
             for value in consignment.lines.iter().filter_map(|line| line.value) {
                 values += 1;
                 if self.references.convert(value, currency, consignment.day).is_none() {

@@ -6,14 +6,15 @@ use precinto_protocol::{aeo::Date, proof::trace::TrainingRecord};
 
 use crate::{
     ControlResult, Currency, FEATURE_VERSION, Features, Fingerprint, Head, History, Model,
-    ModelError, Parameters, References, Threat,
+    ModelError, PackedResult, Parameters, References, Threat,
     card::Calibration,
     cases::cases,
     fields::Presence,
     label::{Check, Selection},
     model::{Example, logistic},
     rates::Rates,
-    threat::OVERALL,
+    sampling::{Strata, newest},
+    threat::{HEADS, OVERALL},
 };
 
 /// Findings below which a model is unreliable, and a threat gets no head.
@@ -39,12 +40,12 @@ pub struct Input {
     /// Whether the agreement shares findings only. Such results would inflate every rate.
     pub findings_only: bool,
     /// The content.
-    pub result: Arc<ControlResult>,
+    pub result: PackedResult,
 }
 
 impl Input {
     /// Returns the result as a [`History`] takes it.
-    pub fn entry(&self) -> (Fingerprint, &Arc<ControlResult>) {
+    pub fn entry(&self) -> (Fingerprint, &PackedResult) {
         (Fingerprint::of(&self.record), &self.result)
     }
 }
@@ -88,28 +89,42 @@ pub struct Row<'a> {
     pub features: &'a Features,
 }
 
+/// A case with rows.
+pub(crate) struct Sampled {
+    /// Index of the first control among the inputs.
+    input: usize,
+    pub(crate) case: ControlResult,
+    /// The number of cases for which this one stands.
+    weight: f64,
+    /// The features of the lines for the overall head, then for each of the set's threats.
+    features: Vec<Features>,
+}
+
 /// The labelled results that a member trains on, with their features.
 pub struct TrainingSet {
     pub(crate) member: String,
     /// The results, sorted by owner and id.
     pub(crate) inputs: Vec<Input>,
-    /// One for each consignment, under the record of its first control.
-    pub(crate) cases: Vec<Input>,
+    /// One for each consignment, with the index of its first control among the inputs.
+    cases: Vec<(usize, PackedResult)>,
+    /// The cases that have rows: all, unless they exceed `max_rows`.
+    pub(crate) sample: Vec<Sampled>,
+    pub(crate) max_rows: usize,
+    /// For each head, the cases with a finding.
+    pub(crate) findings: [u64; HEADS],
     pub(crate) references: Arc<References>,
     pub(crate) currency: Option<Currency>,
     pub(crate) presence: BTreeMap<Arc<str>, Presence>,
     /// The threats with enough findings.
     pub(crate) threats: Vec<Threat>,
-    /// For each case: the features of its lines for the overall head, then for each of `threats`.
-    features: Vec<Vec<Features>>,
-    /// Start and first day of the test period: the last quarter of the member's own results.
+    /// Start and first day of the test period: the last quarter of the member's own results, or their newest `max_rows`.
     pub(crate) test: Option<(u64, Date)>,
     pub(crate) unlabelled: u64,
     pub(crate) findings_only: u64,
 }
 
 impl TrainingSet {
-    /// Computes the rows of `member`'s training set.
+    /// Computes the rows of `member`'s training set. Beyond about `max_rows`, the rows are a weighted sample.
     ///
     /// # Errors
     /// If there are no labels, or labels of one class only.
@@ -117,67 +132,73 @@ impl TrainingSet {
         member: &str,
         mut inputs: Vec<Input>,
         references: Arc<References>,
+        max_rows: usize,
     ) -> Result<TrainingSet, DataError> {
         let read = inputs.len() as u64;
         inputs.retain(|it| !it.findings_only);
         let findings_only = read - inputs.len() as u64;
-        inputs.retain(|it| it.result.label().is_some());
+        inputs.retain(|it| it.result.unpack().label().is_some());
         let unlabelled = read - findings_only - inputs.len() as u64;
         inputs.sort_by(|a, b| a.record.cmp(&b.record));
-        let cases = cases(inputs.iter().map(|it| &it.result)).into_iter();
-        let cases: Vec<_> =
-            cases.map(|(at, result)| Input { result, ..inputs[at].clone() }).collect();
-        let results = || cases.iter().map(|it| &*it.result);
-        let first = results().next().ok_or(DataError::NoResults(read))?.has_finding(OVERALL);
-        if results().all(|it| it.has_finding(OVERALL) == first) {
-            return Err(DataError::OneClass(first));
+        let cases = cases(inputs.iter().map(|it| &it.result));
+        let census = Census::new(member, cases.iter().map(|it| it.1.unpack()));
+        match census.findings[OVERALL] {
+            _ if cases.is_empty() => return Err(DataError::NoResults(read)),
+            0 => return Err(DataError::OneClass(false)),
+            all if all == cases.len() as u64 => return Err(DataError::OneClass(true)),
+            _ => {}
         }
-        let own = results().filter(|it| *it.member == *member);
-        let mut days: Vec<_> = own.map(|it| (it.consignment.day_ms, it.consignment.day)).collect();
-        days.sort_unstable();
-        let mut presence: BTreeMap<Arc<str>, Presence> = BTreeMap::new();
-        for it in results() {
-            presence.entry(it.member.clone()).or_default().count(it, it.has_finding(OVERALL), 1);
-        }
+        let mut weight = census.strata.sampler(max_rows);
+        let sample = cases.iter().filter_map(|(input, case)| {
+            let case = case.unpack();
+            Some(Sampled { input: *input, weight: weight(&case)?, case, features: Vec::new() })
+        });
+        let own = census.own;
+        let start = newest(own.iter().map(|it| it.2), max_rows).max(own.len() * 3 / 4);
+        let has_enough = |it: &Threat| census.findings[it.head()] >= FEW_FINDINGS;
+        let currencies = census.values.into_iter().map(|((is_own, it), count)| (is_own, it, count));
         let mut set = TrainingSet {
             member: member.into(),
-            test: days.get(days.len() * 3 / 4).copied(),
-            currency: usual_currency(results(), member),
-            threats: Vec::new(),
-            features: Vec::new(),
-            presence,
+            test: own.get(start).map(|(day_ms, day, _)| (*day_ms, *day)),
+            currency: Currency::most_used(currencies),
+            threats: Threat::ALL.into_iter().filter(has_enough).collect(),
+            sample: sample.collect(),
+            max_rows,
+            findings: census.findings,
+            presence: census.presence,
             references,
             inputs,
             cases,
             unlabelled,
             findings_only,
         };
-        let has_enough = |it: &Threat| set.findings(it.head()) >= FEW_FINDINGS;
-        set.threats = Threat::ALL.into_iter().filter(has_enough).collect();
-        set.features = set.features_in_time_order();
+        let features = set.features_in_time_order();
+        set.sample.iter_mut().zip(features).for_each(|(it, features)| it.features = features);
         Ok(set)
     }
 
-    /// Returns the number of cases with a finding for a head.
-    pub(crate) fn findings(&self, head: usize) -> u64 {
-        self.cases.iter().filter(|it| it.result.has_finding(head)).count() as u64
+    /// Returns all cases, each with its first control.
+    pub(crate) fn cases(&self) -> impl ExactSizeIterator<Item = (&Input, ControlResult)> {
+        self.cases.iter().map(|(input, case)| (&self.inputs[*input], case.unpack()))
     }
 
-    /// Computes the features of each case from the results that were known before its day.
+    /// Computes the features of each sampled case from the results that were known before its day.
     fn features_in_time_order(&self) -> Vec<Vec<Features>> {
-        let cases: Vec<_> = self.cases.iter().map(|it| &it.result.consignment).collect();
+        let cases: Vec<_> = self.sample.iter().map(|it| &it.case.consignment).collect();
         let heads = [OVERALL].into_iter().chain(self.threats.iter().map(|it| it.head()));
         let results = self.inputs.iter().map(Input::entry);
         History::new(self.references.clone()).replay(results, &cases, |history, day| {
             let rates = Rates::new(&history.counts, &history.references);
             let rates = rates.ignoring(|member| self.presence[member].telling());
             let features = |at: &usize| {
-                let result = &self.cases[*at].result;
+                let result = &self.sample[*at].case;
                 let shown = self.presence[&result.member].shown(result, BLANKED);
                 let lines =
                     shown.lines.iter().map(|line| rates.subject(&shown, line, &result.member));
                 let lines: Vec<_> = lines.map(|it| rates.features(&it, self.currency)).collect();
-                heads.clone().flat_map(|head| lines.iter().map(move |it| it[head])).collect()
+                let mut features = Vec::with_capacity((1 + self.threats.len()) * lines.len());
+                heads.clone().for_each(|head| features.extend(lines.iter().map(|it| it[head])));
+                features
             };
             day.iter().map(features).collect()
         })
@@ -197,12 +218,13 @@ impl TrainingSet {
         let head = threat.map_or(OVERALL, Threat::head);
         let slot = self.threats.iter().position(|it| Some(*it) == threat).map_or(0, |at| at + 1);
         let mut rows = Vec::new();
-        for (Input { record, result, .. }, features) in self.part(part) {
+        for Sampled { input, case: result, weight, features } in self.part(part) {
+            let record = &self.inputs[*input].record;
             let (lines, day) = (&result.consignment.lines, result.consignment.day);
             let features = &features[slot * lines.len()..];
             for ((line, share), features) in lines.iter().zip(result.shares(head)).zip(features) {
                 let (label, holdout) = (share > 0.0, self.is_holdout(result));
-                let weight = if label { share } else { 1.0 / lines.len() as f64 };
+                let weight = weight * if label { share } else { 1.0 / lines.len() as f64 };
                 let row = Row { record, line: line.number, day, holdout, label, weight, features };
                 rows.push(((&*result.member, result.check), row));
             }
@@ -215,9 +237,8 @@ impl TrainingSet {
         self.test.is_some_and(|(from_ms, _)| result.known_ms >= from_ms)
     }
 
-    fn part(&self, part: Part) -> impl Iterator<Item = (&Input, &Vec<Features>)> {
-        let inputs = self.cases.iter().zip(&self.features);
-        inputs.filter(move |(it, _)| part == Part::All || !self.is_holdout(&it.result))
+    fn part(&self, part: Part) -> impl Iterator<Item = &Sampled> {
+        self.sample.iter().filter(move |it| part == Part::All || !self.is_holdout(&it.case))
     }
 
     /// Returns the start of the test period, Unix time in milliseconds; `None` without own results.
@@ -227,7 +248,7 @@ impl TrainingSet {
 
     /// Whether a part has both outcomes, so that a head can be fitted to it.
     pub(crate) fn can_fit(&self, head: usize, part: Part) -> bool {
-        let has = |found| self.part(part).any(|(it, _)| it.result.has_finding(head) == found);
+        let has = |found| self.part(part).any(|it| it.case.has_finding(head) == found);
         has(false) && has(true)
     }
 
@@ -260,18 +281,17 @@ impl TrainingSet {
     /// their hit rate, if these controls have enough of both outcomes.
     pub(crate) fn calibrate(&self, model: &mut Model, part: Part) -> Option<Calibration> {
         let head = &model.overall;
-        let random = self.part(part).filter(|(Input { result, .. }, _)| {
-            *result.member == *self.member
-                && (&result.selection, result.check) == (&Selection::Random, Check::Goods)
+        let random = self.part(part).filter(|Sampled { case, .. }| {
+            *case.member == *self.member
+                && (&case.selection, case.check) == (&Selection::Random, Check::Goods)
         });
-        let case = |(Input { result, .. }, features): (&Input, &Vec<Features>)| {
-            let lines = features[..result.consignment.lines.len()].iter();
-            (
-                lines.map(|it| head.log_odds(it)).fold(f64::MIN, f64::max),
-                result.has_finding(OVERALL),
-            )
+        let scored = |it: &'_ Sampled| {
+            let lines = it.features[..it.case.consignment.lines.len()].iter();
+            let log_odds = lines.map(|line| head.log_odds(line)).fold(f64::MIN, f64::max);
+            (log_odds, it.case.has_finding(OVERALL), it.weight)
         };
-        let cases: Vec<(f64, bool)> = random.map(case).collect();
+        let cases: Vec<(f64, bool, f64)> = random.map(scored).collect();
+        let found: f64 = cases.iter().filter(|it| it.1).map(|it| it.2).sum();
         let (controls, findings) =
             (cases.len() as u64, cases.iter().filter(|it| it.1).count() as u64);
         if findings.min(controls - findings) < FEW_RANDOM_FINDINGS {
@@ -280,8 +300,8 @@ impl TrainingSet {
         let (mut low, mut high) = (-8.0, 8.0);
         for _ in 0..30 {
             let shift = f64::midpoint(low, high);
-            let expected: f64 = cases.iter().map(|it| logistic(it.0 + shift)).sum();
-            *(if expected < findings as f64 { &mut low } else { &mut high }) = shift;
+            let expected: f64 = cases.iter().map(|it| it.2 * logistic(it.0 + shift)).sum();
+            *(if expected < found { &mut low } else { &mut high }) = shift;
         }
         let threats = model.threats.iter_mut().map(|it| &mut it.1);
         threats.chain([&mut model.overall]).for_each(|head| head.0.base_score += low);
@@ -294,16 +314,42 @@ impl TrainingSet {
     }
 }
 
-/// Returns the currency of most values in a member's results, or else in all results.
-fn usual_currency<'a>(
-    results: impl Iterator<Item = &'a ControlResult>,
-    member: &str,
-) -> Option<Currency> {
-    let values = results.flat_map(|result| {
-        let values = result.consignment.lines.iter().filter_map(|line| line.value);
-        values.map(move |it| (*result.member == *member, it.currency, 1))
-    });
-    Currency::most_used(values)
+/// What a training set needs to know of all its cases.
+struct Census<'a> {
+    findings: [u64; HEADS],
+    presence: BTreeMap<Arc<str>, Presence>,
+    /// Lines with a value, by whether they are the member's own, and by currency.
+    values: BTreeMap<(bool, Currency), i64>,
+    /// Start of the day, day and number of lines of the member's own cases, sorted.
+    own: Vec<(u64, Date, usize)>,
+    strata: Strata<'a>,
+}
+
+impl Census<'_> {
+    fn new(member: &str, cases: impl Iterator<Item = ControlResult>) -> Census<'_> {
+        let mut census = Census {
+            findings: [0; HEADS],
+            presence: BTreeMap::new(),
+            values: BTreeMap::new(),
+            own: Vec::new(),
+            strata: Strata::new(member),
+        };
+        for case in cases {
+            for (head, findings) in census.findings.iter_mut().enumerate() {
+                *findings += u64::from(case.has_finding(head));
+            }
+            let presence = census.presence.entry(case.member.clone()).or_default();
+            presence.count(&case, case.has_finding(OVERALL), 1);
+            let (is_own, of) = (*case.member == *member, &case.consignment);
+            for value in of.lines.iter().filter_map(|line| line.value) {
+                *census.values.entry((is_own, value.currency)).or_default() += 1;
+            }
+            census.own.extend(is_own.then_some((of.day_ms, of.day, of.lines.len())));
+            census.strata.count(&case);
+        }
+        census.own.sort_unstable();
+        census
+    }
 }
 
 /// Changes the weights so that every stratum has the hit rate of `member`'s examinations of goods.

@@ -39,7 +39,7 @@ impl Output {
 
     /// Sends a message for [`Child::bytes`](crate::Child::bytes).
     pub fn bytes(&mut self, bytes: &[u8]) {
-        if write_frame(&mut self.0, bytes).is_err() {
+        if write_frame(&mut self.0, &[bytes]).is_err() {
             exit(1);
         }
     }

@@ -64,9 +64,11 @@ pub enum Failure {
     Unavailable(#[from] io::Error),
 }
 
-fn write_frame(to: &mut impl Write, bytes: &[u8]) -> io::Result<()> {
-    to.write_all(&(bytes.len() as u64).to_le_bytes())?;
-    to.write_all(bytes)
+/// Writes the parts as one frame.
+fn write_frame(to: &mut impl Write, parts: &[impl AsRef<[u8]>]) -> io::Result<()> {
+    let length: usize = parts.iter().map(|it| it.as_ref().len()).sum();
+    to.write_all(&(length as u64).to_le_bytes())?;
+    parts.iter().try_for_each(|it| to.write_all(it.as_ref()))
 }
 
 /// Reads one frame. The error is `FileTooLarge` if the frame exceeds `limit` bytes.

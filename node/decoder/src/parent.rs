@@ -3,7 +3,7 @@
 use std::{
     any::type_name,
     env,
-    io::{self, BufReader},
+    io::{self, BufReader, BufWriter, Write},
     net::Shutdown,
     os::{
         fd::OwnedFd,
@@ -51,6 +51,19 @@ impl Decoder {
         file: Vec<u8>,
         read: impl FnOnce(&mut Child) -> Result<T, E> + Send + 'static,
     ) -> Result<T, E> {
+        self.run_on_parts(job, vec![file], read).await
+    }
+
+    /// Like [`run`](Self::run), for a file that only the child joins from its parts.
+    ///
+    /// # Errors
+    /// If the child cannot be started, or `read` fails.
+    pub async fn run_on_parts<T: Send + 'static, E: From<Failure> + Send + 'static>(
+        &'static self,
+        job: impl Job,
+        file: Vec<impl AsRef<[u8]> + Send + 'static>,
+        read: impl FnOnce(&mut Child) -> Result<T, E> + Send + 'static,
+    ) -> Result<T, E> {
         let slot = self.slots.acquire().await.expect("the semaphore is never closed");
         let sockets = UnixStream::pair().map_err(Failure::from)?;
         let _hangup = Hangup(sockets.0.try_clone().map_err(Failure::from)?);
@@ -85,14 +98,14 @@ impl Child {
     /// # Errors
     /// If the child cannot be started.
     pub fn start(arguments: &[&str], job: &impl Job, file: Vec<u8>) -> Result<Child, Failure> {
-        Child::on(UnixStream::pair()?, arguments, job, file)
+        Child::on(UnixStream::pair()?, arguments, job, vec![file])
     }
 
     fn on<J: Job>(
         (ours, theirs): (UnixStream, UnixStream),
         arguments: &[&str],
         job: &J,
-        file: Vec<u8>,
+        file: Vec<impl AsRef<[u8]>>,
     ) -> Result<Child, Failure> {
         ours.set_read_timeout(Some(SILENCE))?;
         ours.set_write_timeout(Some(SILENCE))?;
@@ -114,9 +127,14 @@ impl Child {
         let mut child =
             Child { process, socket: BufReader::new(ours), limits: J::LIMITS, received: 0 };
         let job = serde_json::to_vec(job).map_err(io::Error::from)?;
-        for frame in [type_name::<J>().as_bytes(), &job, &file] {
-            write_frame(child.socket.get_mut(), frame).map_err(|it| child.failure(it))?;
-        }
+        let send = |socket: &UnixStream| {
+            let mut to = BufWriter::new(socket);
+            write_frame(&mut to, &[type_name::<J>()])?;
+            write_frame(&mut to, &[job])?;
+            write_frame(&mut to, &file)?;
+            to.flush()
+        };
+        send(child.socket.get_ref()).map_err(|it| child.failure(it))?;
         Ok(child)
     }
 

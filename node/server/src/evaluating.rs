@@ -1,7 +1,10 @@
 //! The child process in which a node evaluates risk models. It needs as much memory as the rates, and gets its input from the node.
 
 use std::{
-    sync::mpsc::{self, RecvTimeoutError},
+    sync::{
+        Arc,
+        mpsc::{self, RecvTimeoutError},
+    },
     thread,
     time::Duration,
 };
@@ -52,13 +55,13 @@ impl Job for Evaluate {
 }
 
 /// Runs an encoded [`Assignment`]. The error is the cause in words.
-pub(crate) async fn evaluate(assignment: Vec<u8>) -> Result<Review, String> {
+pub(crate) async fn evaluate(assignment: Vec<Arc<[u8]>>) -> Result<Review, String> {
     let read = |child: &mut Child| loop {
         if let Some(review) = child.message()? {
             return Ok(review);
         }
     };
-    EVALUATIONS.run(Evaluate, assignment, read).await.unwrap_or_else(|failure| {
+    EVALUATIONS.run_on_parts(Evaluate, assignment, read).await.unwrap_or_else(|failure| {
         Err(match failure {
             Failure::Memory(_) => "the evaluation ran out of memory".into(),
             Failure::Time(seconds) => format!("the evaluation takes more than {seconds} seconds"),

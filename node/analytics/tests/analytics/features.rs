@@ -1,8 +1,7 @@
 //! Features and counts.
 
-use std::sync::Arc;
-
 use precinto_analytics::{Consignment, FEATURES, History, Input, TrainedOn, TrainingSet};
+use precinto_protocol::{cbor, proof::trace::Manifest};
 use serde_json::{Value, json};
 
 use crate::{DOCUMENTS, OWN, POOLED, codes, history_of, input, inputs, result, set_of};
@@ -143,7 +142,8 @@ fn without_exchange_rates_values_are_compared_within_one_currency() {
 
 #[test]
 fn health_warns_of_lost_records_and_of_new_members() {
-    let (all, trained_on) = (inputs(&DOCUMENTS), TrainedOn::new(&POOLED.records()));
+    let manifest = cbor::encode(&Manifest { seed: [0; 32], records: POOLED.records() });
+    let (all, trained_on) = (inputs(&DOCUMENTS), TrainedOn::read(&manifest).unwrap());
     let health = |history: &History| trained_on.health(history, &trained_on.uncovered(history));
     let without = |lost: usize| {
         let mut history = history_of(&all);
@@ -158,7 +158,7 @@ fn health_warns_of_lost_records_and_of_new_members() {
     assert_eq!(codes(many.warnings), ["uncovered-data"]);
 
     let (mut joined, new) = (without(0), input("ar-arca", &result(0, 0, 0, false)));
-    joined.insert(new.entry().0, Arc::clone(&new.result));
+    joined.insert(new.entry().0, new.result.clone());
     let joined = health(&joined);
     assert_eq!(joined.new_members, ["ar-arca"]);
     assert_eq!(codes(joined.warnings), ["new-members"]);

@@ -71,7 +71,7 @@ fn seizures_under_one_identifier_count_for_the_others_in_scoring_and_in_training
         let mut inputs = seizures(seized);
         // Training hides the exporter of a few rows.
         inputs.extend((30..35).map(|at| input(OWN, &of(other, at, 1, false))));
-        let set = TrainingSet::new(OWN, inputs, declared()).unwrap();
+        let set = TrainingSet::new(OWN, inputs, declared(), usize::MAX).unwrap();
         let trained = set.rows().iter().map(|it| it.features[1]).fold(0.0, f32::max);
         assert_eq!(trained, rate, "{seized}, {other}");
     }

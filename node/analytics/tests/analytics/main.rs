@@ -14,8 +14,8 @@ mod training;
 use std::sync::{Arc, LazyLock};
 
 use precinto_analytics::{
-    ControlResult, DataError, History, Input, Parameters, Trained, TrainingSet, card::Warning,
-    date_imported,
+    ControlResult, DataError, History, Input, MAX_ROWS, Parameters, Trained, TrainingSet,
+    card::Warning, date_imported,
 };
 use precinto_protocol::{aeo::Date, hash::sha256, proof::trace::TrainingRecord, records::RecordId};
 use precinto_sample::{Options, Sample};
@@ -40,7 +40,7 @@ fn input(member: &str, document: &Value) -> Input {
         record: TrainingRecord { owner: member.into(), id, version: 1, commitment },
         agreement: (member != OWN).then(|| "pool".into()),
         findings_only: false,
-        result: Arc::new(ControlResult::read(document, member, 0)),
+        result: ControlResult::read(document, member, 0).pack(),
     }
 }
 
@@ -61,7 +61,7 @@ fn inputs(documents: &[(&str, Value)]) -> Vec<Input> {
 
 fn set_of(mut inputs: Vec<Input>) -> Result<TrainingSet, DataError> {
     date_imported(inputs.iter_mut().map(|it| &mut it.result));
-    TrainingSet::new(OWN, inputs, Arc::default())
+    TrainingSet::new(OWN, inputs, Arc::default(), MAX_ROWS)
 }
 
 fn train(set: &TrainingSet) -> Trained {

@@ -67,7 +67,7 @@ struct Border {
 impl Border {
     fn new(inputs: &[Input], tables: &PublishedTables) -> Border {
         let references = Arc::new(References::new(tables));
-        let set = TrainingSet::new(OWN, inputs.to_vec(), references.clone()).unwrap();
+        let set = TrainingSet::new(OWN, inputs.to_vec(), references.clone(), usize::MAX).unwrap();
         let mut history = history_of(inputs);
         history.set_references(references);
         Border { trained: train(&set), set, history }

@@ -72,7 +72,7 @@ fn review_on(
 ) -> Review {
     let history = history_of(&Vec::from_iter(results.iter().map(|it| input(OWN, it))));
     let assignment = Assignment::new(OWN, (&history, &PublishedTables::default()), models, period);
-    Assignment::decode(&assignment.encode()).unwrap().run().unwrap()
+    Assignment::decode(&assignment.encode().concat()).unwrap().run().unwrap()
 }
 
 #[test]
@@ -141,7 +141,7 @@ fn year_in_use(
     let scorer = history.scorer(&model, OWN);
     // Only the mass varies, so a hundred scores serve all declarations.
     let score = |step: u32| {
-        let declared = input(OWN, &result(0, 365, step * 20, false)).result;
+        let declared = input(OWN, &result(0, 365, step * 20, false)).result.unpack();
         scorer.score(&model, declared.consignment(), 0).score
     };
     let mut steps: Vec<(f64, u32)> = (0..100).map(|it| (score(it), it)).collect();

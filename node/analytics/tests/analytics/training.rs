@@ -1,6 +1,10 @@
 //! Training and evaluation.
 
-use precinto_analytics::{DataError, Input, Parameters, TrainingError, TrainingSet, card::Method};
+use std::collections::BTreeMap;
+
+use precinto_analytics::{
+    DataError, Input, Parameters, Row, TrainingError, TrainingSet, card::Method,
+};
 use serde_json::{Value, json};
 
 use crate::{
@@ -27,6 +31,35 @@ fn the_pooled_model_beats_its_baselines_on_a_sample() {
 }
 
 #[test]
+fn beyond_the_bound_the_rows_are_a_weighted_sample_with_complete_rates() {
+    let all = POOLED.rows();
+    let bound = all.len() / 3;
+    let set = TrainingSet::new(OWN, inputs(&DOCUMENTS), Default::default(), bound).unwrap();
+    let rows = set.rows();
+    assert!(rows.len().abs_diff(bound) < bound / 20, "{} rows", rows.len());
+    let bits = |row: &Row<'_>| ((row.record.clone(), row.line), row.features.map(f32::to_bits));
+    let features: BTreeMap<_, _> = all.iter().map(bits).collect();
+    assert!(rows.iter().map(bits).all(|(row, it)| features[&row] == it));
+    let weights = |rows: &[Row<'_>]| {
+        [false, true]
+            .map(|it| rows.iter().filter(|row| row.label == it).map(|row| row.weight).sum::<f64>())
+    };
+    for (sampled, whole) in weights(&rows).into_iter().zip(weights(&all)) {
+        assert!((sampled / whole - 1.0).abs() < 0.1, "{sampled} for {whole}");
+    }
+    assert_eq!((set.data(), set.records()), (POOLED.data(), POOLED.records()));
+    assert_eq!(codes(set.warnings()), ["sampled"]);
+    let trained = train(&set);
+    let [sampled, whole] = [&trained, &*TRAINED].map(|it| it.evaluation.as_ref().unwrap());
+    assert_eq!((&sampled.from, sampled.cases), (&whole.from, whole.cases));
+    let [sampled, whole] = [sampled, whole].map(|it| it.of(Method::Pooled).unwrap().metrics.auc);
+    assert!(sampled.value > whole.low, "{sampled:?} {whole:?}");
+
+    let few = TrainingSet::new(OWN, inputs(&DOCUMENTS), Default::default(), 100).unwrap();
+    assert!(few.test_from_ms() > set.test_from_ms(), "the test period is shorter");
+}
+
+#[test]
 fn the_same_results_give_the_same_bytes_in_any_order() {
     let reversed = inputs(&DOCUMENTS).into_iter().rev().collect();
     assert!(train(&set_of(reversed).unwrap()).file == TRAINED.file);
@@ -37,7 +70,7 @@ fn the_evaluated_model_has_not_seen_the_test_period() {
     let first_day = TRAINED.evaluation.clone().unwrap().from;
     let rows = POOLED.rows();
     assert!(("2025-09-01".."2025-11-01").contains(&first_day.as_str()), "{first_day}");
-    let later = |row: &&precinto_analytics::Row<'_>| row.day.to_string() > first_day;
+    let later = |row: &&Row<'_>| row.day.to_string() > first_day;
     assert!(rows.iter().filter(later).all(|row| row.holdout));
     assert!(rows.iter().filter(|row| !row.holdout).count() > rows.len() / 2);
 }

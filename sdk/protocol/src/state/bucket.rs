@@ -14,8 +14,11 @@
 //! | | one record for each leaf, in key order |
 //! | 32 each | stored hashes, in the order of their nodes |
 //!
-//! A record is: kind (1 bit) and length of the head (7 bits), offset and length of a dictionary
-//! fragment (1 byte each), digest, head, tail. Its key is prefix, head, fragment, tail. The head
+//! A record is: kind (1 bit) and length of the head (7 bits), offset of a dictionary fragment (1 byte),
+//! whether the digest is stored (1 bit) and length of the fragment (7 bits), digest, head, tail. The
+//! digest of the empty value, which every entry of an index has, is not stored.
+//!
+//! A record's key is prefix, head, fragment, tail. The head
 //! ends with the first component that varies, often a hash. The components after it (a member,
 //! the start of a number) tend to repeat, and the fragment covers them.
 //!
@@ -35,6 +38,15 @@ const HEADER_BYTES: usize = 19;
 const HASH_BYTES: usize = 32;
 const LEFT_COUNT_BITS: u32 = 6;
 const _: () = assert!(MAX_STATE_KEY_BYTES <= 128, "bit indices and lengths must fit");
+
+/// Longest dictionary fragment of a record.
+const MAX_FRAGMENT_BYTES: usize = 127;
+
+/// The digest of [`Entry::plain`] for an empty value.
+const EMPTY_VALUE: Hash = Hash([
+    0x8c, 0x42, 0xef, 0x8e, 0x2e, 0x28, 0x35, 0xde, 0x97, 0xdb, 0x92, 0x2e, 0xba, 0x04, 0xc8, 0xf2,
+    0x3a, 0xb0, 0xd0, 0x74, 0x4e, 0xf0, 0x8c, 0x4c, 0x82, 0x14, 0x13, 0x4e, 0xc8, 0x7e, 0x5b, 0x92,
+]);
 
 /// Space for one unpacked key.
 pub(super) type KeyBuffer = [u8; MAX_STATE_KEY_BYTES];
@@ -77,6 +89,10 @@ impl Bucket {
 
 fn array<const N: usize>(bytes: &[u8]) -> [u8; N] {
     *bytes.first_chunk().expect("a bucket holds all its fields")
+}
+
+fn digest_bytes(record: &[u8]) -> usize {
+    HASH_BYTES * usize::from(record[2] & 1)
 }
 
 /// A subtree within a bucket.
@@ -157,8 +173,8 @@ impl<'t> Leaf<'t> {
     pub(super) fn key(self, buffer: &mut KeyBuffer) -> &[u8] {
         let [prefix, dictionary, _] = self.bucket.sections();
         let record = self.record();
-        let (head, tail) = record[3 + HASH_BYTES..].split_at(usize::from(record[0] >> 1));
-        let fragment = &dictionary[record[1].into()..][..record[2].into()];
+        let (head, tail) = record[3 + digest_bytes(record)..].split_at(usize::from(record[0] >> 1));
+        let fragment = &dictionary[record[1].into()..][..usize::from(record[2] >> 1)];
         let mut length = 0;
         for part in [prefix, head, fragment, tail] {
             buffer[length..][..part.len()].copy_from_slice(part);
@@ -170,7 +186,8 @@ impl<'t> Leaf<'t> {
     pub(super) fn entry(self) -> Entry {
         let record = self.record();
         let kind = if record[0] & 1 == 0 { EntryKind::Plain } else { EntryKind::RecordLog };
-        Entry { kind, digest: Hash(array(&record[3..])) }
+        let is_stored = digest_bytes(record) > 0;
+        Entry { kind, digest: if is_stored { Hash(array(&record[3..])) } else { EMPTY_VALUE } }
     }
 
     fn record(self) -> &'t [u8] {
@@ -212,10 +229,12 @@ impl<'t> Packer<'t> {
         let suffix = &key[self.prefix.len()..];
         let head = suffix.windows(2).position(|pair| pair == [0, 1]).unwrap_or(0);
         let (head, rest) = suffix.split_at(head);
-        let (offset, length) = self.fragment(rest);
+        let (offset, length) = self.fragment(&rest[..rest.len().min(MAX_FRAGMENT_BYTES)]);
         let first = (head.len() as u8) << 1 | u8::from(entry.kind == EntryKind::RecordLog);
-        let lengths = [first, offset as u8, length as u8];
-        for part in [&lengths[..], entry.digest.as_bytes(), head, &rest[length..]] {
+        let lengths =
+            [first, offset as u8, (length as u8) << 1 | u8::from(entry.digest != EMPTY_VALUE)];
+        let digest = &entry.digest.as_bytes()[..digest_bytes(&lengths)];
+        for part in [&lengths[..], digest, head, &rest[length..]] {
             self.records.extend_from_slice(part);
         }
         self.ends.push((self.records.len() as u16).to_le_bytes());
@@ -286,5 +305,22 @@ impl<'t> Packer<'t> {
             self.bytes.extend_from_slice(part);
         }
         Bucket(self.bytes.as_slice().into())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_digest_of_the_empty_value_takes_no_space() {
+        let [empty, other] = [&[][..], &[0]].map(|value| {
+            let mut packer = Packer::default();
+            packer.leaf(b"key", &Entry::plain(value));
+            let bucket = packer.finish();
+            assert_eq!(bucket.span().first().entry(), Entry::plain(value));
+            bucket.0.len()
+        });
+        assert_eq!(empty + HASH_BYTES, other);
     }
 }

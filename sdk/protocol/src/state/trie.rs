@@ -17,7 +17,7 @@ use crate::hash::Hash;
 /// in common. Its hashes are always up to date.
 ///
 /// The lowest levels are packed into buckets of some tens of leaves. In a large tree, a key takes
-/// about 65 bytes plus the bytes that it does not share with its neighbours. The depth is at most
+/// about 65 bytes, or 33 if its value is empty, plus the bytes that it does not share with its neighbours. The depth is at most
 /// the bits of a key (1,024), because bit indices rise on the way down; above the buckets nothing
 /// recurses but the compiler's own drop code.
 #[derive(Clone, Default)]

@@ -37,7 +37,7 @@ fn keys() -> impl Strategy<Value = StateKey> {
 fn entries() -> impl Strategy<Value = Entry> {
     (any::<bool>(), 0_u8..4).prop_map(|(plain, value)| Entry {
         kind: if plain { EntryKind::Plain } else { EntryKind::RecordLog },
-        digest: Hash([value; 32]),
+        digest: if value == 0 { Entry::plain(&[]).digest } else { Hash([value; 32]) },
     })
 }
 

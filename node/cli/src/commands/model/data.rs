@@ -94,7 +94,7 @@ pub(super) async fn read_with(
         amend(&result.member, &document, &mut read);
         inputs.push(Input {
             record: record(&result)?,
-            result: Arc::new(read),
+            result: read.pack(),
             agreement: result.agreement,
             findings_only: result.findings_only,
         });
@@ -111,13 +111,13 @@ const FIRMS_PER_REQUEST: usize = 1000;
 /// Returns the firm of each operator that an alias concerns. An older node links none.
 async fn aliases(
     client: &Client,
-    operators: BTreeSet<(Scheme, &str)>,
+    operators: BTreeSet<(Scheme, Arc<str>)>,
 ) -> anyhow::Result<BTreeMap<Scheme, BTreeMap<String, Hash>>> {
     let mut linked: BTreeMap<Scheme, BTreeMap<String, Hash>> = BTreeMap::new();
     for batch in Vec::from_iter(operators).chunks(FIRMS_PER_REQUEST) {
-        let written = |(scheme, identifier): &(Scheme, &str)| WrittenIdentifier {
+        let written = |(scheme, identifier): &(Scheme, Arc<str>)| WrittenIdentifier {
             scheme: scheme.name().into(),
-            identifier: (*identifier).into(),
+            identifier: identifier.to_string(),
         };
         let written: Vec<_> = batch.iter().map(written).collect();
         let firms = match OPERATORS.when_loaded(client, || client.aeo_firms(&written)).await {
@@ -125,7 +125,7 @@ async fn aliases(
             firms => firms?,
         };
         for ((scheme, identifier), firm) in batch.iter().zip(firms) {
-            linked.entry(*scheme).or_default().extend(firm.map(|it| ((*identifier).into(), it)));
+            linked.entry(*scheme).or_default().extend(firm.map(|it| (identifier.to_string(), it)));
         }
     }
     Ok(linked)
@@ -149,9 +149,10 @@ pub(super) async fn references(
             "warning: The node cannot use a published table: {cause}. [unusable-table]"
         ));
     }
-    let controlled = inputs.iter().map(|it| it.result.consignment());
-    let operators = controlled.chain(declarations.iter().copied()).flat_map(Consignment::firms);
-    let linked = aliases(client, operators.collect()).await?;
+    let mut operators = BTreeSet::from_iter(declarations.iter().flat_map(|it| it.firms()));
+    // Unlike `collect`, `extend` never holds an operator twice.
+    operators.extend(inputs.iter().flat_map(|it| it.result.unpack().consignment().firms()));
+    let linked = aliases(client, operators).await?;
     let firm = move |scheme, identifier: &str| linked.get(&scheme)?.get(identifier).copied();
     Ok(Arc::new(References::new(&tables).with_aliases(firm)))
 }
@@ -185,10 +186,11 @@ pub(super) async fn training_set(
     client: &Client,
     inputs: Vec<Input>,
     declarations: &[&Consignment],
+    max_rows: usize,
 ) -> anyhow::Result<TrainingSet> {
     let member = client.status().await?.member;
     let references = references(client, &inputs, declarations).await?;
-    TrainingSet::new(&member, inputs, references).map_err(|error| {
+    TrainingSet::new(&member, inputs, references, max_rows).map_err(|error| {
         let hint = "file more control results (`precinto record file control-result`), or agree with \
                     partners on the purpose risk-model-training (`precinto agreement propose`)";
         let code = match error {

@@ -102,7 +102,7 @@ impl Import {
         }
         let mut inputs = data::read(client, ResultsQuery::default(), None, json).await?;
         inputs.retain(|it| manifest.records.binary_search(&it.record).is_ok());
-        let set = data::training_set(client, inputs, &[]).await?;
+        let set = data::training_set(client, inputs, &[], usize::MAX).await?;
         let holdout = holdout.map(|(_, it)| it.or_in(lineage.currency).or_of_version(version));
         let unverified = holdout.as_ref().map(|it| check_holdout(&set, &model, it)).transpose()?;
         let has_period = set.test_from_ms() == lineage.test_from_ms;

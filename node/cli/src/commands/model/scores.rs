@@ -27,7 +27,7 @@ pub(super) async fn evaluate(
 ) -> anyhow::Result<Review> {
     let mut scores = read(file)?;
     let mut models = vec![registry::find(client, Some(model)).await?];
-    let hint = "a file of scores is for an external model, and --against for another model";
+    let hint = "name the external model of the scores first, and the other model in --against";
     let is_fit = matches!(models[0].card, AnyCard::External(_)) && against != Some(model);
     ensure!(
         is_fit,
@@ -88,8 +88,10 @@ async fn describe(
                     })
                     .is_ok()
             };
-            let days =
-                inputs.iter().filter(is_listed).map(|it| it.result.consignment().day().0 + 1);
+            let days = inputs
+                .iter()
+                .filter(is_listed)
+                .map(|it| it.result.unpack().consignment().day().0 + 1);
             let judged_from_ms = match is_from_file {
                 true => 0,
                 false => {

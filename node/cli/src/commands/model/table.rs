@@ -90,7 +90,7 @@ pub(super) async fn write(
     let coverage = NEEDED.wait(client, incomplete).await?;
     let query = ResultsQuery { export: true, ..ResultsQuery::default() };
     let inputs = data::read(client, query, Some(&coverage), json).await?;
-    let set = data::training_set(client, inputs, &[]).await?;
+    let set = data::training_set(client, inputs, &[], usize::MAX).await?;
     let used = coverage.sources.iter().map(|it| (it.member.as_str(), &it.agreement));
     data::check_agreements(client, used).await?;
 

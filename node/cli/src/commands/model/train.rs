@@ -8,7 +8,8 @@ use std::{
 use anyhow::Context;
 use clap::{Args, builder::RangedU64ValueParser};
 use precinto_analytics::{
-    Consignment, Input, MAX_DEPTH, MAX_TREES, Parameters, Trained, TrainingError, card::Warning,
+    Consignment, ControlResult, MAX_DEPTH, MAX_ROWS, MAX_TREES, Parameters, Trained, TrainingError,
+    card::Warning,
 };
 use precinto_client::{Client, types::ResultsQuery};
 use precinto_protocol::{aeo::Date, proof::trace::Manifest};
@@ -106,18 +107,18 @@ impl Train {
         let coverage = NEEDED.wait(client, self.incomplete).await?;
         let mut inputs = data::read(client, ResultsQuery::default(), Some(&coverage), json).await?;
         // East of Greenwich, a control of the next day can be entered on this day in UTC.
-        let last =
-            |it: &Input| Date::of_ms(it.result.known_ms()).max(it.result.consignment().day());
-        inputs.retain(|it| self.until.is_none_or(|day| last(it) <= day));
+        let last = |it: ControlResult| Date::of_ms(it.known_ms()).max(it.consignment().day());
+        inputs.retain(|it| self.until.is_none_or(|day| last(it.result.unpack()) <= day));
         // The agreements at the start too: one that ended during the read left its results incomplete.
         let before = coverage.sources.iter().map(|it| (it.member.clone(), it.agreement.clone()));
         let read = inputs.iter().map(|it| (it.record.owner.clone(), it.agreement.clone()));
-        let used: BTreeSet<_> = before.chain(read).collect();
+        let mut used = BTreeSet::from_iter(before);
+        used.extend(read);
 
         let mut progress = Progress::new("Training", None, !json);
         progress.add(0);
         let declarations: Vec<_> = truth.iter().flatten().map(|it| &it.0).collect();
-        let set = data::training_set(client, inputs, &declarations).await?;
+        let set = data::training_set(client, inputs, &declarations, MAX_ROWS).await?;
         progress.expect(1 + set.steps());
         progress.add(1);
         let parameters =

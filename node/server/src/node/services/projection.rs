@@ -8,13 +8,14 @@ mod documents;
 
 use std::{
     collections::BTreeMap,
+    hash::{BuildHasher, RandomState},
     ops::{Deref, DerefMut},
+    sync::LazyLock,
 };
 
 use precinto_api::NodeError;
 use precinto_exchange::Entry;
 use precinto_protocol::{
-    hash::{Hash, sha256},
     identity::MemberId,
     records::{RecordId, Version},
 };
@@ -67,7 +68,7 @@ pub(in crate::node) type Live<P> = follower::Live<Projected<P>>;
 /// What a projection has of a record.
 struct Counted<T> {
     /// See [`content`].
-    content: Hash,
+    content: u64,
     item: T,
     /// End of the copy's retention period; `u64::MAX` if it has none.
     keep_until_ms: u64,
@@ -103,14 +104,10 @@ impl<T> Counted<T> {
 }
 
 /// Returns a digest of the commitment, the fields that the copy lacks, and those that the agreement withholds.
-fn content(version: &Version<Facts>, lacking: &[String], basis: Basis<'_>) -> Hash {
-    if lacking.is_empty() && basis.withheld().is_empty() {
-        return version.commitment;
-    }
-    sha256(&[
-        version.commitment.as_bytes(),
-        format!("{lacking:?}{:?}", basis.withheld()).as_bytes(),
-    ])
+/// The digest is short, so its key is secret.
+fn content(version: &Version<Facts>, lacking: &[String], basis: Basis<'_>) -> u64 {
+    static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
+    KEY.hash_one((version.commitment, lacking, basis.withheld()))
 }
 
 /// A projection with the records that it includes.

@@ -8,20 +8,20 @@ use std::{
 
 use precinto_analytics::{Health, TrainedOn};
 use precinto_api::{NodeError, codes};
-use precinto_protocol::{cbor, proof::trace::Manifest, records::RecordId};
+use precinto_protocol::records::RecordId;
 use tokio::sync::Mutex as Turn;
 
 use super::{models::Models, rates::Rates};
 use crate::node::owner;
 
-/// Largest manifest that is read, in bytes: some four million records.
-pub(super) const MAX_MANIFEST_BYTES: u64 = 256 << 20;
+/// Largest manifest that is read, in bytes: some sixteen million records.
+pub(super) const MAX_MANIFEST_BYTES: u64 = 1 << 30;
 
 /// Most models in memory.
 const MAX_MODELS: usize = 200;
 
-/// Most records of all models in memory, at eight bytes each.
-const MAX_RECORDS: usize = 10_000_000;
+/// Most records of all models in memory, at eight bytes each. The largest manifest must fit.
+const MAX_RECORDS: usize = 20_000_000;
 
 /// Pause before a manifest is read again after a failure, so that a lost file does not slow down scoring.
 const RETRY_AFTER: Duration = Duration::from_secs(10);
@@ -79,8 +79,7 @@ impl Lineages {
             let read = async {
                 let card = this.models.card(&record, &commitment)?;
                 let file = this.models.file(&record, card.manifest(), MAX_MANIFEST_BYTES).await?;
-                let decode =
-                    move || cbor::decode::<Manifest>(&file).map(|it| TrainedOn::new(&it.records));
+                let decode = move || TrainedOn::read(&file);
                 let trained_on =
                     owner::blocking(decode).await.map_err(|error| unreadable(id, &error))?;
                 Ok(Arc::new(Lineage { trained_on, compared: Mutex::default() }))

@@ -205,7 +205,7 @@ impl Models {
             return Err(invalid(record, &format!("a file of the model exceeds {most} bytes")));
         }
         let digest: Hash = listed.sha256.parse().map_err(|error| invalid(record, &error))?;
-        let mut file = Vec::new();
+        let mut file = Vec::with_capacity(listed.bytes as usize);
         for index in 0..listed.bytes.div_ceil(CHUNK_BYTES as u64) as u32 {
             file.extend(self.exchange.chunk(record.clone(), digest, index).await?);
         }

@@ -1,8 +1,6 @@
 //! Live rates: the history of all control results that may be used for training now.
 
-use std::sync::Arc;
-
-use precinto_analytics::{ControlResult, Fingerprint, History};
+use precinto_analytics::{ControlResult, Fingerprint, History, PackedResult};
 use precinto_api::NodeError;
 use precinto_protocol::records::Version;
 use precinto_records::{Facts, RecordType};
@@ -28,7 +26,7 @@ impl Projection for Rates {
     const NAME: &str = Counters::NAME;
     const TYPE: RecordType = RecordType::ControlResult;
 
-    type Read = Arc<ControlResult>;
+    type Read = PackedResult;
     type Item = Fingerprint;
 
     fn basis<'a>(
@@ -40,7 +38,7 @@ impl Projection for Rates {
     }
 
     fn read(version: &Version<Facts>, document: &Value) -> Self::Read {
-        Arc::new(ControlResult::read(document, &version.member, version.recorded_ms))
+        ControlResult::read(document, &version.member, version.recorded_ms).pack()
     }
 
     fn include(&mut self, version: &Version<Facts>, result: Self::Read) -> Fingerprint {

@@ -47,29 +47,26 @@ impl Projection for Counters {
 
     type Read = Self::Item;
 
-    /// The counters that include the result, and whether it has an irregularity.
-    type Item = (Box<[Key]>, bool);
+    /// The counters that include the result.
+    type Item = Box<[Key]>;
 
     fn read(version: &Version<Facts>, document: &Value) -> Self::Item {
-        let Facts::Control(facts) = &version.facts else { return (Box::default(), false) };
-        let is_irregular = matches!(facts.finding, Finding::Minor | Finding::Discrepancy);
-        (keys(facts, document).into_iter().collect(), is_irregular)
+        let Facts::Control(facts) = &version.facts else { return Box::default() };
+        keys(facts, document).into_iter().collect()
     }
 
-    fn include(
-        &mut self,
-        version: &Version<Facts>,
-        (keys, is_irregular): Self::Item,
-    ) -> Self::Item {
+    fn include(&mut self, version: &Version<Facts>, keys: Self::Item) -> Self::Item {
+        let is_irregular = is_irregular(&keys);
         let counters = self.0.entry(version.member.clone()).or_default();
         for key in &keys {
             let tally = counters.entry(*key).or_default();
             *tally = (tally.0 + 1, tally.1 + u64::from(is_irregular));
         }
-        (keys, is_irregular)
+        keys
     }
 
-    fn exclude(&mut self, owner: &str, (keys, is_irregular): Self::Item) {
+    fn exclude(&mut self, owner: &str, keys: Self::Item) {
+        let is_irregular = is_irregular(&keys);
         let counters = self.0.entry(owner.into()).or_default();
         for key in keys {
             if let Some((count @ 2.., findings)) = counters.remove(&key) {
@@ -77,6 +74,11 @@ impl Projection for Counters {
             }
         }
     }
+}
+
+fn is_irregular(keys: &[Key]) -> bool {
+    let Some(Key::Row(_, finding, _)) = keys.first() else { return false };
+    matches!(FINDINGS[usize::from(*finding)], Finding::Minor | Finding::Discrepancy)
 }
 
 fn keys(facts: &ControlFacts, document: &Value) -> BTreeSet<Key> {

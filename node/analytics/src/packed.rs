@@ -1,0 +1,40 @@
+//! Control results in the form in which millions of them stay in memory.
+
+use std::sync::Arc;
+
+use minicbor::{Decoder, decode};
+
+use crate::ControlResult;
+
+/// A [`ControlResult`] in one shared allocation, which takes about a third of its memory. The encoding is never stored.
+#[derive(Clone, Debug)]
+pub struct PackedResult(Arc<[u8]>);
+
+impl ControlResult {
+    /// Returns the result in its compact form.
+    pub fn pack(&self) -> PackedResult {
+        PackedResult(precinto_protocol::cbor::encode(self).into())
+    }
+}
+
+impl PackedResult {
+    /// Returns the result.
+    ///
+    /// # Panics
+    /// Never: the bytes are those of a result.
+    pub fn unpack(&self) -> ControlResult {
+        decode(&self.0).expect("the bytes are those of a result")
+    }
+
+    /// Returns the encoding, which [`PackedResult::read`] accepts.
+    pub(crate) fn into_bytes(self) -> Arc<[u8]> {
+        self.0
+    }
+
+    /// Reads the next item of a decoder.
+    pub(crate) fn read(decoder: &mut Decoder<'_>) -> Result<PackedResult, decode::Error> {
+        let start = decoder.position();
+        decoder.decode::<ControlResult>()?;
+        Ok(PackedResult(decoder.input()[start..decoder.position()].into()))
+    }
+}

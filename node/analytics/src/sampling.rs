@@ -1,0 +1,118 @@
+//! The bound on the rows of training and of a test. The rates behind the rows' features always count all results.
+
+use std::collections::BTreeMap;
+
+use crate::{
+    ControlResult,
+    label::Selection,
+    threat::{HEADS, OVERALL},
+};
+
+/// The rows, or lines of cases, that `model train` fits and that a test scores.
+pub const MAX_ROWS: usize = 200_000;
+
+/// Cases that are sampled at one rate. A rare threat, a small member and its random controls each have strata of their own.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Stratum {
+    findings: [bool; HEADS],
+    is_own: bool,
+    is_own_random: bool,
+}
+
+/// The rows of each stratum of a member's training set.
+pub(crate) struct Strata<'a> {
+    member: &'a str,
+    rows: BTreeMap<Stratum, usize>,
+}
+
+impl<'a> Strata<'a> {
+    pub(crate) fn new(member: &'a str) -> Strata<'a> {
+        Strata { member, rows: BTreeMap::new() }
+    }
+
+    pub(crate) fn count(&mut self, case: &ControlResult) {
+        *self.rows.entry(self.of(case)).or_default() += case.consignment.lines.len();
+    }
+
+    fn of(&self, case: &ControlResult) -> Stratum {
+        let is_own = *case.member == *self.member;
+        Stratum {
+            findings: std::array::from_fn(|head| case.has_finding(head)),
+            is_own,
+            is_own_random: is_own && case.selection == Selection::Random,
+        }
+    }
+
+    /// Returns a function that gets each counted case once, and returns its weight if the case is in the sample.
+    ///
+    /// Findings and clean results share `max_rows` equally, as do the strata of each. The function takes a stratum's cases at
+    /// even intervals, so their order must be unrelated to their content, as that of record ids is.
+    pub(crate) fn sampler(self, max_rows: usize) -> impl FnMut(&ControlResult) -> Option<f64> {
+        let outcomes = [false, true].map(|found| {
+            let strata = self.rows.iter().filter(|it| it.0.findings[OVERALL] == found);
+            strata.map(|(stratum, rows)| (*stratum, *rows)).unzip::<_, _, Vec<_>, Vec<_>>()
+        });
+        let totals = outcomes.each_ref().map(|(_, rows)| rows.iter().sum());
+        let mut quotas = BTreeMap::new();
+        for ((strata, rows), total) in outcomes.iter().zip(divide(max_rows, &totals)) {
+            for (at, kept) in divide(total, rows).into_iter().enumerate() {
+                quotas.insert(strata[at], Quota { kept, all: rows[at], credit: rows[at] / 2 });
+            }
+        }
+        move |case| quotas.get_mut(&self.of(case))?.take()
+    }
+}
+
+/// The share `kept / all` of a stratum.
+struct Quota {
+    kept: usize,
+    all: usize,
+    credit: usize,
+}
+
+impl Quota {
+    fn take(&mut self) -> Option<f64> {
+        self.credit += self.kept;
+        self.credit = self.credit.checked_sub(self.all)?;
+        Some(self.all as f64 / self.kept as f64)
+    }
+}
+
+/// Divides `total` into equal parts, of which none exceeds its need.
+fn divide(mut total: usize, needs: &[usize]) -> Vec<usize> {
+    let mut order: Vec<usize> = (0..needs.len()).collect();
+    order.sort_by_key(|at| needs[*at]);
+    let mut parts = vec![0; needs.len()];
+    for (served, at) in order.into_iter().enumerate() {
+        parts[at] = needs[at].min(total / (needs.len() - served));
+        total -= parts[at];
+    }
+    parts
+}
+
+/// Returns the index of the first of the newest cases that have at most `max_rows` together. `rows` has each case's, in time order.
+pub(crate) fn newest(rows: impl DoubleEndedIterator<Item = usize>, max_rows: usize) -> usize {
+    let mut sum = 0;
+    let older = rows.rev().skip_while(|rows| {
+        sum += rows;
+        sum <= max_rows
+    });
+    older.count()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn small_needs_are_met_and_large_ones_share_the_rest() {
+        assert_eq!(divide(100, &[500, 10, 45, 0]), [45, 10, 45, 0]);
+        assert_eq!(divide(usize::MAX, &[500, 10]), [500, 10]);
+    }
+
+    #[test]
+    fn the_newest_cases_fill_the_bound() {
+        let first = |max_rows| newest([5, 1, 3, 2].into_iter(), max_rows);
+        assert_eq!([1, 4, 5, 10, 11].map(first), [4, 3, 2, 1, 0]);
+    }
+}
