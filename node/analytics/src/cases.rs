@@ -5,7 +5,7 @@
 
 use std::{
     borrow::Cow,
-    collections::{BTreeSet, HashMap},
+    collections::{BTreeMap, BTreeSet, HashMap},
 };
 
 use minicbor::{Decode, Encode};
@@ -53,7 +53,14 @@ impl Identifier {
 #[derive(Default)]
 pub(crate) struct Results {
     by_record: HashMap<Fingerprint, PackedResult>,
-    by_identifier: BTreeSet<(Key, Fingerprint)>,
+    by_identifier: BTreeMap<(Key, Fingerprint), Day>,
+}
+
+/// The day of a control (UTC), which spares unpacking the many results about other journeys of a container.
+type Day = u16;
+
+fn day(result: &ControlResult) -> Day {
+    (result.controlled_ms / DAY_MS).try_into().unwrap_or(Day::MAX)
 }
 
 /// The records of one case, sorted.
@@ -71,7 +78,8 @@ impl Results {
     /// Adds the result of a record that has none, and returns it.
     pub(crate) fn insert(&mut self, record: Fingerprint, packed: PackedResult) -> ControlResult {
         let result = packed.unpack();
-        self.by_identifier.extend(identifiers(&result).iter().map(|it| (it.key, record)));
+        self.by_identifier
+            .extend(identifiers(&result).iter().map(|it| ((it.key, record), day(&result))));
         self.by_record.insert(record, packed);
         result
     }
@@ -123,9 +131,8 @@ impl Results {
             let others = self.uses(identifier.key, Some(record));
             // With this record, the identifier becomes too frequent for all others.
             let is_last = others.len() == MAX_USES;
-            let is_near =
-                |it: &Fingerprint| is_last || links(*identifier, result, &self.unpacked(*it));
-            near.extend(others.into_iter().filter(is_near));
+            let is_near = |it: &_| is_last || self.links(*identifier, result, *it);
+            near.extend(others.into_iter().filter(is_near).map(|it| it.0));
         }
         near
     }
@@ -149,12 +156,19 @@ impl Results {
     }
 
     /// Returns the records with an identifier; none if they are too many.
-    fn uses(&self, key: Key, without: Option<Fingerprint>) -> Records {
+    fn uses(&self, key: Key, without: Option<Fingerprint>) -> Vec<(Fingerprint, Day)> {
         let all = self.by_identifier.range((key, Fingerprint(0))..=(key, Fingerprint(u64::MAX)));
-        let all = all.map(|it| it.1).filter(|it| Some(*it) != without);
-        Some(all.take(MAX_USES + 1).collect::<Records>())
+        let all = all.map(|((_, record), day)| (*record, *day)).filter(|it| Some(it.0) != without);
+        Some(Vec::from_iter(all.take(MAX_USES + 1)))
             .filter(|it| it.len() <= MAX_USES)
             .unwrap_or_default()
+    }
+
+    /// Whether an identifier links a result with another of its [`uses`](Self::uses).
+    fn links(&self, shared: Identifier, result: &ControlResult, other: (Fingerprint, Day)) -> bool {
+        let is_near = u64::from(day(result).abs_diff(other.1)) <= CONTAINER_DAYS;
+        shared.scheme != ConsignmentScheme::Container
+            || is_near && is_one_journey(result, &self.unpacked(other.0))
     }
 
     fn case_of(&self, record: Fingerprint, without: Option<Fingerprint>) -> Records {
@@ -163,9 +177,8 @@ impl Results {
             next += 1;
             for identifier in identifiers(&result) {
                 for other in self.uses(identifier.key, without) {
-                    if !case.contains(&other) && links(*identifier, &result, &self.unpacked(other))
-                    {
-                        case.push(other);
+                    if !case.contains(&other.0) && self.links(*identifier, &result, other) {
+                        case.push(other.0);
                     }
                     if case.len() > MAX_RESULTS {
                         return vec![record];
@@ -225,15 +238,15 @@ fn identifiers(result: &ControlResult) -> &[Identifier] {
     if result.label().is_some() { &result.identifiers } else { &[] }
 }
 
-/// Whether an identifier that two results share means one consignment. A container is used again, and may hold several.
-fn links(shared: Identifier, a: &ControlResult, b: &ControlResult) -> bool {
+/// Whether two results about one container are about one consignment. A container is used again, and may hold several.
+fn is_one_journey(a: &ControlResult, b: &ControlResult) -> bool {
     let is_in_both = |own: &Identifier| {
-        own.scheme != shared.scheme && b.identifiers.iter().any(|it| it.scheme == own.scheme)
+        own.scheme != ConsignmentScheme::Container
+            && b.identifiers.iter().any(|it| it.scheme == own.scheme)
     };
-    shared.scheme != ConsignmentScheme::Container
-        || a.controlled_ms.abs_diff(b.controlled_ms) <= CONTAINER_DAYS * DAY_MS
-            && a.consignment.direction == b.consignment.direction
-            && !a.consignment.has_other_importer(&b.consignment)
-            // Where both have an MRN, for example, that decides.
-            && !a.identifiers.iter().any(is_in_both)
+    a.controlled_ms.abs_diff(b.controlled_ms) <= CONTAINER_DAYS * DAY_MS
+        && a.consignment.direction == b.consignment.direction
+        && !a.consignment.has_other_importer(&b.consignment)
+        // Where both have an MRN, for example, that decides.
+        && !a.identifiers.iter().any(is_in_both)
 }
