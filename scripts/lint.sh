@@ -24,7 +24,7 @@ done
 
 "$venv/bin/ruff" format --quiet --no-cache --check tests/clients
 "$venv/bin/ruff" check --quiet --no-cache tests/clients
-"$venv/bin/mypy" --strict --cache-dir "$venv/mypy-clients" scripts/integration_api.py tests/clients
+"$venv/bin/mypy" --strict --cache-dir "$venv/mypy-clients" scripts/{integration_api,older_libstdcxx,sbom}.py tests/clients
 
 # shellcheck source=scripts/npm.sh
 . scripts/npm.sh

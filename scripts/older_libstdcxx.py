@@ -40,6 +40,8 @@ def main(library: Path) -> None:
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 2:
-        sys.exit(__doc__)
-    main(Path(sys.argv[1]))
+    match sys.argv[1:]:
+        case [file]:
+            main(Path(file))
+        case _:
+            sys.exit(__doc__)

@@ -51,6 +51,8 @@ def main(version: str, libraries: list[str]) -> None:
 
 
 if __name__ == "__main__":
-    if len(sys.argv) < 2:
-        sys.exit(__doc__)
-    main(sys.argv[1], sys.argv[2:])
+    match sys.argv[1:]:
+        case [release, *packages]:
+            main(release, packages)
+        case _:
+            sys.exit(__doc__)

@@ -38,7 +38,7 @@ impl HitRates {
             Selection::Campaign | Selection::Other => return,
         };
         let (year, month, _) = case.consignment.day.civil();
-        let key = (case.member.clone(), year.into(), month.into(), model);
+        let key = (case.member.clone(), year, month, model);
         let mut rate = self.0.remove(&key).unwrap_or_else(|| HitRate {
             month: format!("{year:04}-{month:02}"),
             model: key.3.clone(),

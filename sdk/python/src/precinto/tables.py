@@ -273,8 +273,8 @@ class Tables:
         not checked and must be UTF-8 CSV.
 
         The node detects the file's layout, and records it for partners. `columns` (the headings of the
-        codes) and the arguments after it override the detection. With `skip_bad`, bad rows are published, and
-        admit no code. `accept_rows`, which lists their lines, is deprecated.
+        codes) and the arguments after it override the detection. With `skip_bad`, bad rows are published,
+        and admit no code. `accept_rows`, which lists their lines, is deprecated.
         """
         content = file.read_bytes()
         options = {"sheet": sheet, "heading_row": heading_row, "encoding": encoding, "separator": separator}
