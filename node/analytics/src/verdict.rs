@@ -228,20 +228,18 @@ impl Judgement {
             (random.metrics.is_some(), random.findings) >= (all.metrics.is_some(), all.findings);
         let recent = if random.metrics.is_some() || is_better { random } else { all };
         let Some(metrics) = &recent.metrics else {
-            let cause = match model.external() {
-                Some(_) if cases.iter().all(|it| it.1.is_none()) => {
-                    "No control that counts has a score of this model.".into()
-                }
-                Some(_) => {
-                    format!("Findings that count, with or without a score: {}.", recent.findings)
-                }
-                None => format!("Findings so far: {}.", recent.findings),
-            };
-            let summary = format!(
+            let mut summary = format!(
                 "There are too few cases to tell whether the model still works. That needs {FEW_TEST_FINDINGS} findings \
-                 and some clean results, nearly all with a score, among recent controls that no model has filtered; or a clear \
-                 difference between the hit rates of its selections and of random controls. {cause}"
+                 among recent controls that no model selected, and some clean results. Findings so far: {}.",
+                recent.findings
             );
+            let mut results = cases.iter().filter_map(|it| it.0.result);
+            if results.any(|it| matches!(it.selection, Selection::Model(_))) {
+                summary += " While a model is in use, only random controls count, and the hit rate of its selections.";
+            }
+            if model.external().is_some() {
+                summary += " The controls must follow the registration, and nearly all need a score of this model.";
+            }
             return Judgement {
                 verdict: Verdict::TooFewCases,
                 summary,

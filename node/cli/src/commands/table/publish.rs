@@ -63,8 +63,8 @@ pub struct Publish {
     /// Publish the file as it is although it has bad rows: they admit no code, and the table's layout records that
     #[arg(long)]
     skip_bad: bool,
-    /// Accept the bad row on this line; may be repeated (deprecated: use --skip-bad)
-    #[arg(long, value_name = "LINE", hide = true)]
+    /// Deprecated: use --skip-bad. Accept the bad row on this line; may be repeated
+    #[arg(long, value_name = "LINE", hide = crate::help::hides_deprecated())]
     accept_row: Vec<u64>,
     /// The only sheet to read, of a workbook that has several
     #[arg(long, value_name = "NAME")]
