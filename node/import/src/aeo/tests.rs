@@ -170,9 +170,12 @@ fn a_lookup_tag_can_replace_the_identifier() {
 
 #[test]
 fn numbers_that_normalize_alike_are_duplicates() {
-    let list = read(&csv("", &format!("{GOOD}\n{}", GOOD.replace("UY-1", "uy 1")))).unwrap();
-    assert_eq!((list.rows.len(), list.errors[0].line), (1, 3));
-    assert_eq!(list.errors[0].reason, "is already used on line 2");
+    let twice = format!("{GOOD}\n{}", GOOD.replace("UY-1", "uy 1"));
+    let list = read(&csv("", &twice)).unwrap();
+    assert_eq!((list.rows.len(), list.errors.len()), (1, 0));
+    let list = read(&csv("", &twice.replacen("AEOS+AEOC", "AEOS", 1))).unwrap();
+    assert_eq!((list.rows.len(), list.errors[1].line), (0, 3));
+    assert_eq!(list.errors[1].reason, "is already used on line 2");
     assert_eq!(row(&GOOD.replace("UY-1", "'-A1")).number, "-A1");
 }
 
