@@ -243,13 +243,14 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     });
     await see(changes.getByRole("row", { name: "No longer eligible" }), "The holder has not consented");
     await see(changes.getByRole("row", { name: "Valid again, but not eligible" }), "The holder has not consented");
-    const year = new Date().getUTCFullYear() + 1;
+    const later = new Date(Date.now() + 100 * 86_400_000);
     await write("/v1/aeo/authorizations/suspend", {
       number: numberOf(0),
       class: "security",
-      effective: `${year}-06-15`,
+      effective: later.toISOString().slice(0, 10),
     });
-    await see(changes, `Scheduled: Suspended from 15 Jun ${year}`);
+    const day = later.toLocaleString("en-GB", { timeZone: "UTC", year: "numeric", month: "short", day: "numeric" });
+    await see(changes, `Scheduled: Suspended from ${day}`);
     // The finding arrives after its event, on the open page.
     await post(uruguay, FILE, { records: [seizure(1, "carrier")] });
     await see(changes, "In the consignment: Carrier");
