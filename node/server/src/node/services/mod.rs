@@ -12,5 +12,6 @@ pub(super) mod library;
 pub(super) mod loading;
 pub(super) mod offline;
 pub(super) mod projection;
+pub(super) mod record_map;
 pub(super) mod records;
 pub(super) mod search;

@@ -15,10 +15,7 @@ use std::{
 
 use precinto_api::NodeError;
 use precinto_exchange::Entry;
-use precinto_protocol::{
-    identity::MemberId,
-    records::{RecordId, Version},
-};
+use precinto_protocol::{identity::MemberId, records::Version};
 use precinto_records::{Facts, RecordType};
 use serde_json::Value;
 
@@ -26,6 +23,7 @@ pub(in crate::node) use self::documents::each_document;
 use super::{
     exchange::{Agreed, Basis, Exchange, vault_error},
     follower::{self, Again, Schedule, Tracker},
+    record_map::RecordMap,
 };
 use crate::node::health::clock::wall_clock_ms;
 
@@ -113,7 +111,7 @@ fn content(version: &Version<Facts>, lacking: &[String], basis: Basis<'_>) -> u6
 /// A projection with the records that it includes.
 pub(in crate::node) struct Projected<P: Projection> {
     projection: P,
-    counted: BTreeMap<MemberId, BTreeMap<RecordId, Counted<P::Item>>>,
+    counted: BTreeMap<MemberId, RecordMap<Counted<P::Item>>>,
 }
 
 impl<P: Projection> Default for Projected<P> {
@@ -134,7 +132,7 @@ impl<P: Projection> Projected<P> {
     ) -> Result<Vec<Option<Basis<'a>>>, NodeError> {
         let review = |(at, version): (usize, &Version<Facts>)| {
             let basis = P::basis(exchange, agreed, version)?;
-            let counted = self.counted.get(&version.member).and_then(|it| it.get(&version.id));
+            let counted = self.counted.get(&version.member).and_then(|it| it.get(version.id));
             if let (Some(basis), Some(counted)) = (basis, counted) {
                 let lacking = exchange.vault.withheld(&version.commitment).map_err(vault_error)?;
                 if counted.content == content(version, &lacking, basis)
@@ -145,7 +143,7 @@ impl<P: Projection> Projected<P> {
                 }
             }
             if let Some(before) =
-                self.counted.get_mut(&version.member).and_then(|it| it.remove(&version.id))
+                self.counted.get_mut(&version.member).and_then(|it| it.remove(version.id))
             {
                 self.projection.exclude(&version.member, before.item);
             }

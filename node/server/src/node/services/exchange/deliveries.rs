@@ -18,6 +18,7 @@ use super::{Agreed, Exchange, holders::Erasures, vault_error};
 use crate::node::services::{
     cursor::RecordKey,
     follower::{Again, Schedule, Tracker},
+    record_map::RecordMap,
 };
 
 /// Number of records that a report of outstanding erasures or of losses names for each member.
@@ -43,7 +44,8 @@ enum State {
     Missing,
 }
 
-type Class = Arc<[Delivery]>;
+/// Every record has this pointer, which the `Vec` keeps to one word.
+type Class = Arc<Vec<Delivery>>;
 
 /// A record among those of one owner.
 type Key = (RecordType, RecordId);
@@ -59,8 +61,8 @@ struct Tally {
 #[derive(Default)]
 pub(super) struct Counters {
     classes: BTreeMap<Class, Tally>,
-    /// Class and recorded time of each shared record, by owner.
-    records: BTreeMap<MemberId, BTreeMap<Key, (Class, u64)>>,
+    /// Class and recorded time of each shared record, by owner and type.
+    records: BTreeMap<(MemberId, RecordType), RecordMap<(Class, u64)>>,
     /// For each partner, the own records that it has yet to erase, with the time since which it must.
     unerased: BTreeMap<MemberId, BTreeMap<Key, u64>>,
 }
@@ -208,8 +210,9 @@ fn state(release: Option<&Release>) -> State {
 impl Counters {
     /// Moves a record to a class. A record that is shared with nobody is not stored.
     fn set(&mut self, owner: &MemberId, key: Key, class: Vec<Delivery>, time_ms: u64) {
-        let before = self.records.get_mut(owner).and_then(|records| records.remove(&key));
-        if let Some((class, time_ms)) = before
+        let (record_type, id) = key;
+        let records = self.records.entry((owner.clone(), record_type)).or_default();
+        if let Some((class, time_ms)) = records.remove(id)
             && let Some(tally) = self.classes.get_mut(&class)
         {
             if let Some(count @ 2..) = tally.times.remove(&time_ms) {
@@ -223,14 +226,14 @@ impl Counters {
         if class.is_empty() {
             return;
         }
-        let known = self.classes.get_key_value(&*class).map(|(shared, _)| shared.clone());
+        let known = self.classes.get_key_value(&class).map(|(shared, _)| shared.clone());
         let class = known.unwrap_or_else(|| class.into());
         let tally = self.classes.entry(class.clone()).or_default();
         tally.count += 1;
         if class.iter().any(|it| !matches!(it.state, State::Verified | State::Held)) {
             *tally.times.entry(time_ms).or_default() += 1;
         }
-        self.records.entry(owner.clone()).or_default().insert(key, (class, time_ms));
+        records.insert(id, (class, time_ms));
     }
 
     /// Returns the counts of the exchange with one member.
