@@ -39,7 +39,7 @@ mod vault;
 
 pub use clerk::{Clerk, Confirmed, Delivery, Due, Proven, Reclaim, Returned, Taken};
 pub use ids::IdKeys;
-pub use line::Line;
+pub use line::{Line, MAX_LINE};
 pub use ports::{Ledger, Store};
 pub use release::{
     Answer, Ask, Given, GivenChunk, LATER, LOST, MAX_GIVEN_BYTES, MAX_WANTED, NOT_HELD, Receipt,

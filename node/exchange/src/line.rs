@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use crate::{Ask, MAX_WANTED, Receipt, Wanted};
 
-/// Records that are waited for of one owner, at most: some megabytes. When they have come, it is looked again.
-const MAX_LINE: usize = 100_000;
+/// Most queued records of one owner: some megabytes.
+pub const MAX_LINE: usize = 100_000;
 
 /// Records that are waited for of one owner, in the order of their types: details of operators, on which benefits at the border
 /// depend, never wait behind a long list of control results.
@@ -14,8 +14,8 @@ pub struct Line {
     wanted: BTreeSet<Wanted>,
     /// Records that no node of the owner held, at most [`MAX_LINE`]: the owner may be recovering them.
     postponed: BTreeSet<Wanted>,
-    /// Not all that was lacking found a place.
-    overflowed: bool,
+    /// The first of the missing records that found no place.
+    first_dropped: Option<Wanted>,
     /// Height of the newest state that was looked through for what is lacking.
     height: u64,
 }
@@ -27,8 +27,8 @@ impl Line {
         for record in lacking {
             self.wanted.insert(record);
             if self.wanted.len() > MAX_LINE {
-                self.wanted.pop_last();
-                self.overflowed = true;
+                let dropped = self.wanted.pop_last();
+                self.first_dropped = self.first_dropped.into_iter().chain(dropped).min();
             }
         }
     }
@@ -60,7 +60,12 @@ impl Line {
             self.wanted.remove(record);
             self.postponed.remove(record);
         }
-        self.wanted.is_empty() && std::mem::take(&mut self.overflowed)
+        self.wanted.is_empty() && self.first_dropped.is_some()
+    }
+
+    /// Returns the record from which the ledger must refill the queue, once the queue is empty.
+    pub fn take_rest(&mut self) -> Option<Wanted> {
+        self.first_dropped.take_if(|_| self.wanted.is_empty())
     }
 }
 
@@ -78,13 +83,16 @@ mod tests {
     #[test]
     fn what_finds_no_place_is_looked_for_when_the_rest_has_come() {
         let mut line = Line::default();
-        line.add((0..MAX_LINE + 1).map(wanted).collect(), 1);
+        line.add((0..MAX_LINE + 2).map(wanted).collect(), 1);
+        line.add(vec![wanted(MAX_LINE + 9)], 1);
         let first = line.ask(Vec::new()).records;
         assert_eq!((first.len(), first[0]), (MAX_WANTED, wanted(0)));
         assert!(!line.done(&first));
+        assert_eq!(line.take_rest(), None);
         assert_eq!(line.ask(Vec::new()).records[0], wanted(MAX_WANTED));
         let rest: Vec<Wanted> = (0..MAX_LINE).map(wanted).collect();
-        assert!(line.done(&rest) && !line.done(&rest), "once");
+        assert!(line.done(&rest));
+        assert_eq!([line.take_rest(), line.take_rest()], [Some(wanted(MAX_LINE)), None]);
     }
 
     #[test]
@@ -94,7 +102,7 @@ mod tests {
         let details = Wanted { record_type: RecordType::Aeo, ..wanted(MAX_LINE) };
         line.add(vec![details], 2);
         assert_eq!(line.ask(Vec::new()).records[..2], [details, wanted(0)]);
-        assert!(line.overflowed && line.wanted.len() == MAX_LINE);
+        assert_eq!((line.first_dropped, line.wanted.len()), (Some(wanted(MAX_LINE - 1)), MAX_LINE));
     }
 
     #[test]

@@ -13,7 +13,7 @@ use rocksdb::{
 };
 use rustix::fs::statvfs;
 
-use super::{KEYS, PARTS, RECORDS, TABLES, VaultError};
+use super::{KEYS, PARTS, RECORDS, RELEASES, TABLES, TERMS, VaultError};
 
 /// Bytes that are free when a write begins: far more than any takes, and less than nodes keep in reserve, so that what they
 /// must note when they take no records any more still finds room.
@@ -29,7 +29,7 @@ const LEVEL_ZERO_FILES: i32 = 8;
 /// Open files; RocksDB reopens others on demand.
 const OPEN_FILES: i32 = 256;
 
-/// Size of the Bloom filters of the tables by commitment: one look-up in a hundred reads a file in vain.
+/// Size of the Bloom filters of the tables by commitment or id: one look-up in a hundred reads a file in vain.
 const BLOOM_BITS_PER_KEY: f64 = 10.0;
 
 /// The vault's RocksDB instance.
@@ -91,11 +91,13 @@ fn tables() -> [(&'static str, Options); TABLES.len()] {
         let sealed = [KEYS, RECORDS].contains(&name);
         let compression = if sealed { DBCompressionType::None } else { DBCompressionType::Lz4 };
         table.set_compression_type(compression);
-        if sealed || name == PARTS {
-            // Commitments are random, so the key range of every new file contains each of them.
+        if sealed || [PARTS, RELEASES].contains(&name) {
+            // Commitments and ids are random, so the key range of every new file contains each of them.
             let mut blocks = BlockBasedOptions::default();
             blocks.set_bloom_filter(BLOOM_BITS_PER_KEY, false);
             table.set_block_based_table_factory(&blocks);
+        }
+        if sealed || [PARTS, TERMS].contains(&name) {
             table.set_level_zero_file_num_compaction_trigger(LEVEL_ZERO_FILES);
         }
         (name, table)

@@ -8,15 +8,15 @@ use std::{
 
 use precinto_api::NodeError;
 use precinto_exchange::{
-    Answered, Ask, Due, Given, LATER, LOST, Line, MAX_WANTED, NOT_HELD, Receipt, Round, Taken,
-    Wanted,
+    Answered, Ask, Due, Given, LATER, LOST, Line, MAX_LINE, MAX_WANTED, NOT_HELD, Receipt, Round,
+    Taken, Wanted,
 };
 use precinto_network::{RequestError, RequestLane};
 use precinto_protocol::{
     agreements::RecordRef,
     cbor,
     identity::{MemberId, NodeId},
-    records::Version,
+    records::{RecordId, Version},
 };
 use precinto_records::{Facts, NOTARIZED, RecordType};
 use precinto_storage::Position;
@@ -151,12 +151,16 @@ pub(in crate::node) async fn take(exchange: Arc<Exchange>) {
             },
             _ = round.tick() => true,
             () = sleep(TICK), if !watched.due.is_empty() => false,
-            () = any_wants_more(&lines) => true,
+            () = any_wants_more(&lines) => false,
         };
+        let rests = lines.iter().map(|(owner, it)| Some((owner.clone(), it.line().take_rest()?)));
+        let rests: Vec<_> = rests.flatten().collect();
         let (looking, start) = (exchange.clone(), Instant::now());
         let looked;
-        (looked, watched) =
-            owner::blocking(move || (looking.look(next, everything, &mut watched), watched)).await;
+        (looked, watched) = owner::blocking(move || {
+            (looking.look(next, everything, &rests, &mut watched), watched)
+        })
+        .await;
         if everything {
             round.reset_after(LOOK_THROUGH_EVERY.max(start.elapsed() * REST));
         }
@@ -190,12 +194,37 @@ async fn any_wants_more(lines: &BTreeMap<MemberId, Arc<Waiting>>) {
     }
 }
 
+/// Passes an owner's newest versions to `see` in the order of a [`Line`], from the record `first` on and until `see` returns false.
+fn each_from(
+    ledger: &Notarized,
+    owner: &MemberId,
+    first: &Wanted,
+    mut see: impl FnMut(RecordType, Version<Facts>) -> Result<bool, NodeError>,
+) -> Result<(), NodeError> {
+    let before = u128::from_be_bytes(first.id.0).checked_sub(1);
+    let mut after =
+        before.map(|it| RecordKey { owner: owner.clone(), id: RecordId(it.to_be_bytes()) });
+    let mut goes_on = true;
+    for record_type in NOTARIZED.into_iter().filter(|it| *it >= first.record_type) {
+        ledger.each_after(record_type, Some(owner), after.take().as_ref(), |version| {
+            goes_on = see(record_type, version)?;
+            Ok(goes_on)
+        })?;
+        if !goes_on {
+            break;
+        }
+    }
+    Ok(())
+}
+
 impl Exchange {
-    /// What is lacking of what happened from `next` on, or of everything. What was taken back is destroyed on the way.
+    /// What is lacking of what happened from `next` on and of the `rests` of full queues, or of everything. What was taken
+    /// back is destroyed on the way.
     fn look(
         &self,
         mut next: Position,
         mut everything: bool,
+        rests: &[(MemberId, Wanted)],
         watched: &mut Watched,
     ) -> Result<Looked, NodeError> {
         let (ledger, mut news) = (Notarized::newest(&self.ledger)?, Vec::new());
@@ -228,7 +257,7 @@ impl Exchange {
             }
         }
         let is_busy = events >= BUSY_FROM;
-        if !everything && news.is_empty() {
+        if !everything && news.is_empty() && rests.is_empty() {
             return Ok(Looked { lacking: Lacking::new(), height, next, is_busy });
         }
         let agreements = ledger.agreements(&self.member)?;
@@ -240,18 +269,27 @@ impl Exchange {
         let mut lacking: Lacking =
             members.iter().filter(askable).map(|it| (it.clone(), Vec::new())).collect();
         let mut over = Vec::new();
-        let mut consider = |record_type, version: Version<Facts>| {
-            self.consider(&agreed, record_type, &version, watched, (&mut lacking, &mut over))
+        let mut consider = |record_type, version: Version<Facts>, lacking: &mut Lacking| {
+            self.consider(&agreed, record_type, &version, watched, (lacking, &mut over))
         };
         if everything {
             next = next.max(Position { height: height + 1, index: 0 });
             for (record_type, member) in
                 NOTARIZED.iter().flat_map(|it| members.iter().map(move |member| (*it, member)))
             {
-                agreed.ledger.each(record_type, member, |it| consider(record_type, it))?;
+                agreed
+                    .ledger
+                    .each(record_type, member, |it| consider(record_type, it, &mut lacking))?;
             }
         } else {
-            news.into_iter().try_for_each(|(record_type, it)| consider(record_type, it))?;
+            for (owner, first) in rests {
+                each_from(&agreed.ledger, owner, first, |record_type, it| {
+                    consider(record_type, it, &mut lacking)?;
+                    // One record too many makes the queue remember where to go on.
+                    Ok(lacking.get(owner).is_some_and(|it| it.len() <= MAX_LINE))
+                })?;
+            }
+            news.into_iter().try_for_each(|(of, it)| consider(of, it, &mut lacking))?;
         }
         if let Err(error) = self.erase(&agreed.ledger, &over) {
             // It is tried again; what is lacking must not wait for it.
