@@ -31,7 +31,9 @@ if [ -z "$binary" ]; then
   cargo build --profile dist --locked --workspace --bin precinto
   binary="$CARGO_TARGET_DIR/dist/precinto"
 fi
-read -r name release _ <<<"$("$binary" --version)"
+# The files are named after the binary's commit, which BINARY can make differ from the checkout's.
+read -r name release _ commit _ <<<"$("$binary" --version)"
+commit="${commit%;}"
 [ "$name" = precinto ] || fail "$binary is not a precinto binary"
 
 # The commit's time orders the versions; a count of commits would be wrong in a shallow clone.
@@ -39,7 +41,7 @@ if [ -z "${SOURCE_DATE_EPOCH:-}" ]; then
   SOURCE_DATE_EPOCH="$({ [ -e .git ] && git log -1 --format=%ct; } || date +%s)"
 fi
 export SOURCE_DATE_EPOCH
-version="$release+git$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y%m%d%H%M%S).${PRECINTO_COMMIT//[^0-9A-Za-z]/.}"
+version="$release+git$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y%m%d%H%M%S).${commit//[^0-9A-Za-z]/.}"
 architecture="$(dpkg --print-architecture)"
 maintainer="${DEBFULLNAME:-Precinto contributors} <${DEBEMAIL:-packages@precinto.invalid}>"
 

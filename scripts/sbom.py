@@ -33,7 +33,13 @@ def of_package(package: Package) -> dict[str, object]:
 def of_debian(package: str) -> dict[str, object]:
     """Describes an installed package."""
     name, version = run(f"dpkg-query -W -f ${{Package}},${{Version}} {package}").split(",")
-    return component(f"deb/{platform.freedesktop_os_release()['ID']}", name, version)
+    found = component(f"deb/{platform.freedesktop_os_release()['ID']}", name, version)
+    # A Debian package states the licences of its files as text, not as one expression.
+    licence = {"name": "See share/precinto/licences/shared-libraries.txt in the archive"}
+    found["licenses"] = [{"license": licence}]
+    if name.startswith("librocksdb"):
+        found["pedigree"] = {"notes": "The archive's copy is modified to load an older libstdc++."}
+    return found
 
 
 def main(version: str, libraries: list[str]) -> None:
