@@ -72,7 +72,8 @@ mod tests {
 
     #[test]
     fn the_map_agrees_with_a_btree_map_while_it_fills_and_empties() {
-        let (mut map, mut expected) = (RecordMap::default(), BTreeMap::new());
+        let mut map = RecordMap::default();
+        let mut expected = BTreeMap::new();
         let mut random: u64 = 1;
         for step in 0..40_000 {
             random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
