@@ -45,7 +45,10 @@ impl Identifier {
             let is_number = value.bytes().any(|it| it.is_ascii_digit());
             is_number.then(|| Identifier { scheme, key: key((member, scheme.name(), value)) })
         };
-        entries(&document["identifiers"]).filter_map(read).collect()
+        let mut all: Vec<_> = entries(&document["identifiers"]).filter_map(read).collect();
+        // A container's links cost the most to check, and another identifier may end the search.
+        all.sort_by_key(|it| it.scheme == ConsignmentScheme::Container);
+        all
     }
 }
 
@@ -65,6 +68,15 @@ fn day(result: &ControlResult) -> Day {
 
 /// The records of one case, sorted.
 type Records = Vec<Fingerprint>;
+
+/// A search for cases.
+#[derive(Default)]
+struct Search {
+    /// The record that counts as absent.
+    without: Option<Fingerprint>,
+    /// Records that are known to be linked with more than [`MAX_RESULTS`]. A link to one of them ends a search.
+    crowded: BTreeSet<Fingerprint>,
+}
 
 impl Results {
     pub(crate) fn get(&self, record: Fingerprint) -> Option<&PackedResult> {
@@ -97,8 +109,9 @@ impl Results {
 
     /// Returns each case, with the record of its first control, in no order.
     pub(crate) fn cases(&self) -> impl Iterator<Item = (Fingerprint, PackedResult)> {
-        self.by_record.iter().filter_map(|(record, result)| {
-            let case = self.case_of(*record, None);
+        let mut search = Search::default();
+        self.by_record.iter().filter_map(move |(record, result)| {
+            let case = self.case_of(*record, &mut search);
             if case.len() == 1 {
                 return Some((*record, result.clone()));
             }
@@ -143,14 +156,13 @@ impl Results {
         record: Fingerprint,
         mut near: BTreeSet<Fingerprint>,
     ) -> [Vec<ControlResult>; 2] {
-        let cases = |records: &BTreeSet<Fingerprint>, without| -> BTreeSet<Records> {
-            records.iter().map(|it| self.case_of(*it, without)).collect()
-        };
-        let reached = [Some(record), None].map(|without| cases(&near, without));
+        let mut absent = Search { without: Some(record), ..Search::default() };
+        let mut present = Search::default();
+        let reached = [&mut absent, &mut present].map(|it| self.cases_of(near.clone(), it));
         near.extend(reached.into_iter().flatten().flatten().filter(|it| *it != record));
-        let without = cases(&near, Some(record));
+        let without = self.cases_of(near.clone(), &mut absent);
         near.insert(record);
-        let with = cases(&near, None);
+        let with = self.cases_of(near, &mut present);
         [without.difference(&with), with.difference(&without)]
             .map(|cases| cases.map(|it| self.joined(it).1).collect())
     }
@@ -171,16 +183,37 @@ impl Results {
             || is_near && is_one_journey(result, &self.unpacked(other.0))
     }
 
-    fn case_of(&self, record: Fingerprint, without: Option<Fingerprint>) -> Records {
+    fn cases_of(
+        &self,
+        mut records: BTreeSet<Fingerprint>,
+        search: &mut Search,
+    ) -> BTreeSet<Records> {
+        let mut cases = BTreeSet::new();
+        while let Some(record) = records.pop_first() {
+            let case = self.case_of(record, search);
+            for it in &case {
+                records.remove(it);
+            }
+            cases.insert(case);
+        }
+        cases
+    }
+
+    fn case_of(&self, record: Fingerprint, search: &mut Search) -> Records {
+        if search.crowded.contains(&record) {
+            return vec![record];
+        }
         let (mut case, mut next) = (vec![record], 0);
         while let Some(result) = case.get(next).map(|it| self.unpacked(*it)) {
             next += 1;
             for identifier in identifiers(&result) {
-                for other in self.uses(identifier.key, without) {
-                    if !case.contains(&other.0) && self.links(*identifier, &result, other) {
-                        case.push(other.0);
+                for other in self.uses(identifier.key, search.without) {
+                    if case.contains(&other.0) || !self.links(*identifier, &result, other) {
+                        continue;
                     }
-                    if case.len() > MAX_RESULTS {
+                    case.push(other.0);
+                    if case.len() > MAX_RESULTS || search.crowded.contains(&other.0) {
+                        search.crowded.extend(case);
                         return vec![record];
                     }
                 }

@@ -184,8 +184,7 @@ async fn each_result_counts_once(network: &Network) {
         assert_eq!(usable_as(&network.node(1).client("analyst"), outline).await.len(), brazils);
     }
     let summary = eventually("complete counts", PATIENCE, async || {
-        let path = "records/control-result/summary?hit_rates=false";
-        let summary = crate::searching::get(network, 1, path).await;
+        let summary = crate::searching::get(network, 1, "records/control-result/summary").await;
         for progress in summary["loading"].as_array().into_iter().flatten() {
             assert_eq!(progress["total"], brazils + 951, "{progress}");
         }
