@@ -235,7 +235,7 @@ impl Judgement {
             );
             let mut results = cases.iter().filter_map(|it| it.0.result);
             if results.any(|it| matches!(it.selection, Selection::Model(_))) {
-                summary += " While a model is in use, only random controls count, and the hit rate of its selections.";
+                summary += " While a model selects controls, the verdict rests on the random controls and on the hit rate of those selections.";
             }
             if model.external().is_some() {
                 summary += " The controls must follow the registration, and nearly all need a score of this model.";

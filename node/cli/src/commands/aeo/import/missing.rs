@@ -114,7 +114,7 @@ impl Absence {
                 "warning: {file} lacks {in_force} authorizations in force, which --report-missing lists; if it is the whole list, suspend them with --suspend-missing REASON"
             )),
             (Some(due), None) => output::line(format_args!(
-                "{file}: {} missing authorizations to suspend",
+                "{file}: missing authorizations to suspend: {}",
                 due.len()
             )),
             (_, Some(problem)) => output::notice(format_args!(
@@ -160,7 +160,7 @@ impl Absence {
         suspended.retain(|it| !left.contains(it));
         if talk {
             output::line(format_args!(
-                "Suspended {} of {planned} missing authorizations",
+                "Missing authorizations suspended: {} of {planned}",
                 suspended.len()
             ));
         }
