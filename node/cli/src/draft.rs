@@ -11,7 +11,7 @@ use std::{
 use anyhow::Context;
 use precinto_import::{
     Mapping, Source,
-    draft::{Draft, DraftField, Kind, Question, State},
+    draft::{Draft, DraftColumn, DraftField, Kind, Question, State},
 };
 use serde_json::{Value, json};
 
@@ -32,12 +32,15 @@ const INTRODUCTION: &str = "\
 # 1. Check each entry that is marked PROPOSED.
 # 2. Complete each line that begins with \"#?\": remove those two signs, and replace the question mark.
 #    In place of value = \"...\", a field can have column = \"HEADING\". The translation \"\" leaves a field empty.
-# 3. Delete the next line, and run the import again with --mapping.
+# 3. For each column that you assign, copy its codes from the list below, if they suit the field.
+#    Add it to the reference's digest, if there is one.
+# 4. Delete the line draft = true, and run the import again with --mapping. With --dry-run, you see the result first.
+#    One invalid row stops the import, unless you pass --skip-bad.
 draft = true
 ";
 
 const DIGEST: &str = "\
-A digest derives the reference from the imported columns, so add to it each further column that you assign.
+A digest derives the reference from all imported columns. Leave out operators, remarks and notes: partners see the reference.
 A row whose value in one of these columns changes becomes a new record. Keep the list as it is after the first import.";
 
 /// The option with which a user asks for a draft.
@@ -231,19 +234,15 @@ fn text(draft: &Draft) -> String {
     let unread = draft.columns.iter().filter(|it| !it.is_read && !it.samples.is_empty());
     for (at, column) in unread.enumerate() {
         out += if at == 0 { "\n# Columns that are not read:\n" } else { "" };
-        comment(
-            &mut out,
-            &format!("  {}: {}", toml(&column.name.as_str().into()), toml(&json!(column.samples))),
-        );
+        unread_column(&mut out, column);
     }
     if !draft.optional.is_empty() {
         out.push('\n');
         comment(&mut out, "Optional fields that you can add below:");
-        for (name, note) in &draft.optional {
-            comment(
-                &mut out,
-                &format!("  {name}{}", note.map(|it| format!(" ({it})")).unwrap_or_default()),
-            );
+        for field in &draft.optional {
+            let note = field.note.map(|it| format!(" ({it})")).unwrap_or_default();
+            comment(&mut out, &format!("  {}{note}", field.name));
+            allowed(&mut out, field, "    ");
         }
     }
     out += "\n[fields]\n";
@@ -251,6 +250,23 @@ fn text(draft: &Draft) -> String {
     let (coded, plain): (Vec<_>, Vec<_>) = draft.fields.iter().partition(|it| !it.codes.is_empty());
     plain.into_iter().chain(coded).for_each(|it| field(&mut out, draft, it));
     out
+}
+
+/// Writes the values of a column that is not read, and the codes that it needs if the user assigns it.
+fn unread_column(out: &mut String, column: &DraftColumn) {
+    let has_codes = column.codes.iter().any(|it| it.1.is_some());
+    let is_complete = !has_codes && !column.codes.is_empty();
+    let values = match is_complete {
+        true => format!("all values {}", toml(&column.codes.iter().map(|it| &*it.0).collect())),
+        false => format!("first values {}", toml(&json!(column.samples))),
+    };
+    comment(out, &format!("  {}: {values}", toml(&json!(column.name))));
+    if has_codes {
+        let code = |(from, to): &(String, Option<String>)| {
+            (from.clone(), to.clone().unwrap_or("?".into()))
+        };
+        comment(out, &format!("    codes = {}", toml(&column.codes.iter().map(code).collect())));
+    }
 }
 
 /// Whether an option describes one file, so that a mapping file never supplies it.
@@ -316,7 +332,7 @@ fn field(out: &mut String, draft: &Draft, field: &DraftField) {
         comment(out, &format!("({note})"));
     }
     if source.is_none() || field.codes.iter().any(|it| it.1.is_none()) {
-        allowed(out, field);
+        allowed(out, field, "");
     }
     if field.offers.len() > 1 {
         comment(
@@ -331,6 +347,14 @@ fn field(out: &mut String, draft: &Draft, field: &DraftField) {
         let _ = writeln!(out, "#? {name} = {}", toml(&json!(offer)));
     }
     let Some(Source(rule)) = source else {
+        if field.name == "reference" && field.offers.iter().all(|it| it.digest.is_empty()) {
+            if field.offers.is_empty() {
+                let _ = writeln!(out, "#? {name} = {{ column = \"?\" }}");
+            }
+            DIGEST.lines().for_each(|it| comment(out, it));
+            let _ = writeln!(out, "#? {name} = {{ digest = [\"?\"] }}");
+            return;
+        }
         if !field.offers.is_empty() {
             return;
         }
@@ -366,14 +390,14 @@ fn field(out: &mut String, draft: &Draft, field: &DraftField) {
     }
 }
 
-fn allowed(out: &mut String, field: &DraftField) {
+fn allowed(out: &mut String, field: &DraftField, indent: &str) {
     let is_short = field.allowed.len() <= MAX_NAMED;
-    let mut line = String::from("One of:");
+    let mut line = format!("{indent}One of:");
     for (at, (code, name)) in field.allowed.iter().enumerate() {
         let name = if is_short && !name.is_empty() { format!(" ({name})") } else { String::new() };
         let entry = format!(" {code}{name}{}", if at + 1 < field.allowed.len() { "," } else { "" });
         if line.len() + entry.len() > WIDTH {
-            comment(out, &std::mem::replace(&mut line, " ".into()));
+            comment(out, &std::mem::replace(&mut line, format!("{indent} ")));
         }
         line += &entry;
     }

@@ -22,11 +22,15 @@ use crate::{
     Mapping, Notice, RowError, Rule, Source,
     aeo::Lists,
     mapping::{code_key, is_same},
+    placeholder::is_placeholder,
     records::{self, Records},
 };
 
 /// Values of a column that a draft shows.
 const SAMPLES: usize = 3;
+
+/// Most values that a draft lists for a column that is not read, unless they are known names.
+const MAX_LISTED: usize = 25;
 
 /// What a file holds.
 #[derive(Clone, Copy, Debug)]
@@ -48,8 +52,8 @@ pub struct Draft {
     pub fields: Vec<DraftField>,
     /// The open decisions, beginning with those about the whole file.
     pub questions: Vec<Question>,
-    /// The usual optional fields that have no source, each with a rule that its value must meet.
-    pub optional: Vec<(&'static str, Option<&'static str>)>,
+    /// The usual optional fields that have no source.
+    pub optional: Vec<DraftField>,
     /// Whether a field has a source that the import would not find without the draft.
     adds_sources: bool,
 }
@@ -63,6 +67,8 @@ pub struct DraftColumn {
     pub samples: Vec<String>,
     /// Whether the column supplies a field, or the user ignores it.
     pub is_read: bool,
+    /// For a column that is not read: the `codes` that it may need if the user assigns it, with the known translations.
+    pub codes: Vec<(String, Option<String>)>,
 }
 
 /// The source of a field in a draft.
@@ -315,6 +321,35 @@ fn translate(
     all
 }
 
+/// Returns the values of a column that is not read, if they are few or mostly the names of one open field's codes. For
+/// another column, returns translations of its placeholders. The user can then assign the column without a second draft.
+fn foresee(subject: &dyn Subject, open: &[&str], column: &Column) -> Vec<(String, Option<String>)> {
+    let code = |field: &str, value: &str| match subject.read(field, value)? {
+        Reading::Translated(code) => Some(code),
+        Reading::Understood => Some(value.to_owned()),
+        Reading::Unknown => None,
+    };
+    // A single letter, such as `T`, is a code in too many lists.
+    let is_name =
+        |field, value: &str| value.len() > 1 && code(field, value).is_some_and(|it| it != value);
+    // As a key of `codes`, an asterisk would match every value.
+    let values = column.values.iter().map(|it| it.0.text()).filter(|it| *it != "*");
+    // The first values rule out most fields at a fraction of the cost.
+    let has_names = |field| {
+        values.clone().take(MAX_LISTED).any(|it| is_name(field, it))
+            && column.is_mostly(|it| is_name(field, it))
+    };
+    // Any text can be turned into the code of an office.
+    let field = open.iter().copied().find(|it| *it != "office" && has_names(it));
+    if !column.is_cut && (field.is_some() || column.values.len() <= MAX_LISTED) {
+        return values.map(|it| (it.into(), field.and_then(|field| code(field, it)))).collect();
+    }
+    let empty = values.filter(|it| is_placeholder(it)).map(|it| (it.into(), Some(String::new())));
+    let mut codes: Vec<_> = empty.take(MAX_LISTED).collect();
+    codes.extend((!codes.is_empty()).then(|| ("*".into(), Some("*".into()))));
+    codes
+}
+
 impl Draft {
     /// Completes a mapping, which may be empty or a draft itself. The user's choices stay as they are.
     ///
@@ -377,7 +412,11 @@ impl Draft {
                 },
             };
         fields.extend(subject.required(&sources, &values));
-        for field in &mut fields {
+        let optional =
+            subject.optional().iter().filter(|it| fields.iter().all(|field| field.name != **it));
+        let mut optional: Vec<_> =
+            optional.map(|it| DraftField { name: (*it).into(), ..DraftField::default() }).collect();
+        for field in fields.iter_mut().chain(&mut optional) {
             (field.allowed, field.note) = (subject.allowed(&field.name), subject.note(&field.name));
         }
         questions.answers.fields.clone_from(&mapping.fields);
@@ -394,9 +433,13 @@ impl Draft {
                 _ => {}
             }
         }
+        let open = optional.iter().chain(&fields).map(|it| it.name.as_str());
+        let open: Vec<&str> = open.filter(|it| !sources.has(it)).collect();
+        let is_read = |it: &Column| sources.free.iter().all(|free| free.at != it.at);
         let column = |it: &Column| DraftColumn {
             name: it.name.clone(),
-            is_read: sources.free.iter().all(|free| free.at != it.at),
+            is_read: is_read(it),
+            codes: if is_read(it) { Vec::new() } else { foresee(subject, &open, it) },
             samples: it
                 .values
                 .iter()
@@ -404,15 +447,8 @@ impl Draft {
                 .map(|it| crate::problem::shortened(it.0.text()))
                 .collect(),
         };
-        let optional = subject.optional().iter().filter(|it| !sources.has(it));
-        Ok(Draft {
-            mapping,
-            columns: columns.iter().map(column).collect(),
-            fields,
-            optional: optional.map(|it| (*it, subject.note(it))).collect(),
-            adds_sources,
-            questions: questions.open,
-        })
+        let columns = columns.iter().map(column).collect();
+        Ok(Draft { mapping, columns, fields, optional, adds_sources, questions: questions.open })
     }
 
     /// Whether the draft spares the user more than the one option that the import's error already names.

@@ -34,9 +34,15 @@ pub(super) const CONDITIONS: [(&str, &[&str], &[&str]); 5] = [
     (FINDING, &["drugs"], &[DRUG, "irregularities/0/drug/form"]),
 ];
 
-/// The rules between the fields of a control result that a choice of constants can break.
-const NOTES: [(&str, &str); 5] = [
-    ("lines/0/net_mass", "in kilograms; scale = 3 reads tonnes"),
+/// The rules of a control result that the user's choice of columns and constants can break.
+const NOTES: [(&str, &str); 11] = [
+    ("controlled", r#"the date or time of the control; columns = ["DATE", "HOUR"] joins two"#),
+    ("reference", "a column that identifies a record, or a digest of the imported columns"),
+    ("office", "a code without spaces; for a column of names, --draft proposes codes"),
+    (HS, "needs hs_edition; take = 6 shortens a national code"),
+    ("lines/0/origin", "needs lines/0/hs; without an HS code, only the route has countries"),
+    ("lines/0/net_mass", "needs lines/0/hs; in kilograms: scale = 3 reads tonnes"),
+    ("irregularities/0/quantity/amount", "needs irregularities/0/quantity/unit"),
     (
         "result",
         "a record with an irregularity has A5 or B1, or A4 if it is minor; A1 needs a control from 40 to 45",

@@ -239,6 +239,27 @@ fn values_alone_propose_nothing() {
 }
 
 #[test]
+fn an_unread_column_has_the_codes_that_its_assignment_would_need() {
+    let rows = (0..30).map(|at| {
+        let country = ["Brasil", "España", "Brasil", "AR", "Ninguna parte"][at % 5];
+        let amount = if at == 9 { "N/D".into() } else { at.to_string() };
+        format!("{country};{};{amount};{at};T", ["Paso A", "Paso B"][at % 2])
+    });
+    let file = format!("a;b;c;d;e\n{}", Vec::from_iter(rows).join("\n"));
+    let draft = Draft::new(Cursor::new(file), RESULTS, &Mapping::default()).unwrap();
+    assert_eq!(
+        json!(Vec::from_iter(draft.columns.iter().map(|it| &it.codes))),
+        json!([
+            [["Brasil", "BR"], ["España", "ES"], ["AR", "AR"], ["Ninguna parte", null]],
+            [["Paso A", null], ["Paso B", null]],
+            [["N/D", ""], ["*", "*"]],
+            [],
+            [["T", null]],
+        ])
+    );
+}
+
+#[test]
 fn a_unique_column_is_offered_as_the_reference_before_a_digest_of_the_imported_columns() {
     let file = "Acta;Fecha;Estado\nA-1;14/03/2026;Cerrada\nA-2;15/03/2026;En trámite";
     let draft = Draft::new(Cursor::new(file), RESULTS, &Mapping::default()).unwrap();
