@@ -30,10 +30,10 @@ const INTRODUCTION: &str = "\
 # A draft mapping. Nothing is imported with it until you confirm it.
 #
 # 1. Check each entry that is marked PROPOSED.
-# 2. Complete each line that begins with \"#?\": remove those two signs, and replace the question mark.
+# 2. Complete each line that begins with \"#?\" and applies to your file: remove those two signs, and replace the question mark.
 #    In place of value = \"...\", a field can have column = \"HEADING\". The translation \"\" leaves a field empty.
-# 3. For each column that you assign, copy its codes from the list below, if they suit the field.
-#    Add it to the reference's digest, if there is one.
+# 3. If the list below has codes for a column that you assign, check and copy them: { column = \"HEADING\", codes = { ... } }.
+#    If the reference has a digest, add the column to it.
 # 4. Delete the line draft = true, and run the import again with --mapping. With --dry-run, you see the result first.
 #    One invalid row stops the import, unless you pass --skip-bad.
 draft = true

@@ -295,9 +295,10 @@ fn translate(
     let by_key: BTreeMap<String, &String> =
         codes.iter().map(|(from, to)| (code_key(from), to)).collect();
     let (mut all, mut new, mut is_needed) = (Vec::new(), Vec::new(), !codes.is_empty());
+    let mut by_spelling = BTreeMap::new();
     for value in column.values.iter().map(|it| it.0.text()) {
         let given = codes.get(value).or(by_key.get(&code_key(value)).copied()).or(codes.get("*"));
-        let translation = match (given, subject.read(name, value)) {
+        let mut translation = match (given, subject.read(name, value)) {
             (Some(given), _) => Some(if given == "*" { value.to_owned() } else { given.clone() }),
             (None, None) if codes.is_empty() => return Vec::new(),
             (None, Some(Reading::Understood)) => Some(value.to_owned()),
@@ -305,6 +306,11 @@ fn translate(
             (None, None | Some(Reading::Unknown)) => None,
         };
         is_needed |= translation.as_deref() != Some(value);
+        // `BELEM` and `Belém` must not become two offices.
+        if given.is_none() && value.contains(char::is_alphabetic) {
+            translation =
+                translation.map(|it| by_spelling.entry(fold(value)).or_insert(it).clone());
+        }
         new.extend(
             translation.clone().filter(|_| given.is_none()).map(|it| (value.to_owned(), it)),
         );

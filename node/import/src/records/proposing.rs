@@ -38,7 +38,10 @@ pub(super) const CONDITIONS: [(&str, &[&str], &[&str]); 5] = [
 const NOTES: [(&str, &str); 11] = [
     ("controlled", r#"the date or time of the control; columns = ["DATE", "HOUR"] joins two"#),
     ("reference", "a column that identifies a record, or a digest of the imported columns"),
-    ("office", "a code without spaces; for a column of names, --draft proposes codes"),
+    (
+        "office",
+        "a code without spaces; for names, assign the column and add --draft NEW to the next run",
+    ),
     (HS, "needs hs_edition; take = 6 shortens a national code"),
     ("lines/0/origin", "needs lines/0/hs; without an HS code, only the route has countries"),
     ("lines/0/net_mass", "needs lines/0/hs; in kilograms: scale = 3 reads tonnes"),

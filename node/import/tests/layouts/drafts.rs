@@ -239,6 +239,14 @@ fn values_alone_propose_nothing() {
 }
 
 #[test]
+fn the_spellings_of_an_office_get_one_code() {
+    let file = "Aduana;x\nBELEM;a\nBelém;b\nSão Luís;c\nSAO LUIS;d\n01;e\n1;f";
+    let draft = Draft::new(Cursor::new(file), RESULTS, &Mapping::default()).unwrap();
+    let codes = draft.fields[0].codes.iter().map(|it| it.1.as_deref().unwrap());
+    assert_eq!(Vec::from_iter(codes), ["BELEM", "BELEM", "sao-luis", "sao-luis", "01", "1"]);
+}
+
+#[test]
 fn an_unread_column_has_the_codes_that_its_assignment_would_need() {
     let rows = (0..30).map(|at| {
         let country = ["Brasil", "España", "Brasil", "AR", "Ninguna parte"][at % 5];
