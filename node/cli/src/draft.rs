@@ -33,7 +33,7 @@ const INTRODUCTION: &str = "\
 # 2. Complete each line that begins with \"#?\" and applies to your file: remove those two signs, and replace the question mark.
 #    In place of value = \"...\", a field can have column = \"HEADING\". The translation \"\" leaves a field empty.
 # 3. If the list below has codes for a column that you assign, check and copy them: { column = \"HEADING\", codes = { ... } }.
-#    If the reference has a digest, add the column to it.
+#    If the reference has a digest, add the column to it, unless the column holds operators, remarks or notes.
 # 4. Delete the line draft = true, and run the import again with --mapping. With --dry-run, you see the result first.
 #    One invalid row stops the import, unless you pass --skip-bad.
 draft = true
@@ -334,7 +334,8 @@ fn field(out: &mut String, draft: &Draft, field: &DraftField) {
     if source.is_none() || field.codes.iter().any(|it| it.1.is_none()) {
         allowed(out, field, "");
     }
-    if field.offers.len() > 1 {
+    let is_open_reference = field.name == "reference" && source.is_none();
+    if is_open_reference {
         comment(
             out,
             "Choose one line. Partners see the reference, so never choose a person's number.",
@@ -347,7 +348,7 @@ fn field(out: &mut String, draft: &Draft, field: &DraftField) {
         let _ = writeln!(out, "#? {name} = {}", toml(&json!(offer)));
     }
     let Some(Source(rule)) = source else {
-        if field.name == "reference" && field.offers.iter().all(|it| it.digest.is_empty()) {
+        if is_open_reference && field.offers.iter().all(|it| it.digest.is_empty()) {
             if field.offers.is_empty() {
                 let _ = writeln!(out, "#? {name} = {{ column = \"?\" }}");
             }

@@ -306,8 +306,9 @@ fn translate(
             (None, None | Some(Reading::Unknown)) => None,
         };
         is_needed |= translation.as_deref() != Some(value);
-        // `BELEM` and `Belém` must not become two offices.
-        if given.is_none() && value.contains(char::is_alphabetic) {
+        // `BELEM` and `Belém` must not become two offices, but `A1-1` and `A-11` are two.
+        let is_name = value.contains(char::is_alphabetic) && !value.contains(char::is_numeric);
+        if given.is_none() && is_name {
             translation =
                 translation.map(|it| by_spelling.entry(fold(value)).or_insert(it).clone());
         }

@@ -240,10 +240,10 @@ fn values_alone_propose_nothing() {
 
 #[test]
 fn the_spellings_of_an_office_get_one_code() {
-    let file = "Aduana;x\nBELEM;a\nBelém;b\nSão Luís;c\nSAO LUIS;d\n01;e\n1;f";
+    let file = "Aduana;x\nBELEM;a\nBelém;b\nSão Luís;c\nSAO LUIS;d\nA1-1;e\nA-11;f";
     let draft = Draft::new(Cursor::new(file), RESULTS, &Mapping::default()).unwrap();
     let codes = draft.fields[0].codes.iter().map(|it| it.1.as_deref().unwrap());
-    assert_eq!(Vec::from_iter(codes), ["BELEM", "BELEM", "sao-luis", "sao-luis", "01", "1"]);
+    assert_eq!(Vec::from_iter(codes), ["BELEM", "BELEM", "sao-luis", "sao-luis", "A1-1", "A-11"]);
 }
 
 #[test]
