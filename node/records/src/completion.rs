@@ -9,7 +9,7 @@ use precinto_protocol::aeo::normalize_number;
 use serde::{Deserialize, de::IgnoredAny};
 use serde_json::{Value, value::RawValue};
 
-use crate::rules::HS_EDITIONS;
+use crate::{rules::HS_EDITIONS, time};
 
 /// A control result that omits nothing. Recognizing one takes a single pass over the text.
 #[derive(Deserialize)]
@@ -54,8 +54,11 @@ pub fn with_normal_number(document: &str) -> String {
 /// the author knows the edition of a code.
 fn default_edition(document: &str) -> Option<&'static str> {
     let result = serde_json::from_str::<Value>(document).ok().filter(|it| !has_hs(it))?;
-    let year = result["controlled"].as_str()?.get(..4)?;
-    HS_EDITIONS.into_iter().rfind(|edition| *edition <= year)
+    match result["controlled"].as_str().filter(|it| time::parse(it).is_some()) {
+        Some(controlled) => HS_EDITIONS.into_iter().rfind(|edition| *edition <= &controlled[..4]),
+        // Validation refuses the time. Any edition keeps it from also asking for a field that may be omitted.
+        None => Some(HS_EDITIONS[0]),
+    }
 }
 
 fn has_hs(value: &Value) -> bool {
@@ -112,14 +115,23 @@ mod tests {
     #[test]
     fn only_omitted_fields_are_added() {
         for (document, expected) in [
-            ("{}", r#"{"entered":"T"}"#),
+            ("{}", r#"{"entered":"T","hs_edition":"1988"}"#),
             (
-                r#"{"a":1.50, "author": {"method":"é"}}"#,
-                r#"{"entered":"T","a":1.50, "author": {"pseudonym":"P","method":"é"}}"#,
+                r#"{"hs":1.50, "author": {"method":"é"}}"#,
+                r#"{"entered":"T","hs":1.50, "author": {"pseudonym":"P","method":"é"}}"#,
             ),
-            (r#"{"entered":1,"author":{ }}"#, r#"{"entered":1,"author":{"pseudonym":"P" }}"#),
-            (r#"{"author":{"pseudonym":0}}"#, r#"{"entered":"T","author":{"pseudonym":0}}"#),
-            (r#"{"entered":null,"author":[{}]}"#, r#"{"entered":null,"author":[{}]}"#),
+            (
+                r#"{"hs":1,"entered":1,"author":{ }}"#,
+                r#"{"hs":1,"entered":1,"author":{"pseudonym":"P" }}"#,
+            ),
+            (
+                r#"{"hs":1,"author":{"pseudonym":0}}"#,
+                r#"{"entered":"T","hs":1,"author":{"pseudonym":0}}"#,
+            ),
+            (
+                r#"{"hs":1,"entered":null,"author":[{}]}"#,
+                r#"{"hs":1,"entered":null,"author":[{}]}"#,
+            ),
             ("[{}]", "[{}]"),
             (
                 r#"{"entered":1,"hs_edition":1,"author":{}}"#,
@@ -130,12 +142,12 @@ mod tests {
                 r#"{"entered":"T","hs_edition":1,"author":{"pseudonym":0}}"#,
             ),
             (
-                r#"{"entered":1,"author":{"pseudonym":0},"controlled":"2026"}"#,
-                r#"{"hs_edition":"2022","entered":1,"author":{"pseudonym":0},"controlled":"2026"}"#,
+                r#"{"entered":1,"author":{"pseudonym":0},"controlled":"2022-01-01T00:00:00Z"}"#,
+                r#"{"hs_edition":"2022","entered":1,"author":{"pseudonym":0},"controlled":"2022-01-01T00:00:00Z"}"#,
             ),
             (
-                r#"{"controlled":"2021-12-31"}"#,
-                r#"{"entered":"T","hs_edition":"2017","controlled":"2021-12-31"}"#,
+                r#"{"controlled":"2021-12-31T23:59:59Z"}"#,
+                r#"{"entered":"T","hs_edition":"2017","controlled":"2021-12-31T23:59:59Z"}"#,
             ),
             (
                 r#"{"controlled":"2026","lines":[{"hs":"08"}]}"#,

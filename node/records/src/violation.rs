@@ -35,6 +35,9 @@ pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems:
             let kind = if kind == "string" { "text in quotes" } else { kind };
             (Fault::WrongType, format!("must be {kind}: {}", expected()))
         }
+        Kind::Format { format } if format.starts_with("date") && is_before_1970(value) => {
+            (Fault::WrongForm, format!("{}: the year must be 1970 or later", shown(value)))
+        }
         Kind::Pattern { .. } | Kind::Format { .. } => {
             (Fault::WrongForm, format!("{}: {}", shown(value), expected()))
         }
@@ -46,12 +49,14 @@ pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems:
             let hint = format!("{} is not one of {}{why}", shown(value), options.join(", "));
             (Fault::UnknownValue, hint)
         }
-        Kind::MaxLength { limit } | Kind::MaxItems { limit } | Kind::MaxProperties { limit } => {
-            (Fault::TooLong, format!("must be at most {limit}: {}", expected()))
-        }
-        Kind::MinLength { limit } | Kind::MinItems { limit } | Kind::MinProperties { limit } => {
-            (Fault::TooShort, format!("must be at least {limit}: {}", expected()))
-        }
+        Kind::MaxLength { limit } | Kind::MaxItems { limit } | Kind::MaxProperties { limit } => (
+            Fault::TooLong,
+            format!("has too many {} (at most {limit}): {}", unit(value), expected()),
+        ),
+        Kind::MinLength { limit } | Kind::MinItems { limit } | Kind::MinProperties { limit } => (
+            Fault::TooShort,
+            format!("has too few {} (at least {limit}): {}", unit(value), expected()),
+        ),
         Kind::Minimum { limit } => {
             (Fault::OutOfRange, format!("must be at least {limit}: {}", expected()))
         }
@@ -65,6 +70,17 @@ pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems:
         _ => (Fault::Contradiction, expected()),
     };
     problems.add(pointer, code, hint);
+}
+
+/// Whether a text starts like a date that the ledger cannot represent. Older systems write 1900-01-01 for "unknown".
+fn is_before_1970(value: &Value) -> bool {
+    let year = value.as_str().and_then(|it| it.split_once('-')).map(|(year, _)| year);
+    year.is_some_and(|it| it.len() == 4 && it.parse().is_ok_and(|year: u16| year < 1970))
+}
+
+/// What the length of a value counts.
+fn unit(value: &Value) -> &'static str {
+    if value.is_string() { "characters" } else { "entries" }
 }
 
 /// What a node of a schema asks for, with an example.

@@ -7,7 +7,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use precinto_records::{Fault, Problem, RecordType, Schema};
+use precinto_records::{Fault, Problem, RecordType, Schema, complete};
+use serde_json::{Value, json};
 
 use crate::{checker, now_ms};
 
@@ -92,4 +93,33 @@ fn hints_say_what_to_write() {
         "\"6\" is not in the list transport-modes: 1, 2, 3, 4, 5, 7, 8, 9; see precinto record codes \
          transport-modes"
     );
+}
+
+#[test]
+fn one_mistake_has_one_hint_that_names_it() {
+    let schema = Schema::newest(RecordType::ControlResult);
+    let good = texts(&folder(RecordType::ControlResult).join("good"));
+    let mut good: Value = serde_json::from_str(&good["rice-as-declared"]).unwrap();
+    good["author"]["remarks"] = json!("None");
+    for omitted in ["hs_edition", "lines"] {
+        good.as_object_mut().unwrap().remove(omitted);
+    }
+    for (pointer, value, start) in [
+        ("/controlled", json!("14-03-2026"), "\"14-03-2026\": Time with its zone"),
+        (
+            "/controlled",
+            json!("1900-01-01T00:00:00Z"),
+            "\"1900-01-01T00:00:00Z\": the year must be 1970",
+        ),
+        ("/controlled", json!(null), "must be text in quotes"),
+        ("/author/remarks", json!("a".repeat(9000)), "has too many characters (at most "),
+        ("/author/remarks", json!(""), "has too few characters (at least 1)"),
+    ] {
+        let mut changed = good.clone();
+        *changed.pointer_mut(pointer).unwrap() = value;
+        let text = complete(&changed.to_string(), "2026-11-01T00:00:00Z", "P");
+        let problems = checker().check(schema, text.as_bytes(), now_ms()).unwrap_err();
+        let [problem] = &problems[..] else { panic!("{problems:?}") };
+        assert!(problem.pointer == pointer && problem.hint.starts_with(start), "{problem:?}");
+    }
 }
