@@ -72,10 +72,13 @@ collect_common() {
   local share="$common/share" directory
   strip --remove-section=.comment -o "$common/bin/precinto" "$binary"
   chmod 755 "$common/bin/precinto"
-  install -D -m 644 -t "$share/doc/precinto" README.md CHANGELOG.md
-  # The manual keeps its directories, so that the links between its pages work.
-  find docs -type f -exec install -D -m 644 {} "$share/doc/precinto/{}" \;
-  for directory in ops/haproxy ops/nginx ops/prometheus ops/grafana network-configs; do
+  local templates=(ops/haproxy ops/nginx ops/prometheus ops/grafana network-configs)
+  # The manual keeps its directories, so that its links work, except those to the source code.
+  mkdir -p "$share/doc/precinto"
+  find README.md CHANGELOG.md ARCHITECTURE.md LICENSE docs examples schemas sdk/{python,typescript}/README.md "${templates[@]}" \
+    \( -name tests -o -name __pycache__ -o -name '.*' \) -prune -o -type f -exec cp --parents -t "$share/doc/precinto" {} +
+  chmod -R go+rX "$share/doc"
+  for directory in "${templates[@]}"; do
     install -D -m 644 -t "$share/precinto/${directory#ops/}" "$directory"/*.*
   done
   # shellcheck source=scripts/npm.sh

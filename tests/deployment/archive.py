@@ -40,6 +40,9 @@ def check_contents(machine: Machine) -> None:
     assert b"Exit codes" in gzip.decompress((prefix / "share/man/man1/precinto.1.gz").read_bytes())
     (needed,) = re.findall(r"glibc \d+\.\d+ or newer", (prefix / "share/doc/precinto/INSTALL").read_text())
     assert needed in (prefix / MANUAL).read_text(), f"the manual does not state {needed}"
+    for page in (prefix / "share/doc/precinto/docs").rglob("*.md"):
+        for link in re.findall(r"\]\(((?:\.\./)+(?:examples|schemas)/[^)#]*)", page.read_text()):
+            assert (page.parent / link).exists(), f"{page.name} links to {link}, which is not installed"
 
 
 def check_main_job(machine: Machine) -> None:
