@@ -80,7 +80,7 @@ pub(crate) fn idle(run: &NetworkRun) -> String {
     let megabytes = run.fresh_rss_bytes as f64 / 1e6;
     let target = verdict("at most 150", megabytes <= 150.0);
     format!(
-        "An idle voter of a new network uses {megabytes:.0} MB of memory.\n{TARGET_LINE}{target}."
+        "A voter of a new network uses {megabytes:.0} MB of memory right after its start.\n{TARGET_LINE}{target}."
     )
 }
 
