@@ -100,7 +100,7 @@ class Backups:
         self.machine.shell(f"systemctl start {self.timer}")
 
         def finished() -> None:
-            assert len(self.files()) == len(before) + 1
+            assert self.files()[-1] not in before
             assert self.machine.shell(f"systemctl show --value -p ActiveState {self.service}") == "inactive\n"
 
         eventually(finished)
@@ -108,8 +108,11 @@ class Backups:
 
     def check_retention(self) -> None:
         """Only a good backup deletes older ones."""
+        last = self.files()[-1]
+        for day in ("20200101", "20200102"):
+            copy = f"node-{self.node}-{day}T030000Z.backup"
+            self.machine.shell(f"cd {DIRECTORY} && cp {last.name} {copy}", "precinto")
         before = self.files()
-        assert len(before) >= 2
         settings = ["[Service]", "Environment=BACKUP_KEEP=2"]
         # The run fails, because the check cannot write to this directory.
         self.override(self.service, *settings, "Environment=TMPDIR=/usr/share")
@@ -119,9 +122,10 @@ class Backups:
         assert self.files() == before and self.metric() == recorded
         self.override(self.service, *settings)
         self.start()
-        # All of these backups are of one day, unless the test runs at midnight.
-        *older, newest = self.files()
-        assert newest not in before and len({it.name.split("T")[0] for it in self.files()}) == len(older) + 1
+        older, newest = self.files()
+        # Unless midnight has passed, the new backup replaces that of today, and the second day is in 2020.
+        same_day = last.name.split("T")[0] == newest.name.split("T")[0]
+        assert newest not in before and (older.name.endswith("20200102T030000Z.backup") or not same_day), older
         self.check_reported()
 
     def check_overrides(self) -> None:
@@ -136,6 +140,6 @@ class Backups:
         before = self.files()
         self.machine.shell(f"systemctl stop precinto@{self.node}")
         self.start()
-        assert len(self.files()) == len(before) + 1
+        assert self.files()[-1] not in before
         self.machine.shell(f"systemctl start precinto@{self.node}")
         self.check_reported()
