@@ -66,6 +66,13 @@ impl Failure {
         Failure { message: message.into(), code, hint: hint.into(), exit: Exit::Retry, cause: None }
     }
 
+    /// There is no session at the node with this address. The code is the node's for a session that has ended.
+    pub(crate) fn not_logged_in(url: &str) -> Self {
+        let failed =
+            Self::failed("unauthorized", format!("not logged in at {url}"), "run `precinto login`");
+        Failure { exit: Exit::Denied, ..failed }
+    }
+
     /// Keeps the reason why a proof was refused, for a report that sorts the refusals.
     pub(crate) fn because(self, cause: ProofError) -> Self {
         Failure { cause: Some(Box::new(cause)), ..self }

@@ -182,8 +182,11 @@ impl Target {
 
     /// A client for it.
     pub fn client(&self) -> anyhow::Result<Client> {
-        let token = keyfile::read(&self.token_file)
-            .with_context(|| format!("not logged in at {}: run `precinto login`", self.url))?;
+        let is_session = session_file(&self.url).is_ok_and(|it| it == self.token_file);
+        if is_session && !self.token_file.exists() {
+            return Err(Failure::not_logged_in(&self.url).into());
+        }
+        let token = keyfile::read(&self.token_file).context("cannot use the token file")?;
         let token = hex::encode(*token);
         let client = match &*self.channel {
             MAIN_CHANNEL => Client::new(&self.url, &token)?,
@@ -239,4 +242,33 @@ fn unknown_account(token_file: &Path, account: &str, node: NodeId) -> anyhow::Er
     let hint = suggest::hint(account, &known);
     let message = format!("no token file found for account {account:?} of node {node}");
     Failure::usage("unknown-account", message, hint).into()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::ExitCode;
+
+    use super::*;
+    use crate::exit::report;
+
+    #[test]
+    fn a_missing_session_is_a_denial_and_a_missing_token_file_a_failure() {
+        let url = "http://127.0.0.1:1/without-session";
+        for (token_file, message, exit) in [
+            (session_file(url).unwrap(), "not logged in at", 4),
+            ("no-such.token".into(), "no-such.token", 1),
+        ] {
+            let target = Target {
+                url: url.into(),
+                channel: MAIN_CHANNEL.into(),
+                token_file,
+                ca_file: None,
+                max_age: None,
+                dir: None,
+            };
+            let error = target.client().err().unwrap();
+            assert!(format!("{error:#}").contains(message), "{error:#}");
+            assert_eq!(report(&error, false), ExitCode::from(exit));
+        }
+    }
 }
