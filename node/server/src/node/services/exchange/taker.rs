@@ -323,14 +323,7 @@ impl Exchange {
                 }
             }
         }
-        match self.clerk(agreed).due(RecordType::Aeo, version).map_err(undecided)? {
-            // A copy that arrives before the last erasure is declared would be erased too.
-            Due::Fetch(_) if self.vault.is_undeclared(&record).map_err(vault_error)? => {
-                watched.due.insert(soon);
-                Ok(Due::Nothing)
-            }
-            due => Ok(due),
-        }
+        self.clerk(agreed).due(RecordType::Aeo, version).map_err(undecided)
     }
 
     fn consider(
@@ -364,6 +357,10 @@ impl Exchange {
         }
         match due {
             Due::Nothing => {}
+            // A copy that arrives before the last erasure is declared would be erased too.
+            Due::Fetch(_) if self.vault.is_undeclared(&record()).map_err(vault_error)? => {
+                watched.due.insert((wall_clock_ms() + TICK.as_millis() as u64, record()));
+            }
             // The owner may have another source for a lost record by now.
             Due::Fetch(wanted) => {
                 if let Some(lacking) = lacking.get_mut(&version.member) {
