@@ -10,7 +10,7 @@ use std::{
 
 use anyhow::{Context, bail};
 use precinto_bench_report::results::{Lists, News};
-use precinto_cluster_tests::{Network, VOTERS, built};
+use precinto_cluster_tests::{Network, VOTERS, built, in_days};
 use tokio::task::spawn_blocking;
 
 use crate::network::Bench;
@@ -74,10 +74,11 @@ pub(crate) fn csv(rows: usize) -> String {
     let mut text = String::from(
         "scheme,identifier,number,types,roles,valid_from,valid_until,consent,publish\n",
     );
+    let last_day = in_days(3_650);
     for row in 0..rows {
         writeln!(
             text,
-            "aeo,LIST{row},LIST-{row},AEOC+AEOS,importer+exporter,2026-01-01,2099-12-31,yes,yes"
+            "aeo,LIST{row},LIST-{row},AEOC+AEOS,importer+exporter,2026-01-01,{last_day},yes,yes"
         )
         .expect("text takes everything");
     }

@@ -137,7 +137,7 @@ impl Author {
         let certify = Certify {
             operator: operator.tag,
             number: operator.number(),
-            valid_from: today(),
+            valid_from: in_days(0),
             terms: terms(None),
         };
         call(aeo::CONTRACT, "certify", cbor::encode(&certify))
@@ -165,9 +165,9 @@ impl Author {
     }
 }
 
-fn today() -> Date {
-    let today = now_ms() / aeo::DAY_MS;
-    Date(u32::try_from(today).expect("this is not the year 11 million"))
+/// Returns the UTC day that is `days` after today by this machine's clock; negative for the past.
+pub fn in_days(days: i32) -> Date {
+    Date(Date::of_ms(now_ms()).0.saturating_add_signed(days))
 }
 
 /// What tests grant.
@@ -175,7 +175,7 @@ fn terms(record: Option<Hash>) -> Terms {
     Terms {
         types: vec![AeoType::C],
         roles: vec![SupplyChainRole::Importer],
-        valid_until: Some(Date(today().0 + 365)),
+        valid_until: Some(in_days(365)),
         consent: true,
         identifier: None,
         record,

@@ -10,6 +10,7 @@
 //!
 //! # Invariants
 //! * Tests never wait for a fixed time: [`eventually`] polls a condition until a deadline.
+//! * Nodes run on the real clock, so a day that must be in the future or in the recent past comes from [`in_days`].
 //! * Networks are isolated. Each has its own loopback address (`127.x.y.z`), so its ports are fixed and never conflict
 //!   with another network or an outgoing connection. A process runs at most [`MAX_NETWORKS`] networks concurrently.
 //! * Nodes never outlive their network. When a test fails, its directory is retained, and the last lines of the nodes'
@@ -34,7 +35,7 @@ pub mod vault;
 mod wait;
 
 pub use agreement::terms;
-pub use author::{Author, Operator, now_ms};
+pub use author::{Author, Operator, in_days, now_ms};
 pub use files::files_with;
 pub use load::{Acknowledged, Load, longest_pause};
 pub use metrics::Figures;

@@ -6,7 +6,9 @@ use precinto_client::{
     Client,
     types::{BatchMode, NewAgreement, RecordFilter, Share},
 };
-use precinto_cluster_tests::{NODES, Network, PATIENCE, WAIT, eventually, files_with, terms};
+use precinto_cluster_tests::{
+    NODES, Network, PATIENCE, WAIT, eventually, files_with, in_days, terms,
+};
 use precinto_protocol::hash::Hash;
 use serde_json::{Value, value::RawValue};
 
@@ -177,7 +179,8 @@ async fn what_two_members_share_in_a_channel_of_their_own_leaves_no_trace_elsewh
     network.boot(2);
     network.ready(&NODES).await;
     ready(&network, &PAIR).await;
-    json(&network, &in_channel(&["aeo", "amend", "uy-rut", RUT, NUMBER, "--until", "2030-01-01"]));
+    let last_day = in_days(1_000).to_string();
+    json(&network, &in_channel(&["aeo", "amend", "uy-rut", RUT, NUMBER, "--until", &last_day]));
 
     let traces =
         [NAME.as_bytes(), genesis.as_bytes(), genesis.to_hex().as_bytes(), NUMBER.as_bytes()]
@@ -344,7 +347,8 @@ async fn a_node_leaves_a_channel_while_it_runs_and_comes_back_or_forgets_it() {
     json(&network, &["--at", "br-rfb", "aeo", "show", "uy-rut", RUT, "--linearizable"]);
     fs::rename(place.join(format!("{NAME}.left")), place.join(NAME)).unwrap();
     ready(&network, &PAIR).await;
-    json(&network, &in_channel(&["aeo", "amend", "uy-rut", RUT, NUMBER, "--until", "2030-01-01"]));
+    let last_day = in_days(1_000).to_string();
+    json(&network, &in_channel(&["aeo", "amend", "uy-rut", RUT, NUMBER, "--until", &last_day]));
     assert_eq!((network.runs(2), network.node(2).pid()), (true, process));
 
     // A directory that is lost without leaving is a problem.

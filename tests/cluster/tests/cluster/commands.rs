@@ -2,7 +2,7 @@
 
 use std::process::Output;
 
-use precinto_cluster_tests::Network;
+use precinto_cluster_tests::{Network, in_days};
 use serde_json::Value;
 
 const RUT: &str = "214033020011";
@@ -89,10 +89,11 @@ async fn the_life_of_an_authorization_by_commands() {
     let denied = [&CERTIFY[..], &["--account", "auditor"]].concat();
     assert_fails(&network, &denied, 4, &["[role-required]"]);
 
-    json(&network, &["aeo", "amend", "uy-rut", RUT, "UY-1", "--until", "2030-01-01"]);
+    let last_day = in_days(1_000).to_string();
+    json(&network, &["aeo", "amend", "uy-rut", RUT, "UY-1", "--until", &last_day]);
     let found = json(&network, &["aeo", "show", "uy-rut", RUT, "--linearizable", "--check"]);
     let authorization = &found["operators"][0]["authorizations"][0];
-    assert_eq!(authorization["valid_until"], "2030-01-01");
+    assert_eq!(authorization["valid_until"], last_day);
     assert_eq!(authorization["types"].as_array().unwrap().len(), 2, "what was not named stays");
 
     let change = ["uy-rut", RUT, "UY-1", "--reason", "infringement"];

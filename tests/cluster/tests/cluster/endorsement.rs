@@ -5,7 +5,7 @@ use precinto_client::{
     ClientError,
     types::{BatchMode, BatchRow, CertifyRequest, Status},
 };
-use precinto_cluster_tests::{Author, Network, PATIENCE, WAIT, audit, eventually};
+use precinto_cluster_tests::{Author, Network, PATIENCE, WAIT, audit, eventually, in_days};
 
 /// Nodes of bConnect. Brazil has two.
 const BRAZIL: u64 = 1;
@@ -23,7 +23,7 @@ fn certification(identifier: &str) -> CertifyRequest {
         types: vec!["AEOC".into()],
         roles: vec!["exporter".into()],
         valid_from: "2026-01-01".into(),
-        valid_until: Some("2099-12-31".into()),
+        valid_until: Some(in_days(1_000).to_string()),
         consent: true,
         publish: true,
         record: None,

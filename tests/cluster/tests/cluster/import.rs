@@ -10,15 +10,13 @@ use precinto_client::{
     Consistency,
     types::{ListFilter, RecordFilter},
 };
-use precinto_cluster_tests::{NODES, Network, PATIENCE, audit, eventually};
+use precinto_cluster_tests::{NODES, Network, PATIENCE, audit, eventually, in_days};
+use precinto_protocol::aeo::Date;
 
 use crate::commands::run;
 
 const HEADER: &str =
     "scheme,identifier,number,types,roles,valid_from,valid_until,consent,publish\n";
-const GOOD: &str = "uy-rut,214033020011,UY-1,AEOC,importer,2026-01-01,2028-12-31,yes,yes\n";
-const ALSO_GOOD: &str =
-    "uy-rut,214055320018,UY-2,AEOC+AEOS,importer+exporter,2026-01-01,2028-12-31,yes,no\n";
 /// No such day, an unknown type, a field too few.
 const BAD: &str = "uy-rut,214033020011,UY-3,AEOC,importer,2026-02-30,2028-12-31,yes,yes\n\
                    uy-rut,214033020011,UY-4,AEOX,importer,2026-01-01,2028-12-31,yes,yes\n\
@@ -26,6 +24,14 @@ const BAD: &str = "uy-rut,214033020011,UY-3,AEOC,importer,2026-02-30,2028-12-31,
 
 /// Rows of a long list: many requests' worth, so that an import can be killed amid its work.
 const MANY: usize = 10_000;
+
+fn good(last_day: Date) -> String {
+    format!("uy-rut,214033020011,UY-1,AEOC,importer,2026-01-01,{last_day},yes,yes\n")
+}
+
+fn also_good(last_day: Date) -> String {
+    format!("uy-rut,214055320018,UY-2,AEOC+AEOS,importer+exporter,2026-01-01,{last_day},yes,no\n")
+}
 
 fn import(network: &Network, file: &Path, options: &[&str]) -> Output {
     run(network, &[&["aeo", "import", file.to_str().unwrap()], options].concat())
@@ -72,7 +78,8 @@ async fn granted(network: &Network) -> u64 {
 async fn a_list_with_bad_rows_is_imported_only_without_them() {
     let network = Network::start_voters().await;
     let file = network.root().join("list.csv");
-    std::fs::write(&file, [HEADER, GOOD, BAD, ALSO_GOOD].concat()).unwrap();
+    let last_day = in_days(700);
+    std::fs::write(&file, [HEADER, &good(last_day), BAD, &also_good(last_day)].concat()).unwrap();
     let all = network.root().join("errors.csv");
 
     let refused = import(&network, &file, &["--errors", all.to_str().unwrap()]);
@@ -234,7 +241,8 @@ async fn a_spreadsheet_is_understood_and_its_names_are_kept(network: &Network) {
 async fn only_the_difference_to_the_ledger_is_written() {
     let network = Network::start_voters().await;
     let file = network.root().join("list.csv");
-    std::fs::write(&file, [HEADER, GOOD, ALSO_GOOD].concat()).unwrap();
+    let last_day = in_days(700);
+    std::fs::write(&file, [HEADER, &good(last_day), &also_good(last_day)].concat()).unwrap();
     imported(&network, &file, &[]);
 
     // What an export writes is no difference.
@@ -246,7 +254,8 @@ async fn only_the_difference_to_the_ledger_is_written() {
     }
 
     // Another validity, another operator under a known number, a new one; one is missing.
-    let longer = GOOD.replace("2028-12-31", "2030-12-31");
+    let later_day = in_days(1_400);
+    let longer = good(later_day);
     let taken = "duns,150483782,UY-2,AEOS,exporter,2026-01-01,,no,no\n";
     let new = "duns,150483782,UY-9,AEOS,exporter,2026-01-01,,no,no\n";
     std::fs::write(&file, [HEADER, &longer, taken, new].concat()).unwrap();
@@ -263,7 +272,7 @@ async fn only_the_difference_to_the_ledger_is_written() {
     let client = network.client(1);
     let amended = client.aeo_number("uy-dna", "UY-1", Consistency::Local).await.unwrap();
     let terms = amended.authorization.authorization.terms;
-    assert_eq!(terms.valid_until.as_deref(), Some("2030-12-31"));
+    assert_eq!(terms.valid_until, Some(later_day.to_string()));
     assert!(terms.identifier.is_some(), "it stays published");
 
     std::fs::write(&file, [HEADER, new].concat()).unwrap();

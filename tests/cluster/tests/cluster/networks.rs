@@ -1,7 +1,7 @@
 //! Every network that ships starts from its file and serves.
 
 use precinto_client::{Consistency, types::CertifyRequest};
-use precinto_cluster_tests::{Network, WAIT, audit};
+use precinto_cluster_tests::{Network, WAIT, audit, in_days};
 use precinto_protocol::registry::NodeRole;
 
 fn certification(number: &str) -> CertifyRequest {
@@ -12,7 +12,7 @@ fn certification(number: &str) -> CertifyRequest {
         types: vec!["AEOC".into()],
         roles: vec!["exporter".into()],
         valid_from: "2026-01-01".into(),
-        valid_until: Some("2099-12-31".into()),
+        valid_until: Some(in_days(1_000).to_string()),
         consent: true,
         publish: true,
         record: None,

@@ -1,9 +1,9 @@
 //! A dry run is a promise: the command's dry run, the preview and the import agree on every row.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, sync::LazyLock, time::Duration};
 
 use precinto_client::types::{BatchMode, FilingOptions, ImportOptions, PlannedRow};
-use precinto_cluster_tests::Network;
+use precinto_cluster_tests::{Network, in_days};
 use precinto_protocol::{aeo::Date, hash::sha256};
 use serde_json::{Value, json, value::to_raw_value};
 
@@ -11,6 +11,13 @@ use crate::commands::run;
 
 const SEED: u8 = 1;
 const ROWS: u8 = 40;
+
+/// A first day that the contract refuses, because it is more than 366 days ahead.
+static TOO_LATE: LazyLock<String> = LazyLock::new(|| in_days(1_000).to_string());
+/// A last day in the future.
+static AHEAD: LazyLock<String> = LazyLock::new(|| in_days(2_000).to_string());
+/// A last day that has passed, within the 366 days that an amendment reaches back.
+static PASSED: LazyLock<String> = LazyLock::new(|| in_days(-300).to_string());
 
 /// The options of each import of the list. Each has other rows for the same numbers.
 const ROUNDS: [&[&str]; 5] = [
@@ -35,8 +42,8 @@ fn list(round: u8) -> String {
         let pick = |at: usize, choices: &[&str]| {
             choices[usize::from(random[at]) % choices.len()].to_owned()
         };
-        let from = pick(0, &[&["2062-01-05", "2026-01-06"][..], &["2026-01-05"; 14]].concat());
-        let until = pick(1, &["", "", "", "2070-12-31", "2070-12-31", "2026-02-01"]);
+        let from = pick(0, &[&[TOO_LATE.as_str(), "2026-01-06"][..], &["2026-01-05"; 14]].concat());
+        let until = pick(1, &["", "", "", AHEAD.as_str(), AHEAD.as_str(), PASSED.as_str()]);
         let status = pick(
             2,
             &["valid", "valid", "valid", "valid", "valid", "suspended", "suspended", "revoked"],
@@ -113,7 +120,7 @@ async fn the_dry_run_the_preview_and_the_import_agree() {
         list(0)
             .replace(",suspended,", ",valid,")
             .replace(",revoked,", ",valid,")
-            .replace(",2026-02-01,", ",,"),
+            .replace(&format!(",{},", *PASSED), ",,"),
     )
     .unwrap();
     let stopped = String::from_utf8(import(&[]).stderr).unwrap();

@@ -4,7 +4,7 @@ use std::{ffi::OsString, fs, os::unix::fs::PermissionsExt, path::PathBuf};
 
 use precinto_client::{CHUNK_BYTES, Client};
 use precinto_cluster_tests::{
-    Author, LEARNER, Load, Network, PATIENCE, VOTERS, WAIT, audit, eventually,
+    Author, LEARNER, Load, Network, PATIENCE, VOTERS, WAIT, audit, eventually, in_days,
 };
 use precinto_protocol::hash::sha256;
 
@@ -236,9 +236,11 @@ async fn a_voter_whose_disk_is_lost_is_replaced_from_its_backup() {
     let officer = network.client(NEW);
     assert_eq!(officer.status().await.unwrap().member, "uy-dna");
     let mut command = network.program().command(["--at", "5", "--dir"]);
-    let certified = command.arg(network.directory()).args(words(
-        "aeo certify aeo AB12 N-1 --types AEOC --roles exporter --from 2026-01-01 --until 2030-01-01",
-    ));
+    let certify = format!(
+        "aeo certify aeo AB12 N-1 --types AEOC --roles exporter --from 2026-01-01 --until {}",
+        in_days(1_000)
+    );
+    let certified = command.arg(network.directory()).args(words(&certify));
     let certified = certified.output().unwrap();
     assert!(certified.status.success(), "{}", String::from_utf8_lossy(&certified.stderr));
     network.boot(third);

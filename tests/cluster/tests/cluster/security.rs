@@ -7,7 +7,7 @@ use std::{
 };
 
 use precinto_client::{AuditKind, Client, Consistency, types::AuditFilter};
-use precinto_cluster_tests::{Network, PATIENCE, WAIT, eventually};
+use precinto_cluster_tests::{Network, PATIENCE, WAIT, eventually, in_days};
 
 const PASSWORD: &str = "four random words here";
 
@@ -115,12 +115,12 @@ async fn an_officer_gets_an_account_works_with_it_and_loses_it() {
 async fn an_officer_cannot_act_on_another_members_authorizations() {
     let network = Network::start_voters().await;
     let list = network.root().join("list.csv");
-    std::fs::write(
-        &list,
+    let text = format!(
         "scheme,identifier,number,types,roles,valid_from,valid_until,consent,publish\n\
-         uy-rut,214033020011,UY-1,AEOC,exporter,2026-01-01,2036-01-01,yes,no\n",
-    )
-    .unwrap();
+         uy-rut,214033020011,UY-1,AEOC,exporter,2026-01-01,{},yes,no\n",
+        in_days(1_000)
+    );
+    std::fs::write(&list, text).unwrap();
     works(&network, &["aeo", "import", list.to_str().unwrap()], "");
     let theirs: Client = network.client(2);
     let height = network.status(1).await.as_of.height;
