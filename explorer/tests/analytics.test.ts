@@ -7,6 +7,7 @@ import { ordersOf, ranked } from "../src/pages/analytics/ranking";
 import type { Scored } from "../src/pages/analytics/requests";
 import { xlsx } from "../src/ui/xlsx";
 import { alter, cli, inspect, login, MARKUP, press, see, story, unique } from "./browser";
+import { inDays } from "./days";
 import { LOCALES } from "./locales";
 
 const as = (account: string): string[] => ["--at", "uy-dna", "--account", account];
@@ -14,7 +15,7 @@ const as = (account: string): string[] => ["--at", "uy-dna", "--account", accoun
 const declaration = (reference: string, more: object = {}): string =>
   JSON.stringify({
     reference,
-    accepted: "2026-03-14T09:30:00-03:00",
+    accepted: `${inDays(-293)}T09:30:00-03:00`,
     direction: "import",
     transport_mode: "1",
     hs_edition: "2022",
@@ -95,7 +96,7 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     const { job } = await (await analyst.request.get("/v1/analytics/training")).json();
     assert.deepEqual([job.status, job.error], ["done", undefined]);
     // An earlier model has not seen the newest cases, so no other model stands in for it.
-    const until = new Date(Date.now() - 120 * 86_400_000).toISOString().slice(0, 10);
+    const until = inDays(-120);
     await cli(
       ...as("analyst"),
       "model",

@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { toQrTexts } from "precinto";
 import { COMMITTED, inspect, login, MARKUP, press, see, story, unique } from "./browser";
+import { inDays, shownDay } from "./days";
 
 story("an extract and a checked list can be filed, and verified later", async ({ open, step }) => {
   const headers = (member: string) => ({ Origin: login(member, "officer").url });
@@ -14,14 +15,17 @@ story("an extract and a checked list can be filed, and verified later", async ({
     const response = await uruguay.request.post(`/v1/aeo/${path}?${COMMITTED}`, { data, headers: headers("uy-dna") });
     assert(response.ok(), await response.text());
   }
-  let year = 2100;
+  const firstYear = new Date().getUTCFullYear() + 10;
+  let year = firstYear;
   const amendTenTimes = () =>
     Promise.all(
       Array.from({ length: 10 }, () => post("authorizations/amend", { ...terms, valid_until: `${++year}-01-01` })),
     );
   await post("authorizations", { ...terms, scheme: "duns", identifier: duns, valid_from: "2026-01-01" });
   await amendTenTimes();
-  const page = await open("br-rfb", "officer", `/operators/uy-dna/${number}?on=2026-01-02`);
+  // The sample arrangement with Brazil is in force on this day.
+  const day = inDays(-300);
+  const page = await open("br-rfb", "officer", `/operators/uy-dna/${number}?on=${day}`);
   const fact = (label: string) => page.locator(`dt:text-is("${label}") + dd`).innerText();
 
   await step("the sheet has its times, its limits and numbered codes", async () => {
@@ -30,7 +34,7 @@ story("an extract and a checked list can be filed, and verified later", async ({
     await controls.waitFor();
     await page.emulateMedia({ media: "print" });
     assert(await controls.isHidden(), "the sheet has no control results");
-    assert.equal(await fact("Status on (UTC)"), "2 Jan 2026");
+    assert.equal(await fact("Status on (UTC)"), shownDay(day));
     assert.match(await fact("Ledger as of (signed time)"), /\d\d:\d\d UTC$/);
     assert.match(await fact("Not proven"), /name.*eligibility/);
     for (const text of ["How to verify this sheet", /^QR code 2 of \d$/]) await see(page, text);
@@ -79,7 +83,7 @@ story("an extract and a checked list can be filed, and verified later", async ({
   });
 
   await step("printing a very long history saves the proof whose digest is on the sheet", async () => {
-    while (year < 2200) await amendTenTimes();
+    while (year < firstYear + 100) await amendTenTimes();
     await page.reload();
     await see(page, "Printing the page also downloads the proof file");
     await see(page, "Signed by 4 of 4");

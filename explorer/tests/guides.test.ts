@@ -8,11 +8,12 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import type { Locator, Page } from "playwright-core";
 import { cli, press, see, story } from "./browser";
+import { inDays } from "./days";
 
 /** A sample authorization with two past suspensions. */
 const OPERATOR = "/operators/uy-dna/UY-OEA-0060";
 
-const TODAY = new Date().toISOString().slice(0, 10);
+const TODAY = inDays(0);
 
 const MANIFEST = [
   "Frigorífico Arrayán Nevado S.R.L.",

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { cli, COMMITTED, inspect, login, NETWORK, press, see, story, unique } from "./browser";
+import { DAY_MS } from "./days";
 
-const DAY_MS = 86_400_000;
 const OLD_LIST = "This list may be out of date.";
 
 story("open pages follow the ledger or say that they are out of date", async ({ open, step }) => {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import type { Page } from "playwright-core";
 import { alter, cli, inspect, login, press, see, story, unique } from "./browser";
+import { DAY_MS, inDays, shownDay } from "./days";
 import { LOCALES } from "./locales";
 
 const id = unique().toUpperCase();
@@ -121,11 +122,12 @@ story("the national list is imported with its statuses", async ({ open, step }) 
   await step("a preview says in the page's language what changes, and why a row is in conflict", async () => {
     const spanish = await open("pe-sunat", "officer", "/operators/import", { locale: "es-PE" });
     const [headings, first, second] = list(["suspended", "valid"], "2026-03-04").split("\n");
-    const text = [headings, first.replace(",,yes", ",2040-06-30,no"), second.replace("03-04", "03-05")].join("\n");
+    const year = new Date().getUTCFullYear() + 10;
+    const text = [headings, first.replace(",,yes", `,${year}-06-30,no`), second.replace("03-04", "03-05")].join("\n");
     await spanish.locator("input[type=file]").first().setInputFiles(file("lista.csv", text));
     await see(spanish, "Otras columnas del archivo");
     await press(spanish, LOCALES.es.import.preview);
-    await see(spanish, /: [^→]+ → 30 jun\.? 2040/);
+    await see(spanish, new RegExp(`: [^→]+ → 30 jun\\.? ${year}`));
     await see(spanish, ": Sí → No");
     await see(spanish.getByRole("row", { name: number(1) }), "El primer día de vigencia difiere del registrado");
   });
@@ -150,7 +152,9 @@ story("the national list is imported with its statuses", async ({ open, step }) 
   });
 
   await step("the issuer corrects the first day, and begins a new period", async () => {
-    await pe(`aeo amend ${number(3)} --until 2026-03-31`);
+    // An amendment reaches back at most 366 days.
+    const lastDay = inDays(-90);
+    await pe(`aeo amend ${number(3)} --until ${lastDay}`);
     await page.goto(`/operators/pe-sunat/${number(3)}`);
     const dialog = page.getByRole("dialog");
     await press(page, "Correct the first day");
@@ -159,11 +163,11 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await see(page, /Valid from \(UTC\): .* → .*Feb/);
     await press(page, "Renew");
     await press(dialog, "Begin a new period");
-    await dialog.getByLabel("Valid from").fill("2026-05-01");
+    await dialog.getByLabel("Valid from").fill(inDays(-60));
     await press(dialog, "Begin a new period");
     await see(page, "Suspended by Peru");
-    await page.getByLabel("Status on").fill("2026-04-15");
-    await see(page, "has been expired since 1 Apr 2026");
+    await page.getByLabel("Status on").fill(inDays(-75));
+    await see(page, `has been expired since ${shownDay(Date.parse(lastDay) + DAY_MS)}`);
     await page.getByText("Verifying…").waitFor({ state: "detached" });
     await inspect(page, "operator-periods");
   });

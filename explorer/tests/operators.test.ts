@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Page } from "playwright-core";
 import { cli, inspect, login, MARKUP, press, see, story, unique } from "./browser";
+import { inDays } from "./days";
 
 const word = `Ñandú${unique()}`;
 const name = `=${word} ${MARKUP}`;
@@ -93,7 +94,7 @@ story("an operator is certified, found, proven, suspended and revoked", async ({
   });
 
   await step("a past day shows the status of that day", async () => {
-    await brazil.getByLabel("Status on").fill("2026-02-01");
+    await brazil.getByLabel("Status on").fill(inDays(-300));
     await see(brazil, "Authorized by Uruguay since 1 Jan 2026.");
     await see(brazil, "Verified in this browser");
     await inspect(brazil, "operator-past");
@@ -191,7 +192,6 @@ story("an operator is certified, found, proven, suspended and revoked", async ({
 
 story("scheduled and concurrent changes are announced, and never lost", async ({ open, step }) => {
   const number = `UY-S-${unique().toUpperCase()}`;
-  const inDays = (days: number): string => new Date(Date.now() + days * 86_400_000).toISOString().slice(0, 10);
   const aeo = (...args: string[]) => cli("--at", "uy-dna", "aeo", ...args);
   const stored = async (days: number) => (await aeo("show", number, "--effective", inDays(days))).authorizations[0];
   await aeo(

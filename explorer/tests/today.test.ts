@@ -3,8 +3,8 @@ import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { Page } from "playwright-core";
 import { cli, COMMITTED, inspect, MARKUP, NETWORK, press, see, story, unique } from "./browser";
+import { inDays } from "./days";
 
-const DAY_MS = 86_400_000;
 const EXAMPLE = "../schemas/records/aeo/examples/good/exporter.json";
 
 async function post(page: Page, path: string, data: object = {}): Promise<void> {
@@ -48,7 +48,7 @@ story("the first page shows each role what awaits it", async ({ open, step }) =>
       types: ["AEOS"],
       roles: ["importer"],
       valid_from: "2026-01-01",
-      valid_until: new Date(Date.now() + 10 * DAY_MS).toISOString().slice(0, 10),
+      valid_until: inDays(10),
     });
     await officer.reload();
     await officer.getByRole("button", { name: /^Dismiss all/ }).waitFor();

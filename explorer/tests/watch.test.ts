@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { Page } from "playwright-core";
 import { alter, cli, COMMITTED, inspect, MARKUP, press, see, story, unique } from "./browser";
+import { inDays, shownDay } from "./days";
 
 const id = unique();
 /** A word that no other name resembles. The search reads a word with a digit as a number. */
@@ -243,14 +244,13 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     });
     await see(changes.getByRole("row", { name: "No longer eligible" }), "The holder has not consented");
     await see(changes.getByRole("row", { name: "Valid again, but not eligible" }), "The holder has not consented");
-    const later = new Date(Date.now() + 100 * 86_400_000);
+    const later = inDays(100);
     await write("/v1/aeo/authorizations/suspend", {
       number: numberOf(0),
       class: "security",
-      effective: later.toISOString().slice(0, 10),
+      effective: later,
     });
-    const day = later.toLocaleString("en-GB", { timeZone: "UTC", year: "numeric", month: "short", day: "numeric" });
-    await see(changes, `Scheduled: Suspended from ${day}`);
+    await see(changes, `Scheduled: Suspended from ${shownDay(later)}`);
     // The finding arrives after its event, on the open page.
     await post(uruguay, FILE, { records: [seizure(1, "carrier")] });
     await see(changes, "In the consignment: Carrier");

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import type { Page } from "playwright-core";
 import { alter, cli, COMMITTED, inspect, press, see, story, unique } from "./browser";
+import { inDays } from "./days";
 
 const number = `UY-H-${unique().toUpperCase()}`;
 const duns = String(Date.now()).slice(-9);
 const OPERATOR = `/operators/uy-dna/${number}`;
 const PHONE = { width: 390, height: 844 };
-const daysAgo = (days: number): string => new Date(Date.now() - days * 86_400_000).toISOString().slice(0, 10);
 
 async function post(page: Page, path: string, data: object): Promise<void> {
   const response = await page.request.post(path, { data, headers: { Origin: new URL(page.url()).origin } });
@@ -63,11 +63,11 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
     await see(party, "Every member and auditor permanently learns");
     await party.getByLabel("Reference of the decision").fill("RES-7");
     await inspect(party, "withhold-form");
-    await confirm(party, "Withhold benefits", daysAgo(1));
+    await confirm(party, "Withhold benefits", inDays(-1));
     await see(party, /Not eligible for MRA benefits\. Withheld by us since .* \(Security, RES-7\)\./);
     const [proven] = (await cli("verify", await saved(party, "Proof with eligibility"))).proves;
     assert.deepEqual([proven.rows[0].eligible, proven.rows[0].reason], [false, "withheld"]);
-    await party.getByLabel("Status on").fill(daysAgo(2));
+    await party.getByLabel("Status on").fill(inDays(-2));
     await see(party, /Eligible for MRA benefits\./);
   });
 
@@ -96,7 +96,7 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
     await see(notice, "Benefits withheld by Peru");
     await notice.getByRole("link", { name: "Control result" }).waitFor();
     await notice.getByRole("link", { name: "Suspend…" }).click();
-    await confirm(issuer, "Suspend", daysAgo(1));
+    await confirm(issuer, "Suspend", inDays(-1));
     await see(issuer, "Benefits withheld by Peru");
     await see(third, "Not eligible for MRA benefits.");
     await go(third, "/");
