@@ -19,6 +19,7 @@ from precinto import Amendment, Certification, Change, Client, Decision, Precint
 from precinto.feed import AuthorizationItem
 
 LOADED = 500
+LAST_DAY = datetime.now(UTC).date() + timedelta(days=3_650)
 ARRANGEMENT = [
     "--party",
     "uy-dna",
@@ -57,7 +58,7 @@ def form(identifier: str, number: str, **changes: Any) -> Certification:
         "types": ["AEOS"],
         "roles": ["importer"],
         "valid_from": date(2020, 1, 1),
-        "valid_until": date(2090, 1, 1),
+        "valid_until": LAST_DAY,
         "consent": True,
         "publish": True,
     }
@@ -125,7 +126,8 @@ def test_a_load_that_is_killed_goes_on(ledger: Network, postgres: Postgres) -> N
         tomorrow = datetime.now(UTC) + timedelta(days=1)
         uruguay.aeo.suspend(change(10, effective=tomorrow))
         terms = {"scheme": "aeo", "identifier": "MIRROR11", "number": "MI-11", "types": ["AEOC"]}
-        ended = Amendment(**terms, roles=["carrier"], valid_until=date(2026, 1, 1), consent=False)  # type: ignore[arg-type]
+        passed = (tomorrow - timedelta(days=30)).date()
+        ended = Amendment(**terms, roles=["carrier"], valid_until=passed, consent=False)  # type: ignore[arg-type]
         uruguay.aeo.amend(ended)
         proposal = uruguay.aeo.annul(change(12, "false-information")).id
         chief.aeo.approve(Decision(number="MI-12", proposal=proposal))

@@ -39,6 +39,7 @@ from precinto.verify import Trust, verify, verify_list
 _COUNT = itertools.count(1)
 OFFICER_ROLE = 2
 IMPORTER_NUMBER = 1
+LAST_DAY = datetime.now(UTC).date() + timedelta(days=3_650)
 
 
 def certification(**changes: object) -> Certification:
@@ -51,7 +52,7 @@ def certification(**changes: object) -> Certification:
         "types": ["AEOC", "AEOS"],
         "roles": ["importer", "exporter"],
         "valid_from": date(2020, 1, 1),
-        "valid_until": date(2090, 12, 31),
+        "valid_until": LAST_DAY,
         "consent": True,
         "publish": True,
     }
@@ -114,7 +115,7 @@ def test_the_life_of_an_authorization(uruguay: Client, chief: Client, brazil: Cl
         number=form.number,
         types=["AEOS"],
         roles=["importer"],
-        valid_until=date(2091, 12, 31),
+        valid_until=LAST_DAY + timedelta(days=365),
         consent=True,
         publish=True,
     )
@@ -246,7 +247,7 @@ def test_validity_that_ends_soon(uruguay: Client) -> None:
     ending = [it.number for it in uruguay.aeo.list(ends_within_days=30)]
     assert soon.number in ending
     assert soon.number not in [it.number for it in uruguay.aeo.list(ends_within_days=10)]
-    later = uruguay.aeo.list(ends_by=today + timedelta(days=20), effective=date(2080, 1, 1))
+    later = uruguay.aeo.list(ends_by=today + timedelta(days=20), effective=LAST_DAY)
     assert [it.standing for it in later if it.number == soon.number] == [Standing.EXPIRED]
 
 

@@ -14,6 +14,7 @@ use axum::{Json, Router};
 use futures::future::join_all;
 use precinto_api::{Outbound, Tls, TlsFiles, serve_with};
 use precinto_client::{Client, ClientError};
+use precinto_protocol::aeo::Date;
 use prometheus::{Registry, TextEncoder};
 use serde_json::json;
 use tempfile::TempDir;
@@ -231,11 +232,16 @@ fn an_unusable_pair_is_refused_with_its_file_and_cause() {
 
 #[tokio::test]
 async fn a_certificate_that_clients_refuse_replaces_no_working_one_but_prevents_no_start() {
-    let future = "-startdate 20900101000000Z -enddate 20910101000000Z";
+    let today = Date::of_ms(SystemTime::UNIX_EPOCH.elapsed().unwrap().as_millis() as u64);
+    let first_day = Date(today.0 + 10);
+    let start_of = |day: Date| format!("{}000000Z", day.to_string().replace('-', ""));
+    let future =
+        format!("-startdate {} -enddate {}", start_of(first_day), start_of(Date(today.0 + 20)));
+    let too_early = format!("not valid before {first_day}");
     let for_clients = format!("{NAME}\nextendedKeyUsage=clientAuth");
     let cases = [
         ("middle", NAME, EXPIRED, "expired at 2021-01-01"),
-        ("middle", NAME, future, "not valid before 2090-01-01"),
+        ("middle", NAME, future.as_str(), too_early.as_str()),
         ("middle", "subjectAltName=DNS:portal.example", "-days 9", "lacks 127.0.0.1"),
         ("middle", NAME, "-days 9 -md sha1", "unsupported algorithm"),
         ("middle", &for_clients, "-days 9", "lacks serverAuth"),
