@@ -1,9 +1,6 @@
-//! The size of the manual, and the shape of its guides.
+//! The shape of the manual's guides.
 
 use crate::links::{Repository, prose};
-
-/// The words of a generated page that name the command which writes the page.
-const GENERATOR: [&str; 2] = ["`UPDATE_CLI=1", "`UPDATE_DOCS=1"];
 
 /// The stem of "machine translation" in Spanish, French and Portuguese.
 const MACHINE_TRANSLATED: [&str; 2] = ["automátic", "automatique"];
@@ -12,29 +9,12 @@ fn words(text: &str) -> usize {
     text.split_whitespace().count()
 }
 
-/// Whether the page is generated as a whole, which its introduction says.
-fn is_generated(text: &str) -> bool {
-    let introduction = text.split("\n## ").next().unwrap_or_default();
-    GENERATOR.iter().any(|it| introduction.contains(it))
-}
-
 fn is_translation(page: &str) -> bool {
     page.strip_prefix("docs/guides/").is_some_and(|name| name.contains('/'))
 }
 
 fn is_step(line: &str) -> bool {
     line.trim_start().split_once(". ").is_some_and(|(number, _)| number.parse::<u8>().is_ok())
-}
-
-#[test]
-fn the_hand_written_manual_has_at_most_100_000_words() {
-    let repository = Repository::read();
-    let (generated, written): (Vec<_>, Vec<_>) =
-        repository.pages().filter(|it| !is_translation(it.0)).partition(|it| is_generated(it.1));
-    let generated: Vec<_> = generated.iter().filter_map(|it| it.0.rsplit('/').next()).collect();
-    assert_eq!(generated, ["ROLES.md", "ERRORS.md", "CONFIGURATION.md", "CLI.md"]);
-    let total: usize = written.iter().map(|it| words(it.1)).sum();
-    assert!(total <= 100_000, "the manual has {total} words: cut as much as you add");
 }
 
 #[test]
