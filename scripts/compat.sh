@@ -16,13 +16,13 @@ export PYTHONDONTWRITEBYTECODE=1 COMPAT_MODULES="$CARGO_TARGET_DIR/test-modules"
 
 status=0
 # Without any kit, the unexpanded pattern fails the check.
-for kit in tests/compat/*/; do
-  [ "$kit" != tests/compat/__pycache__/ ] || continue
+for plan in tests/compat/*/expected.json; do
+  kit="${plan%/*}"
   echo "compat: $kit: stored data"
   "$venv/bin/python" tests/compat/check.py "$kit" "$binary" || status=1
 done
 echo "compat: commands, routes and Python names of all releases"
-"$venv/bin/python" tests/compat/check.py --surface tests/compat "$binary" . || status=1
+"$venv/bin/python" tests/compat/check.py --surface tests/compat/surface "$binary" . || status=1
 echo "compat: enabling governance on the first release's network"
 "$venv/bin/python" tests/compat/govern.py tests/compat/8103445 "$binary" "$CARGO_TARGET_DIR/contracts" || status=1
 echo "compat: upgrading the contracts of the second release's network"

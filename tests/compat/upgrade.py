@@ -32,7 +32,7 @@ WITHHOLD = "--at br-rfb --account supervisor aeo withhold UP-2 --reason security
 def aeo_before(network: Network) -> None:
     """The node protects and cancels scheduled changes, but the old module cannot advance one."""
     network.do(f"{AEO} certify eori UY990001 UP-1 --types AEOS --roles exporter --from 2026-01-01")
-    network.do(f"{AEO} amend UP-1 --until 2099-12-31 {SOON}")
+    network.do(f"{AEO} amend UP-1 --until 9999-12-31 {SOON}")
     refused(network, f"{AEO} amend UP-1 --consent true", "later-amendment")
     refused(network, f"{SUSPEND} --follows 1", "not-newest")
     network.do(f"{SUSPEND} {SOON}")

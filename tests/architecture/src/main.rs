@@ -1,4 +1,4 @@
-//! Prints the public API of the Rust SDK in a checkout: the file `rust.txt` of a compatibility kit.
+//! Prints the public API of the Rust SDK in a checkout: the file `rust.txt` of `tests/compat/surface`.
 
 use std::{
     env,

@@ -63,7 +63,7 @@ impl Repository {
     /// Returns the pages that a file other than a page names, and that do not exist.
     fn missing_pages(&self) -> Vec<String> {
         let mut missing = Vec::new();
-        for (path, text) in self.0.iter().filter(|it| !is_page(it.0) && !is_in_kit(it.0)) {
+        for (path, text) in self.0.iter().filter(|it| !is_page(it.0) && !is_recorded(it.0)) {
             for page in named_pages(text).filter(|page| !self.0.contains_key(*page)) {
                 missing.push(format!("{path}: {page}"));
             }
@@ -90,10 +90,11 @@ fn is_page(path: &str) -> bool {
     path.ends_with(".md")
 }
 
-/// Whether the file belongs to a recorded kit, whose directory is named after a commit. A kit never changes.
-fn is_in_kit(path: &str) -> bool {
+/// Whether the file records a release: it belongs to the surface, or to a kit, whose directory is named after a commit.
+fn is_recorded(path: &str) -> bool {
     let directory = path.strip_prefix("tests/compat/").and_then(|rest| rest.split_once('/'));
-    directory.is_some_and(|(name, _)| name.chars().all(|c| c.is_ascii_hexdigit()))
+    directory
+        .is_some_and(|(name, _)| name == "surface" || name.chars().all(|c| c.is_ascii_hexdigit()))
 }
 
 /// Returns the path from the root to which a link of `page` leads, or `None` if the link leaves the repository.
@@ -208,7 +209,7 @@ fn the_checks_find_each_kind_of_mistake() {
         (&listed, page),
         (&unlisted, ""),
         ("main.rs", &source),
-        ("tests/compat/8103445/openapi.json", &source),
+        ("tests/compat/surface/openapi.json", &source),
     ];
     let repository = Repository(files.map(|(path, text)| (path.into(), text.into())).into());
     let broken = [

@@ -1,37 +1,31 @@
-//! Rust programs that were written against a release still compile. Each kit in `tests/compat` lists its release's API.
+//! Rust programs that were written against a release still compile. `tests/compat/surface` lists the released API.
 
-use std::{collections::BTreeSet, fs, path::PathBuf};
+use std::{collections::BTreeSet, fs};
 
 use precinto_architecture_tests::{Hidden, is_exhaustive_type, sdk_api};
 
 use crate::cargo::root;
 
-/// Lines of a release that need not hold, by their start.
-const EXEMPT: &[(&str, &str)] = &[
-    // These gained fields in f60a54c1, so both forms are released. CHANGELOG.md states the break.
-    ("8103445", "precinto_client::types::KeptRecord struct "),
-    ("8103445", "precinto_client::types::Reads struct "),
-    ("8103445", "precinto_client::types::RecordsAnswer struct "),
-];
-
 /// The public items that the next release will freeze, by the start of their lines. A comment names the users of each.
-const NEEDED: &[&str] = &[];
+const NEEDED: &[&str] = &[
+    // Applications that amend or import authorizations must show the days that a changed last day does not reach.
+    "precinto_client::types::AuthorizationVersions.kept ",
+    "precinto_client::types::KeptStatus",
+    "precinto_client::types::PlannedRow.kept ",
+];
 
 type Api = BTreeSet<String>;
 
-/// Returns the API of every release, by the name of its kit.
-fn releases() -> Vec<(String, Api)> {
-    let entries = fs::read_dir(root().join("tests/compat")).expect("the directory of the kits");
-    let kits = entries.map(|entry| entry.expect("a readable directory").path());
-    let read = |kit: PathBuf| {
-        let file = kit.join("rust.txt");
-        let text = fs::read_to_string(&file).unwrap_or_else(|e| panic!("{}: {e}", file.display()));
-        let name = kit.file_name().expect("a directory has a name").to_string_lossy().into_owned();
-        (name, text.lines().map(str::to_owned).collect())
+/// Returns all that any release offered.
+fn released() -> Api {
+    let read = |name: &str| {
+        let file = root().join("tests/compat/surface").join(name);
+        fs::read_to_string(&file).unwrap_or_else(|e| panic!("{}: {e}", file.display()))
     };
-    let releases: Vec<_> = kits.filter(|it| it.join("expected.json").exists()).map(read).collect();
-    assert!(releases.len() >= 4, "the kits are not where this test looks");
-    releases
+    let newest = read("rust.txt");
+    let earlier = read("earlier.txt");
+    let hidden = earlier.lines().filter_map(|line| line.strip_prefix("rust: "));
+    newest.lines().chain(hidden).map(str::to_owned).collect()
 }
 
 fn new_exhaustive_types<'a>(released: &Api, now: &'a Api) -> Vec<&'a String> {
@@ -43,19 +37,14 @@ fn new_exhaustive_types<'a>(released: &Api, now: &'a Api) -> Vec<&'a String> {
 #[test]
 fn the_api_of_every_release_still_exists() {
     let now = sdk_api(&root(), Hidden::Included).unwrap();
-    for (release, released) in releases() {
-        let mut lost: Vec<&String> = released.difference(&now).collect();
-        for (_, start) in EXEMPT.iter().filter(|(kit, _)| *kit == release) {
-            let found = lost.iter().position(|line| line.starts_with(start));
-            lost.remove(found.unwrap_or_else(|| panic!("{release} needs no exemption: {start}")));
-        }
-        assert!(lost.is_empty(), "released in {release}, and now changed or missing: {lost:#?}");
-    }
+    let released = released();
+    let lost: Vec<&String> = released.difference(&now).collect();
+    assert!(lost.is_empty(), "released, and now changed or missing: {lost:#?}");
 }
 
 #[test]
 fn new_public_items_are_needed_and_can_grow() {
-    let released = releases().into_iter().flat_map(|(_, api)| api).collect();
+    let released = released();
     let now = sdk_api(&root(), Hidden::Omitted).unwrap();
     let is_needed = |line: &&String| NEEDED.iter().any(|start| line.starts_with(start));
     let unneeded: Vec<_> = now.difference(&released).filter(|line| !is_needed(line)).collect();
