@@ -41,6 +41,7 @@ export default typescript.config(
   },
   {
     rules: {
+      "@typescript-eslint/no-unused-vars": ["error", { ignoreRestSiblings: true }],
       "react-hooks/exhaustive-deps": "error",
       "no-restricted-imports": [
         "error",

@@ -2,7 +2,7 @@
 # Formatting, linters and type checks of all languages, and the licences and advisories of dependencies.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-scripts/setup.sh lint
+scripts/setup.sh lint tests
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
 # shellcheck source=scripts/skips.sh
@@ -31,6 +31,9 @@ done
 install_packages sdk/typescript
 install_packages explorer
 npm --prefix explorer run --silent lint
+npm --prefix sdk/typescript run --silent lint
+# The SDK's compiler has no API for ESLint, so the SDK uses the explorer's installation and rules.
+(cd sdk/typescript && ../../explorer/node_modules/.bin/eslint --config ../../explorer/eslint.config.js .)
 
 # The package's licence texts, with one example of each source: a crate, a bundled C library, an npm package, a font.
 "$venv/bin/python" -B scripts/licences.py "$CARGO_TARGET_DIR/licences"

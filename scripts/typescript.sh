@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks, tests and builds what is written in TypeScript: sdk/typescript, with the verifying page in a browser.
+# Builds and tests what is written in TypeScript: sdk/typescript, with the verifying page in a browser.
 # What it installs and builds is beside the sources, in folders that git ignores.
 set -euo pipefail
 cd "$(dirname "$0")/.."

@@ -42,7 +42,7 @@ for (const [code, { language }] of Object.entries(LOCALES)) {
     const keysOf = (text: string): string[] => text.match(/^ *"[^"]*":/gm) ?? [];
     const parsed = keysOf(JSON.stringify(LOCALES[code], undefined, 2));
     const written = keysOf(readFileSync(`locales/${code}.json`, "utf8"));
-    assert.deepEqual(written.toSorted(), parsed.toSorted());
+    assert.deepEqual([...written].sort(), [...parsed].sort());
   });
 
   test(`every message of ${code}.json parses and has the arguments of the English message`, () => {

@@ -24,7 +24,7 @@ function bundled(entry: string): string {
     target: "es2020",
     legalComments: "inline",
   });
-  return outputFiles[0]!.text.trim();
+  return outputFiles.map((it) => it.text.trim()).join("\n");
 }
 
 /** What the browser lets an inline script or style by. */

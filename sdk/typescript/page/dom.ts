@@ -8,3 +8,10 @@ export function element(selector: string, ...children: Child[]): HTMLElement {
   made.append(...children);
   return made;
 }
+
+/** Returns an element that the page's markup must have. */
+export function required<T extends Element>(selector: string, type: new () => T): T {
+  const found = document.querySelector(selector);
+  if (!(found instanceof type)) throw new Error(`the page has no ${type.name} ${selector}`);
+  return found;
+}

@@ -17,7 +17,7 @@ import {
 import { unlessRefused } from "../src/refused.js";
 import { signerSetHash } from "../src/signers.js";
 import { description, facts, problem } from "./description.js";
-import { element } from "./dom.js";
+import { element, required } from "./dom.js";
 import { addDirectory, checkAll, type Chosen, chosenOf, type Item, MAX_FILES } from "./files.js";
 import { type Member, memberNames, provenMembers, readNames } from "./members.js";
 import { notesOf } from "./notes.js";
@@ -26,13 +26,13 @@ import { report, summary } from "./report.js";
 /** The files of `src/locales/` by language tag. `build.ts` inserts them. */
 declare const LOCALES: Record<string, Messages> & { en: Messages };
 
-const language = document.querySelector<HTMLSelectElement>("#language")!;
-const trustInput = document.querySelector<HTMLInputElement>("#trust")!;
-const trustState = document.querySelector<HTMLElement>("#trust-state")!;
-const proofInput = document.querySelector<HTMLInputElement>("#proof")!;
-const directoryInput = document.querySelector<HTMLInputElement>("#directory")!;
-const scanned = document.querySelector<HTMLTextAreaElement>("#scanned")!;
-const result = document.querySelector<HTMLElement>("#result")!;
+const language = required("#language", HTMLSelectElement);
+const trustInput = required("#trust", HTMLInputElement);
+const trustState = required("#trust-state", HTMLElement);
+const proofInput = required("#proof", HTMLInputElement);
+const directoryInput = required("#directory", HTMLInputElement);
+const scanned = required("#scanned", HTMLTextAreaElement);
+const result = required("#result", HTMLElement);
 
 /** Of a larger trust file only the beginning is read, and refused. */
 const MAX_TRUST_BYTES = 8 * 1024 * 1024;
@@ -85,7 +85,7 @@ async function check(signal: AbortSignal): Promise<void> {
       chosen.length + given.length > 0 ? [element("p.problem", w.t("needsTrust"))] : [],
     );
   }
-  const trusted = useTrust(trustFiles, nameFiles);
+  const trusted = loadTrust(trustFiles, nameFiles);
   if (trusted === null) return;
   const { trust, network } = trusted;
   if (chosen.length === 0) return show(result, (w) => [facts(network(w))]);
@@ -120,7 +120,7 @@ async function check(signal: AbortSignal): Promise<void> {
 }
 
 /** Reads the trust file, and shows its members, or why it is refused. A genesis or a proof beside it adds the names. */
-function useTrust(
+function loadTrust(
   files: Uint8Array[],
   proofs: Uint8Array[],
 ): { trust: Trust; network: (w: Words) => Fact[] } | null {
@@ -220,7 +220,7 @@ for (const input of [proofInput, directoryInput]) {
     start(() => choose([...(input.files ?? [])].map(chosenOf), input)),
   );
 }
-document.querySelector("#verify-text")!.addEventListener("click", () => {
+required("#verify-text", HTMLElement).addEventListener("click", () => {
   void start(() => choose([chosenOf(new File([scanned.value], messages.scanned))]));
 });
 document.addEventListener("dragover", (event) => event.preventDefault());

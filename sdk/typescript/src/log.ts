@@ -50,9 +50,10 @@ export function rootOf(leaves: readonly Uint8Array[]): Uint8Array {
   /** Roots of complete subtrees, largest first. */
   const roots: Uint8Array[] = [];
   leaves.forEach((leaf, index) => {
-    let hash = leafHash(leaf);
-    for (let rest = index; rest % 2 === 1; rest = (rest - 1) / 2) hash = nodeHash(roots.pop()!, hash);
-    roots.push(hash);
+    let completed = 0;
+    for (let rest = index; rest % 2 === 1; rest = (rest - 1) / 2) completed++;
+    const siblings = roots.splice(roots.length - completed);
+    roots.push(siblings.reduceRight((right, left) => nodeHash(left, right), leafHash(leaf)));
   });
   return roots.length === 0
     ? sha256(new Uint8Array())

@@ -8,6 +8,7 @@ interface TestEvent {
 
 const oneLine = (text: string): string => text.replace(/\s+/g, " ");
 
+// eslint-disable-next-line require-yield -- Node.js expects a generator, and this reporter prints nothing.
 export default async function* skips(events: AsyncIterable<TestEvent>): AsyncGenerator<string> {
   const file = process.env["PRECINTO_SKIPS"];
   for await (const { type, data } of events) {

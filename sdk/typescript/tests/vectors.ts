@@ -6,6 +6,7 @@ import { readTrust, type Trust } from "../src/index.js";
 const VECTORS = new URL("../../../../schemas/vectors/", import.meta.url);
 
 /** A JSON document; tests ask for fields that must be there. */
+// eslint-disable-next-line @typescript-eslint/no-explicit-any -- A missing field fails the test that reads it.
 export type Json = any;
 
 export function vectors(name: string): Json {
