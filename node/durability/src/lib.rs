@@ -24,7 +24,7 @@ use std::{
     sync::{Mutex, PoisonError},
 };
 
-use rocksdb::{DB, DBRecoveryMode, Options, WriteBatch, WriteOptions};
+use rocksdb::{BlockBasedOptions, DB, DBRecoveryMode, Options, WriteBatch, WriteOptions};
 
 /// Holds the sequence number and its complement, each as a big-endian `u64`.
 const FILE: &str = "SYNCED";
@@ -65,6 +65,14 @@ pub fn verify(directory: &Path) -> Result<DB, VerifyError> {
         0 => Ok(db),
         missing => Err(VerifyError::Lost(missing)),
     }
+}
+
+/// Returns the options of table files that every supported RocksDB can read. RocksDB 9 would write format 6, which the
+/// RocksDB 7 of the packages refuses.
+pub fn portable_blocks() -> BlockBasedOptions {
+    let mut blocks = BlockBasedOptions::default();
+    blocks.set_format_version(5);
+    blocks
 }
 
 fn read(directory: &Path) -> Option<u64> {

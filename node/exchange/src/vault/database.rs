@@ -5,7 +5,7 @@
 
 use std::{ops::Deref, path::Path};
 
-use precinto_durability::Watermark;
+use precinto_durability::{Watermark, portable_blocks};
 use rocksdb::{
     AsColumnFamilyRef, BlockBasedOptions, DB, DBCompressionType, DEFAULT_COLUMN_FAMILY_NAME,
     LogLevel, Options, WriteBatch,
@@ -84,19 +84,26 @@ fn options() -> Options {
     options
 }
 
+fn table_options(blocks: &BlockBasedOptions) -> Options {
+    let mut table = Options::default();
+    table.set_block_based_table_factory(blocks);
+    // RocksDB 8.4 changed this default. A vault keeps its levels whichever version opens it.
+    table.set_level_compaction_dynamic_level_bytes(false);
+    table
+}
+
 fn tables() -> [(&'static str, Options); TABLES.len()] {
     TABLES.map(|name| {
-        let mut table = Options::default();
-        // What is sealed does not become smaller.
         let sealed = [KEYS, RECORDS].contains(&name);
-        let compression = if sealed { DBCompressionType::None } else { DBCompressionType::Lz4 };
-        table.set_compression_type(compression);
+        let mut blocks = portable_blocks();
         if sealed || [PARTS, RELEASES].contains(&name) {
             // Commitments and ids are random, so the key range of every new file contains each of them.
-            let mut blocks = BlockBasedOptions::default();
             blocks.set_bloom_filter(BLOOM_BITS_PER_KEY, false);
-            table.set_block_based_table_factory(&blocks);
         }
+        let mut table = table_options(&blocks);
+        // What is sealed does not become smaller.
+        let compression = if sealed { DBCompressionType::None } else { DBCompressionType::Lz4 };
+        table.set_compression_type(compression);
         if sealed || [PARTS, TERMS].contains(&name) {
             table.set_level_zero_file_num_compaction_trigger(LEVEL_ZERO_FILES);
         }
@@ -111,7 +118,8 @@ impl Database {
         let mut options = options();
         options.create_if_missing(true);
         options.create_missing_column_families(true);
-        let tables = tables().into_iter().chain([(DEFAULT_COLUMN_FAMILY_NAME, Options::default())]);
+        let default = (DEFAULT_COLUMN_FAMILY_NAME, table_options(&portable_blocks()));
+        let tables = tables().into_iter().chain([default]);
         let db = DB::open_cf_with_opts(&options, path, tables)?;
         Ok(Database { watermark: Some(Watermark::open(&db)), db })
     }

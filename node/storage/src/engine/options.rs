@@ -2,9 +2,10 @@
 
 use std::sync::LazyLock;
 
+use precinto_durability::portable_blocks;
 use rocksdb::{
-    BlockBasedIndexType, BlockBasedOptions, Cache, ColumnFamilyDescriptor, DBCompressionType,
-    DBRecoveryMode, LogLevel, Options,
+    BlockBasedIndexType, Cache, ColumnFamilyDescriptor, DBCompressionType, DBRecoveryMode,
+    LogLevel, Options,
 };
 
 use super::Table;
@@ -108,10 +109,9 @@ impl Table {
 
     pub(crate) fn descriptor(self) -> ColumnFamilyDescriptor {
         let layout = self.layout();
-        let mut blocks = BlockBasedOptions::default();
+        let mut blocks = portable_blocks();
         blocks.set_block_cache(&BLOCK_CACHE);
         blocks.set_block_size(layout.block_bytes);
-        blocks.set_format_version(5);
         // Indexes and filters count against the cache, so that memory stays bounded as files grow.
         blocks.set_cache_index_and_filter_blocks(true);
         blocks.set_pin_l0_filter_and_index_blocks_in_cache(true);
