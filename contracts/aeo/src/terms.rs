@@ -3,7 +3,7 @@
 //! A *period* is the consecutive versions with one first day. A transition overrides all amendments that take effect after
 //! it, so an amendment that reaches across such versions records them again.
 
-use alloc::{format, string::String, vec, vec::Vec};
+use alloc::{format, string::String, vec::Vec};
 
 use precinto_contract::{Host, Rejection, Result, bad_argument, encode_result};
 use precinto_protocol::aeo::{
@@ -183,6 +183,10 @@ impl Amending<'_> {
     fn corrected(&self, day: Date, terms: Terms) -> Result<Vec<Version>> {
         self.check_first_day(day, &terms)?;
         let Authorization { valid_from: wrong, terms: old, .. } = self.present;
+        if day == *wrong && terms != *old {
+            let rule = format!("the first day is {day} already; amend the other terms without it");
+            return Err(bad_argument("correct_from", &rule));
+        }
         if day == *wrong {
             return Err(Rejection::new(
                 code::NOTHING_TO_AMEND,
@@ -249,11 +253,10 @@ impl Amending<'_> {
         // The days between an old and a new last day that have passed follow the new one.
         let passed_ms = end_ms(&terms).min(end_ms(&then.terms));
         let moves_passed_day = passed_ms <= now_ms && terms.valid_until != then.terms.valid_until;
-        if has_expired
-            || (moves_passed_day && stated_ms.is_none() && self.after(now_ms)?.is_empty())
-        {
-            let from_ms = stated_ms
-                .unwrap_or(passed_ms.max(now_ms.saturating_sub(MAX_EFFECTIVE_DISTANCE_MS)));
+        let is_backdated = moves_passed_day && stated_ms.is_none();
+        let reached_ms = passed_ms.max(now_ms.saturating_sub(MAX_EFFECTIVE_DISTANCE_MS));
+        if has_expired || (is_backdated && self.after(now_ms)?.is_empty()) {
+            let from_ms = stated_ms.unwrap_or(reached_ms);
             fields::check_terms(then.valid_from, &terms)?;
             record::check_end(present, from_ms)?;
             return self.restated(from_ms.max(then.valid_from.start_ms()), &then.terms, &terms);
@@ -288,12 +291,20 @@ impl Amending<'_> {
         if cancels {
             effective_ms = effective_ms.min(continuing.effective_ms);
         }
-        let mut versions = vec![Version { effective_ms, valid_from, terms }];
+        // Scheduled amendments do not keep a passed last day from reaching back.
+        let mut versions = Vec::new();
+        if is_backdated {
+            versions = self.restated(reached_ms.max(valid_from.start_ms()), &then.terms, &terms)?;
+            versions.retain(|it| it.effective_ms < effective_ms);
+        }
+        if versions.last().is_none_or(|it| it.terms != terms) {
+            versions.push(Version { effective_ms, valid_from, terms: terms.clone() });
+        }
         // A later period keeps its last day, and the terms that it changed itself.
         for mut version in renewals {
             for term in Term::ALL.iter().filter(|it| **it != Term::ValidUntil) {
                 if !term.differs(&before.terms, &version.terms) {
-                    term.copy(&versions[0].terms, &mut version.terms);
+                    term.copy(&terms, &mut version.terms);
                 }
             }
             versions.push(version);

@@ -328,7 +328,7 @@ const CONTRACTS: &[CodeInfo] = &[
     info(UNKNOWN_AUTHORIZATION, 404, "Unknown authorization", "Check the scheme, identifier, number and issuing member. Only the issuer can change an authorization."),
     info("number-taken", 409, "Number taken", "Your member has already used this number. Use another number, or amend the existing authorization."),
     info("terminal-status", 409, "Authorization ended", "A revoked, withdrawn or annulled authorization cannot be reinstated; certify the operator under a new number. A future end date can only be moved earlier."),
-    info("authorization-expired", 409, "Authorization expired", "Renew the authorization first, or date the change on or before its last day."),
+    info("authorization-expired", 409, "Authorization expired", "Renew or extend the authorization before you change its terms. A change of status can instead be dated on or before its last day."),
     info("later-amendment", 409, "Later amendment", "Include the later amendment's terms, take effect at or after its time, or cancel it first (`precinto aeo show` lists it)."),
     info("not-scheduled", 409, "Not scheduled", "The change has taken effect or was replaced. `precinto aeo show` lists the scheduled changes with their versions."),
     info("nothing-to-amend", 409, "Nothing to amend", "No action is needed: the authorization already has these terms."),

@@ -15,6 +15,7 @@ native_and_wasm!(
     in crate::aeo;
     a_renewal_keeps_earlier_periods_and_gaps,
     an_amendment_before_a_renewal_keeps_the_renewal,
+    a_passed_last_day_reaches_back_before_a_scheduled_renewal_too,
     a_correction_moves_the_first_day_and_keeps_later_amendments,
     the_consent_can_be_withdrawn_after_the_end,
     a_proposed_revocation_can_suspend,
@@ -101,6 +102,28 @@ fn an_amendment_before_a_renewal_keeps_the_renewal(ledger: MockLedger) {
     let now = ChangeStatus { effective_ms: None, ..change(&ledger, operator(1), N) };
     ledger.call(&officer("uy-dna"), "suspend", &now).expect("before the new period");
     expect(&ledger, &[("2028-02-01", "suspended 2025-03-01 false")]);
+}
+
+fn a_passed_last_day_reaches_back_before_a_scheduled_renewal_too(ledger: MockLedger) {
+    let mut ledger = granted(ledger, "2028-02-01");
+    assert_eq!(amend(&mut ledger, "renew 2028-04-01", until("2031-03-31", true)), "ok");
+    assert_eq!(amend(&mut ledger, "", until("2025-12-31", true)), "ok");
+    expect(
+        &ledger,
+        &[
+            ("2027-01-30", "valid 2025-03-01 true"),
+            ("2027-01-31", "expired 2025-03-01 true"),
+            ("2031-03-31", "valid 2028-04-01 true"),
+        ],
+    );
+    assert_eq!(
+        amend(&mut ledger, "correct 2028-04-01", until("2031-03-31", true)),
+        code::NOTHING_TO_AMEND
+    );
+    assert_eq!(
+        amend(&mut ledger, "correct 2028-04-01", until("2030-03-31", true)),
+        "bad-arguments"
+    );
 }
 
 fn a_correction_moves_the_first_day_and_keeps_later_amendments(ledger: MockLedger) {
