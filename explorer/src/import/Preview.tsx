@@ -4,6 +4,7 @@ import { Changes } from "../records/Changes";
 import { get, type JsonObject, listAt, textAt } from "../records/json";
 import { fieldsOf } from "../records/schema";
 import { useWords } from "../records/words";
+import { useKeptText } from "../shared/operators";
 import { type Key, useFormat, useText } from "../text";
 import { Note } from "../ui/feedback";
 import { Button, Check } from "../ui/fields";
@@ -275,6 +276,7 @@ function useAuthorizationColumns(): Understood[] {
   }
   const text = (row: ReadRow, field: string): string => row.understood?.[field] ?? "";
   const identifier = useIdentifier();
+  const keptText = useKeptText();
   const day = (row: ReadRow, field: string): ReactNode => text(row, field) && <Day at={text(row, field)} />;
   const answer = (field: "consent" | "publish"): Understood => ({
     title: t(`short.${field}`),
@@ -294,6 +296,9 @@ function useAuthorizationColumns(): Understood[] {
             <small key={field}>
               {t("difference", { field: t.code("field", field), from: shown(field, from), to: shown(field, to) })}
             </small>
+          ))}
+          {row.kept?.map((it) => (
+            <strong key={it.from_ms}>{keptText(it)}</strong>
           ))}
           {row.name_status && <small>{t.code("nameStatus", row.name_status)}</small>}
           {row.name_refusal && <small lang="en">{`${row.name_refusal.detail}; ${row.name_refusal.hint}`}</small>}

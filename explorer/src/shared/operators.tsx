@@ -102,3 +102,11 @@ export function UncoveredLink({ of, since }: { of: { member: string; number: str
 /** The short form, such as "RUT 214033020011", for exports and for tables that also name the issuer. */
 export const identifierText = (it: { scheme: string; value: string }): string =>
   `${it.scheme.replace(/^..-/, "").toUpperCase()} ${it.value}`;
+
+/** Returns a function that describes a span which a changed last day does not reach. */
+export function useKeptText(): (kept: Schemas["KeptStatusAnswer"]) => string {
+  const t = useText("operators");
+  const format = useFormat();
+  return ({ standing, from_ms, until_ms }) =>
+    t("kept", { status: t.code("standing", standing), from: format.time(from_ms), until: format.time(until_ms) });
+}

@@ -54,14 +54,34 @@ impl Entry {
         Some(self.at(AsOf { effective_ms: time_ms, recorded_ms: time_ms })?.standing)
     }
 
-    /// Returns the last of the turning `points` at which the validity was lost or regained. The start of the first day of
-    /// validity is no such change.
+    /// Returns the time since which the authorization had been out of force without a break, as a query at `time_ms`
+    /// found it. Returns `None` if it was valid then, or not yet valid. `points` are the turning points.
+    fn lost_since_ms(&self, points: &[u64], time_ms: u64) -> Option<u64> {
+        let is_lost = |effective_ms: &u64| {
+            let stood = self.at(AsOf { effective_ms: *effective_ms, recorded_ms: time_ms });
+            stood.is_some_and(|it| !matches!(it.standing, Standing::Valid | Standing::NotYetValid))
+        };
+        points.iter().copied().filter(|it| *it <= time_ms).rev().take_while(is_lost).last()
+    }
+
+    /// Whether a change that was recorded at `time_ms` moved the start of a loss back, compared with `before_ms`.
+    fn widens_loss(&self, points: &[u64], before_ms: u64, time_ms: u64) -> bool {
+        let is_backdated =
+            self.moments.iter().any(|it| it.recorded_ms == time_ms && it.effective_ms < time_ms);
+        let since_ms = |at_ms: u64| self.lost_since_ms(points, at_ms);
+        is_backdated
+            && since_ms(time_ms).zip(since_ms(before_ms)).is_some_and(|(new, old)| new < old)
+    }
+
+    /// Returns the last of the turning `points` at which the validity was lost or regained, or was lost for more days of
+    /// the past. The start of the first day of validity is no such change.
     pub(crate) fn last_change(&self, points: &[u64]) -> Option<u64> {
         let is_valid = self.status(*points.last()?)? == Standing::Valid;
         for pair in points.windows(2).rev() {
             match self.status(pair[0])? {
                 Standing::NotYetValid => return None,
                 earlier if (earlier == Standing::Valid) != is_valid => return Some(pair[1]),
+                _ if self.widens_loss(points, pair[0], pair[1]) => return Some(pair[1]),
                 _ => {}
             }
         }
@@ -101,14 +121,15 @@ impl Register {
         })
     }
 
-    /// Returns the effective time of a loss of validity that was recorded only later.
+    /// Returns the start of a loss of validity that was recorded only later.
     pub fn backdated_ms(&self, change: &Change<'_>) -> Option<u64> {
-        let (of, time_ms) = (&change.authorization.authorization, change.changed_ms);
-        let then = AsOf { effective_ms: time_ms, recorded_ms: time_ms };
-        let found = self.authorization(&of.member, &of.number, then)?;
-        (change.cause == Cause::Status && found.standing != Standing::Valid)
-            .then_some(found.since_ms)
-            .filter(|it| *it < time_ms)
+        if change.cause != Cause::Status {
+            return None;
+        }
+        let of = &change.authorization.authorization;
+        let entry = &self.entries[self.position(&of.member, &of.number)?];
+        let (_, now_ms) = self.state();
+        entry.lost_since_ms(&entry.turning_points(), now_ms).filter(|it| *it < change.changed_ms)
     }
 
     /// Returns each authorization's next suspension or ending, if it was recorded after `after_ms` and is not yet in effect.

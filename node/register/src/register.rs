@@ -10,7 +10,7 @@ use std::{
 use precinto_protocol::{
     aeo::{
         AeoStatus, Alias, AsOf, Authorization, Date, Moment, Mra, StandingAuthorization,
-        standing::{Deciding, Recorded},
+        standing::{Recorded, standing_in},
     },
     hash::Hash,
     identity::MemberId,
@@ -97,12 +97,7 @@ fn stand(
     versions: &[Authorization],
     as_of: AsOf,
 ) -> Option<StandingAuthorization> {
-    let deciding = Deciding::of(moments, as_of)?;
-    Some(
-        deciding
-            .authorization(moments, versions[deciding.terms].clone())?
-            .stand(as_of.effective_ms),
-    )
+    standing_in(moments, |index| &versions[index], as_of)
 }
 
 fn bare(number: &str) -> String {

@@ -40,7 +40,9 @@ pub use aeo_requests::{
     BenefitQuestion, CertifyRequest, ChangeRequest, DecideRequest, ListFilter, NewMra,
     RetireRequest, WrittenIdentifier,
 };
-pub use aeo_versions::{AuthorizationVersion, AuthorizationVersions, ChangeGuard, ChangedTerm};
+pub use aeo_versions::{
+    AuthorizationVersion, AuthorizationVersions, ChangeGuard, ChangedTerm, KeptStatus,
+};
 pub use agreements::{
     Agreement, AgreementsAnswer, Grant, GrantsAnswer, NewAgreement, Party, Share, SharingTerms,
 };

@@ -180,11 +180,25 @@ export class Authorization {
 
     if (given.status !== "valid" && given.status !== "suspended")
       return stood(given.status, given.effectiveMs);
-    if (end !== null && effectiveMs >= end) return stood("expired", end);
+    if (end !== null && effectiveMs >= end) return stood("expired", expiredSince(counting));
     if (given.status === "suspended") return stood("suspended", given.effectiveMs);
     if (effectiveMs < start) return stood("not-yet-valid", (counting[0] ?? grant).recordedMs);
     return stood("valid", given === grant || given.effectiveMs < start ? start : given.effectiveMs);
   }
+}
+
+/** Returns the start of an expiry. A last day counts only from the effective time of its terms. */
+function expiredSince(newestFirst: Transition[]): bigint {
+  let sinceMs = 2n ** 64n;
+  for (const { action, effectiveMs, terms } of newestFirst) {
+    const applies = action === "certify" || (action === "amend" && effectiveMs < sinceMs);
+    if (!applies) continue;
+    if (terms.validUntil === null) break;
+    const end = BigInt(terms.validUntil + 1) * DAY_MS;
+    if (action === "certify" || end > effectiveMs) return end < sinceMs ? end : sinceMs;
+    sinceMs = effectiveMs;
+  }
+  return sinceMs;
 }
 
 /** All authorizations that match `operator`, `member` and `number`; a null field matches any value. */

@@ -8,7 +8,7 @@ import { Seal } from "../../proof/Seal";
 import { OperatorResults } from "../../records/OperatorResults";
 import { Approvals } from "../../shared/AuthorizationApprovals";
 import { Download } from "../../shared/ledger";
-import { toneOf } from "../../shared/operators";
+import { toneOf, useKeptText } from "../../shared/operators";
 import { useDecisionText } from "../../shared/withholdings";
 import { DAY_MS, isoDay, useFormat, useText } from "../../text";
 import { Loaded, Note } from "../../ui/feedback";
@@ -37,7 +37,7 @@ async function load(path: Id, day: string | undefined) {
       params: { path, query: { date: String(asOf.effective_ms), known } },
     }),
   );
-  const { versions } = await ok(
+  const { versions, kept = [] } = await ok(
     api.GET("/v1/aeo/numbers/{member}/{number}/versions", { params: { path, query: { known } } }),
   );
   const history: Schemas["HistoryEntry"][] = [];
@@ -47,7 +47,7 @@ async function load(path: Id, day: string | undefined) {
         params: { path, query: { from: history.length, known } },
       }),
     );
-    if (entries.length === 0) return { authorization, asOf, arrangements, withheld, history, versions, day };
+    if (entries.length === 0) return { authorization, asOf, arrangements, withheld, history, versions, kept, day };
     history.push(...entries);
   }
 }
@@ -56,6 +56,7 @@ type State = Awaited<ReturnType<typeof load>>;
 
 export function Operator(path: Id): ReactElement {
   const [t, format, { member, can }] = [useText("operators", "common"), useFormat(), useSession()];
+  const keptText = useKeptText();
   const filters = useFilters("on");
   const day = filters.value.on;
   const query = useQuery({
@@ -113,6 +114,11 @@ export function Operator(path: Id): ReactElement {
                   isToday={!state.day}
                   offered={state.withheld ? "lift" : state.arrangements.length > 0 ? "withhold" : undefined}
                 />
+                {state.kept.map((it) => (
+                  <Note key={it.from_ms} tone="suspended">
+                    {keptText(it)}
+                  </Note>
+                ))}
                 {!state.day && !state.authorization.issuer_left_ms && (
                   <Schedule
                     versions={state.versions}

@@ -231,6 +231,7 @@ export function Amend(props: {
         <Input
           type="date"
           label={t("validUntil")}
+          hint={t("untilHint")}
           optional
           value={terms.valid_until ?? ""}
           onChange={(until) => draft.set({ until })}

@@ -22,6 +22,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::{
     aeo::{
         IdentifierAnswer,
+        expiry::date_expiries,
         list::next_change,
         names::{Names, key, may_read},
     },
@@ -335,7 +336,9 @@ impl Search<'_> {
     ) -> Result<Option<StandingAuthorization>, ApiError> {
         let query = NumberQuery { member, number, as_of: None };
         let answer = optional(ask(&*self.state.node, "number", &query, Local).await)?;
-        Ok(answer.and_then(|(found, _)| found))
+        let mut found: Option<StandingAuthorization> = answer.and_then(|(found, _)| found);
+        date_expiries(&*self.state.node, found.iter_mut().collect()).await?;
+        Ok(found)
     }
 
     /// Finds records by id, and control results and scans by reference and by identifier.

@@ -5,6 +5,7 @@
 mod aeo;
 mod aeo_changes;
 mod aeo_declarations;
+mod aeo_expiry;
 mod aeo_list;
 mod aeo_queries;
 mod aeo_tags;

@@ -33,7 +33,7 @@ pub(crate) fn row(operator: usize, (from, until): (Date, Date), status: &str) ->
     })
 }
 
-async fn send(api: &Api, request: &Value) {
+pub(crate) async fn send(api: &Api, request: &Value) {
     if request.is_object() {
         let sent = api
             .post(&format!("{PATH}/batch?wait=committed"), json!({ "rows": [request] }))
@@ -79,7 +79,7 @@ pub(crate) async fn reason(api: &Api, operator: usize, day: Date) -> String {
 }
 
 /// Starts a ledger on which `count` operators were granted until the end of March, and lets time pass to July.
-async fn granted(count: usize, until: &str) -> (Api, Vec<Value>) {
+pub(crate) async fn granted(count: usize, until: &str) -> (Api, Vec<Value>) {
     let api = api();
     executing::start();
     let rows: Vec<_> =

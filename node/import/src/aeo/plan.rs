@@ -3,8 +3,9 @@
 use precinto_protocol::{
     aeo::{
         self, AsOf, Date, Moment, ReasonClass, Scheme, Standing, StandingAuthorization,
+        kept::{KeptStatus, kept_statuses},
         query::FoundOperator,
-        schedule::{deciding_at, statuses_after},
+        schedule::{MAX_EFFECTIVE_DISTANCE_MS, deciding_at, statuses_after},
         standing,
     },
     hash::Hash,
@@ -53,6 +54,8 @@ pub struct Facts {
     pub ledger: Ledger,
     /// The versions of the authorization with the row's number, or else of its [`Facts::twin`].
     pub timeline: Option<Timeline>,
+    /// The history to which the timeline belongs.
+    history: Vec<standing::Recorded>,
     /// The ledger's day.
     pub today: Date,
     /// Whether the channel's contract has the renewing revision.
@@ -73,6 +76,7 @@ impl Facts {
             tag,
             ledger: Ledger::new(),
             timeline: None,
+            history: Vec::new(),
             today: Date::of_ms(now_ms),
             renews,
             partner: None,
@@ -118,7 +122,22 @@ impl Facts {
             is_manual: manual_ms.is_some(),
             displaced_ms: manual_ms.filter(|_| is_absence || is_suspended_as(FROM_LIST)),
         });
+        self.history = history.to_vec();
         self.ledger.insert(present.authorization.number, recorded);
+    }
+
+    /// Returns the spans after a new last day that would keep their status, if an amendment recorded that day now.
+    fn kept_after(&self, last_day: Date) -> Vec<KeptStatus> {
+        let Some(Timeline { moments, now_ms, .. }) = &self.timeline else { return Vec::new() };
+        let reach_ms = if self.renews { MAX_EFFECTIVE_DISTANCE_MS } else { 0 };
+        let mut amendment = self.history[deciding_at(moments, *now_ms).terms].clone();
+        amendment.recorded_ms = *now_ms;
+        amendment.transition.action = aeo::Action::Amend;
+        amendment.transition.effective_ms = now_ms.saturating_sub(reach_ms);
+        amendment.transition.authorization.terms.valid_until = Some(last_day);
+        let mut kept = kept_statuses(&[&self.history[..], &[amendment]].concat());
+        kept.retain(|it| it.from_ms >= last_day.end_ms());
+        kept
     }
 
     /// Adds the operators to which the row's identifier leads. Call this before [`Facts::add_history`].
@@ -177,6 +196,8 @@ pub struct Plan {
     pub changes: Vec<Change>,
     /// The kind of the amendment.
     pub amendment: Option<Amendment>,
+    /// The spans after the row's last day that the amendment does not reach.
+    pub kept: Vec<KeptStatus>,
     /// For a grant: another member that has granted this number to this operator.
     pub partner: Option<MemberId>,
     /// The row of the batch route that grants or amends the authorization.
@@ -381,6 +402,7 @@ impl Plan {
             }
             _ => Standing::Valid,
         };
+        let passed_day = last_day.filter(|_| is_over && amends == Some(Amendment::Terms));
         Ok(Plan {
             verdict: if status.is_some() && (is_skipped || verdict == "unchanged") {
                 "status"
@@ -389,6 +411,7 @@ impl Plan {
             },
             changes,
             amendment,
+            kept: passed_day.map(|it| facts.kept_after(it)).unwrap_or_default(),
             partner: facts.partner.clone().filter(|_| request.is_some()),
             request,
             status,

@@ -40,6 +40,21 @@ fn a_suspension_and_a_reinstatement_are_changes_and_a_grant_is_none() {
 }
 
 #[test]
+fn a_loss_that_moves_further_back_is_announced_again_with_its_new_start() {
+    let losses = |world: &World| {
+        let all = world.register.changes(0, &world.removals);
+        Vec::from_iter(all.map(|it| (it.changed_ms, world.register.backdated_ms(&it))))
+    };
+    let mut world = World::new();
+    world.grant(UY, "1", (Duns, "150000011"), "");
+    world.set(UY, "1", Suspended, Some(day(50)));
+    world.set(UY, "1", Revoked, Some(day(60)));
+    assert_eq!(losses(&world), [(day(100) + 1, Some(day(50)))]);
+    world.set(UY, "1", Revoked, Some(day(40)));
+    assert_eq!(losses(&world), [(day(100) + 3, Some(day(40)))]);
+}
+
+#[test]
 fn scheduled_suspensions_and_expiries_come_without_a_transaction() {
     let mut world = World::new();
     world.grant(UY, "1", (Duns, "150000011"), "");

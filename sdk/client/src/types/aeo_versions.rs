@@ -12,9 +12,24 @@ pub struct AuthorizationVersions {
     pub version: u32,
     /// One version for each entry of the history, oldest first.
     pub versions: Vec<AuthorizationVersion>,
+    /// The spans that a changed last day does not reach, in order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub kept: Vec<KeptStatus>,
     /// The ledger state that was read.
     #[serde(flatten)]
     pub as_of: AsOf,
+}
+
+/// A span of time whose status contradicts the last day of its period, because that day took effect only later.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct KeptStatus {
+    /// The status during the span: `valid` or `suspended` after the last day, or `expired` before it.
+    pub standing: String,
+    /// Start of the span, Unix time in milliseconds.
+    pub from_ms: u64,
+    /// First time after the span, Unix time in milliseconds.
+    pub until_ms: u64,
 }
 
 /// The grant of an authorization, or one change.

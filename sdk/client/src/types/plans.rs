@@ -81,6 +81,9 @@ pub struct PlannedRow {
     pub verdict: Option<String>,
     /// With `amend`: `renewal`, `extension`, `correction` or `consent`; absent for other amendments.
     pub amendment: Option<String>,
+    /// With `amend`: the spans after the row's last day that keep their status.
+    #[serde(default)]
+    pub kept: Vec<super::KeptStatus>,
     /// With `new`: another member that has granted this number to this operator.
     pub partner: Option<String>,
     /// The terms and the name that differ from the ledger.

@@ -30,6 +30,8 @@ pub mod eligibility;
 pub mod equivalence;
 pub mod establishment;
 pub mod identifier;
+#[doc(hidden)]
+pub mod kept;
 pub mod mra;
 pub mod pending;
 pub mod proven;

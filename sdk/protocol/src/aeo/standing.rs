@@ -146,20 +146,50 @@ impl Deciding {
 /// Returns an authorization's status at `as_of` from its history, oldest first; `None` if nothing was recorded by then.
 pub fn standing(history: &[Recorded], as_of: AsOf) -> Option<StandingAuthorization> {
     let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
-    let deciding = Deciding::of(&moments, as_of)?;
-    let terms = history[deciding.terms].transition.authorization.clone();
-    Some(deciding.authorization(&moments, terms)?.stand(as_of.effective_ms))
+    standing_in(&moments, |index| &history[index].transition.authorization, as_of)
+}
+
+/// Returns the result of [`standing`] for a history that is stored in parts. `version` returns the authorization that was
+/// recorded with a moment.
+#[doc(hidden)]
+pub fn standing_in<'a>(
+    moments: &[Moment],
+    version: impl Fn(usize) -> &'a Authorization,
+    as_of: AsOf,
+) -> Option<StandingAuthorization> {
+    let deciding = Deciding::of(moments, as_of)?;
+    let authorization = deciding.authorization(moments, version(deciding.terms).clone())?;
+    let mut stood = authorization.stand(as_of.effective_ms);
+    // Terms that took effect after their last day did not expire on that day. The expiry began with these terms, or with
+    // earlier terms that had expired too.
+    let mut terms = deciding.terms;
+    while stood.standing == Standing::Expired
+        && terms > 0
+        && stood.since_ms <= moments[terms].effective_ms
+    {
+        let from_ms = moments[terms].effective_ms;
+        terms = Deciding::of(moments, AsOf { effective_ms: from_ms - 1, ..as_of })?.terms;
+        let end_ms = version(terms).terms.valid_until.map_or(u64::MAX, Date::end_ms);
+        stood.since_ms = end_ms.min(from_ms);
+        if end_ms >= from_ms {
+            break;
+        }
+    }
+    Some(stood)
 }
 
 impl Authorization {
     /// Whether this last recorded state applies at `as_of`: it was recorded by then, and its status and terms had taken
-    /// effect. If so, the earlier history is not needed.
+    /// effect. If so, the earlier history is needed only for the start of an expiry: see [`Authorization::stand`].
     pub fn is_settled(&self, as_of: AsOf) -> bool {
         self.recorded_ms <= as_of.recorded_ms
             && self.effective_ms.max(self.terms_ms) <= as_of.effective_ms
     }
 
     /// Returns the status at `at_ms`, assuming that this recorded status and validity period apply at that time.
+    ///
+    /// An expiry counts from the end of the last day. If the terms took effect only then or later, [`standing`] finds the
+    /// true start of the expiry in the history.
     pub fn stand(self, at_ms: u64) -> StandingAuthorization {
         let Authorization { effective_ms, terms_ms, .. } = self;
         let starts_ms = self.valid_from.start_ms();

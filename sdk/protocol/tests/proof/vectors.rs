@@ -4,7 +4,7 @@
 
 use base64ct::{Base64, Encoding};
 use precinto_protocol::{
-    aeo::{self, AsOf, DAY_MS, standing::Recorded},
+    aeo::{self, Action, AsOf, DAY_MS, Date, standing::Recorded},
     cbor,
     commitment::{self, DisclosedField},
     outcome::Outcome,
@@ -57,7 +57,33 @@ fn good() -> Vec<Value> {
     let arrangement = StateKey::new(AEO).component(aeo::MRA).unwrap();
     let claims = vec![world.operator("valid"), Claim::Listing(world.listing(arrangement))];
     vectors.push(accepted(&world, "after two changes of the signers", &[2, 3, 7], claims));
+    let late = late_last_days();
+    let claims = vec![late.operator("shortened"), late.operator("extended")];
+    vectors.push(accepted(&late, "last days that took effect late", &[1, 2, 3], claims));
     vectors
+}
+
+/// Two authorizations whose last days had passed when their amendments took effect.
+fn late_last_days() -> World {
+    let day = |number: u32| Some(Date(Date::of_ms(START_MS).0 + number));
+    let mut world = World::new();
+    world.certify("shortened");
+    world.change_with("shortened", Action::Amend, |it| it.terms.valid_until = day(0));
+    world.change_with("shortened", Action::Amend, |it| it.terms.consent = false);
+    world.certify_with("extended", |it| it.terms.valid_until = day(1));
+    world.change_with("extended", Action::Amend, |it| it.terms.valid_until = day(3));
+    world
+}
+
+#[test]
+fn an_expiry_begins_when_the_authorization_ceased_to_be_valid() {
+    let world = late_last_days();
+    let since_ms = |name: &str| {
+        let Claim::Listing(listing) = world.operator(name) else { panic!("no listing") };
+        listed(&listing)["authorizations"][0]["stood"][3]["since_ms"].clone()
+    };
+    assert_eq!(since_ms("shortened"), START_MS + 2 * DAY_MS);
+    assert_eq!(since_ms("extended"), Date::of_ms(START_MS + DAY_MS).end_ms());
 }
 
 fn bad() -> Vec<Value> {

@@ -38,6 +38,8 @@ pub(crate) async fn certify(
 /// Amends or renews an authorization of the caller's member.
 ///
 /// An expired authorization can be extended or renewed. The holder's consent can be withdrawn in every status.
+/// A changed last day reaches back at most 366 days. The authorization's versions then list the days that keep their
+/// status, in `kept`.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/amend", tag = "aeo", params(WaitParams), request_body = AmendForm,
     responses(

@@ -24,6 +24,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     answers::{AsKnown, StandingAnswer},
+    expiry::date_expiries,
     names::{Names, key},
     versions::History,
 };
@@ -261,7 +262,8 @@ impl Place {
             after: self.after.clone(),
             limit: u32::try_from(wanted).unwrap_or(u32::MAX),
         };
-        let (page, at): (ListPage, _) = ask(node, "list", &query, consistency).await?;
+        let (mut page, at): (ListPage, _) = ask(node, "list", &query, consistency).await?;
+        date_expiries(node, page.items.iter_mut().collect()).await?;
         if self.height == 0 {
             self.height = at.height;
             let recorded_ms = page.as_of.recorded_ms.min(at.time_ms);

@@ -7,6 +7,7 @@ pub(super) mod benefit;
 pub(super) mod cancelling;
 pub(super) mod commands;
 pub(super) mod eligibility;
+pub(super) mod expiry;
 pub(super) mod fields;
 pub(super) mod forms;
 pub(super) mod guarding;

@@ -21,6 +21,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     answers::{AsKnown, StandingAnswer},
+    expiry::date_expiries,
     fields::{self, Operator},
     names::{Names, key},
     proving::named,
@@ -212,7 +213,7 @@ pub(super) async fn find_company(
     query: FindQuery,
     consistency: ConsistencyParam,
 ) -> Result<(FindAnswer, AsOf, Option<Operator>), ApiError> {
-    let (own, at): (FindAnswer, _) = ask(node, "find", &query, consistency).await?;
+    let (own, at) = by_tag(node, &query, consistency).await?;
     let is_alone = decides_alone(own.operators.iter().flat_map(|it| &it.authorizations));
     let Some(identifier) = head_office(operator.scheme, &operator.identifier).filter(|_| !is_alone)
     else {
@@ -224,12 +225,22 @@ pub(super) async fn find_company(
         identifier,
     };
     let query = FindQuery { tag: head.tag, as_of: Some(own.as_of), ..query };
-    let (found, _): (FindAnswer, _) = ask(node, "find", &query, ConsistencyParam::Local).await?;
+    let (found, _) = by_tag(node, &query, ConsistencyParam::Local).await?;
     Ok(if found.operators.is_empty() { (own, at, None) } else { (found, at, Some(head)) })
 }
 
-/// One authorization.
+async fn by_tag(
+    node: &dyn NodePort,
+    query: &FindQuery,
+    consistency: ConsistencyParam,
+) -> Result<(FindAnswer, AsOf), ApiError> {
+    let (mut found, at): (FindAnswer, _) = ask(node, "find", query, consistency).await?;
+    let all = found.operators.iter_mut().flat_map(|it| &mut it.authorizations);
+    date_expiries(node, all.collect()).await?;
+    Ok((found, at))
+}
 
+/// One authorization.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct NumberAnswer {
     /// The authorization with its status at the effective time.
@@ -321,7 +332,8 @@ pub(super) async fn by_number(
     query.number = fields::number(&query.number).map_err(Wrong::parameter)?;
     let (found, at): (Option<StandingAuthorization>, _) =
         ask(node, "number", &query, consistency).await?;
-    let found = found.ok_or_else(|| unknown_authorization(&query.member, &query.number, at))?;
+    let mut found = found.ok_or_else(|| unknown_authorization(&query.member, &query.number, at))?;
+    date_expiries(node, vec![&mut found]).await?;
     Ok((found, at))
 }
 

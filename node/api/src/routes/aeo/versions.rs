@@ -6,6 +6,7 @@ use axum::{Json, extract::State};
 use precinto_protocol::{
     aeo::{
         Action, Moment, Terms,
+        kept::kept_statuses,
         query::{HistoryQuery, NumberQuery},
         schedule::{Phase, Term, deciding_at, phases},
         standing::Recorded,
@@ -18,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{answers::TermsAnswer, queries::by_number};
+use super::{answers::TermsAnswer, expiry::KeptStatusAnswer, queries::by_number};
 use crate::{
     access::reading::Reading,
     error::ApiError,
@@ -90,6 +91,10 @@ pub(crate) struct AuthorizationVersions {
     version: u32,
     /// One version for each entry of the history, oldest first.
     versions: Vec<AuthorizationVersion>,
+    /// The spans that a changed last day does not reach, in order. Show them after an amendment.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    kept: Vec<KeptStatusAnswer>,
     #[serde(flatten)]
     as_of: AsOf,
 }
@@ -196,7 +201,8 @@ pub(crate) async fn list(
     let count = history.all.partition_point(|it| it.recorded_ms <= known_ms);
     let phases = phases(&history.all[..count], now_ms).into_iter().enumerate();
     let versions = phases.map(|(index, phase)| version(&history, index, phase)).collect();
+    let kept = kept_statuses(&history.all[..count]).into_iter().map(Into::into).collect();
     let asked = json!({ "operator": found.operator.to_hex(), "history": true });
     reading.record(asked, history.at.height, count)?;
-    Ok(Json(AuthorizationVersions { version: count as u32, versions, as_of: history.at }))
+    Ok(Json(AuthorizationVersions { version: count as u32, versions, kept, as_of: history.at }))
 }

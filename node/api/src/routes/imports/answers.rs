@@ -17,7 +17,7 @@ use crate::{
     codes,
     error::{ApiError, RemedyAnswer},
     http::limits::MAX_PREVIEW_BYTES,
-    routes::records::comparison::ComparisonAnswer,
+    routes::{aeo::expiry::KeptStatusAnswer, records::comparison::ComparisonAnswer},
 };
 
 /// The hint for a file that exceeds a limit of previews.
@@ -182,6 +182,10 @@ pub(crate) struct ImportRowAnswer {
     /// withdrawal, after the end). Absent for other amendments.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) amendment: Option<&'static str>,
+    /// With `amend`: the spans after the row's last day that keep their status, if the request is sent now. Warn the user.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub(super) kept: Vec<KeptStatusAnswer>,
     /// With `new`: another member that has granted this number to this operator. Warn the user: the file may be a copy of
     /// that partner's list, and a grant can only be undone by an annulment.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -103,7 +103,8 @@ fn answer(row: &Row, facts: &Facts, planned: Planned) -> ImportRowAnswer {
         ..ImportRowAnswer::default()
     };
     match planned {
-        Ok(Plan { verdict, changes, amendment, partner, request, status, standing }) => {
+        Ok(Plan { verdict, changes, amendment, kept, partner, request, status, standing }) => {
+            answer.kept = kept.into_iter().map(Into::into).collect();
             (answer.amendment, answer.partner) = (amendment.and_then(|it| it.name()), partner);
             changes.into_iter().for_each(|it| answer.add_difference(it));
             (answer.verdict, answer.standing) = (Some(verdict), Some(standing.name()));

@@ -94,7 +94,7 @@ pub struct Amend {
     /// Roles in the supply chain, separated by +
     #[arg(long, value_delimiter = '+', value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
     roles: Vec<SupplyChainRole>,
-    /// Last day (UTC) of validity, YYYY-MM-DD. An expired authorization is extended from its old last day
+    /// Last day (UTC) of validity, YYYY-MM-DD. An expired authorization is extended from its old last day. Days over 366 days ago keep their status
     #[arg(long, value_name = "DATE", group = "last_day")]
     until: Option<String>,
     /// Remove the end date

@@ -1,9 +1,9 @@
-//! Scheduled changes of authorizations: announcing and cancelling them.
+//! Scheduled changes of authorizations, and the days that a changed last day does not reach.
 
 use clap::Args;
 use precinto_client::{
     Client, ClientError, Consistency,
-    types::{AsKnown, Authorization, AuthorizationVersion, TransactionAnswer},
+    types::{AsKnown, Authorization, AuthorizationVersion, KeptStatus, TransactionAnswer},
 };
 use precinto_protocol::aeo::schedule::Phase;
 use serde::Serialize;
@@ -37,13 +37,15 @@ impl Cancel {
     }
 }
 
-/// The version and the scheduled changes of one authorization.
+/// The version, the scheduled changes and the kept statuses of one authorization.
 #[derive(Serialize)]
 pub struct Schedule {
     member: String,
     number: String,
     version: u32,
     scheduled: Vec<AuthorizationVersion>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    kept: Vec<KeptStatus>,
 }
 
 impl Schedule {
@@ -71,11 +73,20 @@ impl Schedule {
             number: number.into(),
             version: answer.version,
             scheduled,
+            kept: answer.kept,
         })
     }
 
-    /// Prints one line for each scheduled change.
+    /// Prints one line for each kept status and each scheduled change.
     pub fn print(&self) {
+        for kept in &self.kept {
+            output::line(format_args!(
+                "{} of {} {}",
+                self.number,
+                self.member,
+                describe_kept(kept)
+            ));
+        }
         for change in &self.scheduled {
             output::line(format_args!(
                 "Scheduled for {} of {}: {}",
@@ -100,6 +111,17 @@ pub fn describe(version: &AuthorizationVersion) -> String {
     format!("{}{}", version.action, changes.collect::<Vec<_>>().join(","))
 }
 
+/// Describes a kept status, as the predicate of a sentence about its authorization.
+pub fn describe_kept(kept: &KeptStatus) -> String {
+    format!(
+        "still counts as {} from {} until {} UTC. The changed last day of that period applies only from the \
+         amendment's effective time, which is at most 366 days before the amendment",
+        kept.standing,
+        output::time(kept.from_ms),
+        output::time(kept.until_ms)
+    )
+}
+
 fn dated(change: &AuthorizationVersion) -> String {
     format!(
         "{} from {} UTC (version {})",
@@ -119,10 +141,13 @@ pub async fn announced(
     let member = client.status().await?.member;
     // The write reports what is wrong with the number, and a failed read must not hide the write's result.
     let before = Schedule::known(client, &member, number, None).await;
-    let done = write.await?;
+    let mut done = write.await?;
+    let after = Schedule::known(client, &member, number, None).await;
+    if let Some(after) = after.as_ref().ok().filter(|it| !it.kept.is_empty()) {
+        done.json["kept"] = serde_json::json!(after.kept);
+    }
     report(&done, json)?;
-    if let (Ok(before), Ok(after)) = (before, Schedule::known(client, &member, number, None).await)
-    {
+    if let (Ok(before), Ok(after)) = (before, after) {
         let stays = |old: &AuthorizationVersion| {
             after
                 .scheduled

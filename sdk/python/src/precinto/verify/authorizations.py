@@ -55,6 +55,8 @@ class ProvenAuthorization:
         status = [it for it in counting if it.action is not Action.AMEND][-1]
         terms = [it for it in counting if it.action in (Action.CERTIFY, Action.AMEND)][-1]
         standing, since = _standing(effective, counting[-1], status, terms.authorization)
+        if standing is Standing.EXPIRED:
+            since = _expired_since(counting)
         if standing in _OPEN and left and left <= effective:
             standing, since = Standing.ISSUER_LEFT, left
         elif standing in _OPEN and self.issuer_unproven:
@@ -87,6 +89,23 @@ def _standing(
         return Standing.NOT_YET_VALID, last.recorded
     start = _start(terms.valid_from)
     return Standing.VALID, start if status.action is Action.CERTIFY else max(start, status.effective)
+
+
+def _expired_since(counting: list[HistoryEntry]) -> datetime:
+    """Returns the start of an expiry. A last day counts only from the effective time of its terms."""
+    since = datetime.max.replace(tzinfo=UTC)
+    for it in reversed(counting):
+        is_overridden = it.action is Action.AMEND and it.effective >= since
+        if is_overridden or it.action not in (Action.CERTIFY, Action.AMEND):
+            continue
+        last_day = it.authorization.valid_until
+        if last_day is None or last_day == date.max:
+            break
+        end = _start(last_day + timedelta(days=1))
+        if it.action is Action.CERTIFY or end > it.effective:
+            return min(end, since)
+        since = it.effective
+    return since
 
 
 def _start(day: date) -> datetime:

@@ -61,6 +61,7 @@ impl<'a> Outline<'a> {
                     row: understood,
                     changes,
                     amendment: planned.amendment.take(),
+                    kept: std::mem::take(&mut planned.kept),
                 });
             }
             Some("unchanged") => report.unchanged += 1,

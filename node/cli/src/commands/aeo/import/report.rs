@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, fmt, path::Path, sync::Arc};
 
-use precinto_client::types::PlannedChange;
+use precinto_client::types::{KeptStatus, PlannedChange};
 use precinto_import::{
     Notice, Place, RowError,
     aeo::{List, Row, UnknownColumn},
@@ -14,7 +14,10 @@ use super::{
     missing::Absence,
     names::{Names, NotKept, Renaming},
 };
-use crate::output::{self, error_file::ErrorFile};
+use crate::{
+    commands::aeo::scheduled::describe_kept,
+    output::{self, error_file::ErrorFile},
+};
 
 /// Lines of one kind that people are shown; `--errors` and `--json` give all.
 const MAX_SHOWN: usize = 50;
@@ -80,6 +83,9 @@ pub struct Amendment {
     /// `renewal`, `extension`, `correction` or `consent`; absent for an ordinary amendment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) amendment: Option<String>,
+    /// The spans after the row's last day that keep their status.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) kept: Vec<KeptStatus>,
 }
 
 /// A new row whose number another member has granted to the same operator.
@@ -314,6 +320,13 @@ impl Report {
             format!("{}: {action}: {changes}{result}", place(row.place, &row.number))
         };
         shown(&self.to_amend, amendment, output::line);
+        // These lines have their own limit, so that ordinary amendments do not hide them.
+        let mut kept = Vec::new();
+        for it in &self.to_amend {
+            let row = place(it.row.row().place, &it.row.row().number);
+            kept.extend(it.kept.iter().map(|span| format!("{row} {}", describe_kept(span))));
+        }
+        shown(&kept, String::clone, output::line);
         let conflict = |it: &Conflict| {
             format!("{}: conflict: {}; {}", place(it.place, &it.number), it.reason, it.hint)
         };

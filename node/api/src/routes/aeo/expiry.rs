@@ -1,0 +1,47 @@
+//! The start of an expiry whose last day was recorded late, and the days that keep their status.
+
+use precinto_protocol::aeo::{AsOf, Standing, StandingAuthorization, kept::KeptStatus, standing};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::versions::History;
+use crate::{error::ApiError, ports::port::NodePort};
+
+/// Corrects `since_ms` in the results of the contract's queries. Every module dates an expiry from the end of the last day,
+/// also if that day took effect later.
+pub(in crate::routes) async fn date_expiries(
+    node: &dyn NodePort,
+    found: Vec<&mut StandingAuthorization>,
+) -> Result<(), ApiError> {
+    for it in found {
+        if it.standing != Standing::Expired || it.terms_ms < it.since_ms {
+            continue;
+        }
+        let of = &it.authorization;
+        let history = History::read(node, of.operator, &of.member, &of.number).await?;
+        // These times select the same terms as the query did, whatever the ledger has recorded since.
+        let as_of = AsOf { effective_ms: it.terms_ms, recorded_ms: of.recorded_ms };
+        if let Some(stood) = standing(&history.all, as_of) {
+            it.since_ms = stood.since_ms;
+        }
+    }
+    Ok(())
+}
+
+/// A span of time whose status contradicts the last day of its period, because that day took effect only later. A change
+/// reaches back at most 366 days.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct KeptStatusAnswer {
+    /// The status during the span: `valid` or `suspended` after the last day, or `expired` before it.
+    standing: &'static str,
+    /// Start of the span, Unix time in milliseconds.
+    from_ms: u64,
+    /// First time after the span, Unix time in milliseconds.
+    until_ms: u64,
+}
+
+impl From<KeptStatus> for KeptStatusAnswer {
+    fn from(KeptStatus { standing, from_ms, until_ms }: KeptStatus) -> KeptStatusAnswer {
+        KeptStatusAnswer { standing: standing.name(), from_ms, until_ms }
+    }
+}
