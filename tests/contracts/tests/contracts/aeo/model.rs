@@ -284,7 +284,17 @@ fn check_as_of(ledger: &MockLedger, model: &Model, as_of: AsOf) -> Result<(), Te
                     transition,
                 })
                 .collect();
-            let by_history = precinto_protocol::aeo::standing(&recorded, as_of);
+            let mut by_history = precinto_protocol::aeo::standing(&recorded, as_of);
+            if let Some(it) = by_history.as_mut().filter(|it| it.standing == Standing::Expired) {
+                let is_expired = |effective_ms: u64| {
+                    let then = model.standing((m, n), AsOf { effective_ms, ..as_of });
+                    then.is_some_and(|it| it.0 == Standing::Expired)
+                };
+                let mut days = (it.since_ms..=as_of.effective_ms).step_by(DAY_MS as usize);
+                prop_assert!(days.all(is_expired) && !is_expired(it.since_ms - 1), "{:?}", it);
+                // The contract's queries leave the start of a late expiry to the node.
+                it.since_ms = it.authorization.terms.valid_until.map_or(0, |day| day.end_ms());
+            }
             prop_assert_eq!(&found, &by_history);
             let led = find(ledger, operator(*tag), None, Some(as_of));
             let led = led.into_iter().flat_map(|it| it.authorizations);
