@@ -122,7 +122,8 @@ story("an administrator manages an account, its token and a webhook", async ({ o
       const { webhooks } = await (await page.request.get("/v1/webhooks")).json();
       for (const it of webhooks)
         if (it.url.endsWith(name)) await page.request.delete(`/v1/webhooks/${it.id}`, { headers: { Origin: url } });
-      receiver.close().closeAllConnections();
+      receiver.close();
+      receiver.closeAllConnections();
     }
   });
 

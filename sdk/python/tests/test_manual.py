@@ -31,6 +31,8 @@ def terminal_in(clone):
     environment = {
         "PATH": os.pathsep.join([str(PROGRAM.parent), os.path.dirname(sys.executable), os.environ["PATH"]]),
         "PYTHONPATH": str(ROOT / "sdk/python/src"),
+        # The commands write to a pipe, but their lines must come in the order that a terminal shows.
+        "PYTHONUNBUFFERED": "1",
         "CARGO_TARGET_DIR": str(TARGET),
         "PRECINTO_DIR": "network",
         "XDG_STATE_HOME": str(clone / "state"),
@@ -56,7 +58,7 @@ def first_run(tmp_path_factory):
 )
 def test_the_commands_of_a_page(first_run, tmp_path, page, shows_output, least):
     # The test starts the network itself.
-    skipped = ("make ", "#", "sudo apt install ./precinto_*.deb && precinto network run --samples")
+    skipped = ("make ", "#")
     steps = [it for it in commands((ROOT / page).read_text()) if not it[0].startswith(skipped)]
     assert len(steps) >= least
     shutil.copytree(first_run, tmp_path / "network", symlinks=True)
