@@ -54,12 +54,12 @@ flags=(
 )
 options=(--release --locked --lib --target "$TARGET" --manifest-path contracts/Cargo.toml)
 if has_rustup_target; then
-  recipe="rustup's $TARGET, $(rustc --version)"
+  compiler="rustup's $(rustc --version | cut -d' ' -f1,2)"
   # If rust-src is installed, the compiler embeds its path in place of the standard library's usual one.
   commit="$(rustc --version --verbose | sed -n 's/^commit-hash: //p')"
   flags+=("--remap-path-prefix=$(rustc --print sysroot)/lib/rustlib/src/rust=/rustc/$commit")
 elif has_debian_recipe; then
-  recipe="Debian's compiler, $("$debian_rustc" --version)"
+  compiler="Debian's $("$debian_rustc" --version | cut -d' ' -f1,2)"
   export RUSTC="$debian_rustc" RUSTC_BOOTSTRAP=1
   # The compiler knows no wasm-ld by rustup's name for it.
   flags+=(-Clinker=wasm-ld "--remap-path-prefix=$(debian_src)=library")
@@ -73,7 +73,9 @@ EOF
   exit 1
 fi
 
-echo "build-contracts: $recipe"
+echo "build-contracts: compiling with $compiler"
+mkdir -p "$build_dir"
+echo "$compiler" >"$build_dir/compiler"
 CARGO_ENCODED_RUSTFLAGS="$(IFS=$'\x1f'; echo "${flags[*]}")"
 export CARGO_ENCODED_RUSTFLAGS
 # Incremental builds give other bytes, and members compare modules by their hashes.

@@ -4,7 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=scripts/progress.sh
 . scripts/progress.sh
-scripts/setup.sh lint ops python typescript
+scripts/setup.sh lint ops python tests typescript
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
 # shellcheck source=scripts/skips.sh

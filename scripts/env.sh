@@ -12,14 +12,20 @@ mkdir -p "$PRECINTO_CONTRACTS"
 export PRECINTO_TOOLS="${XDG_CACHE_HOME:-$HOME/.cache}/precinto/tools"
 export PATH="$PATH:$PRECINTO_TOOLS/bin"
 
-# The system's RocksDB where it is one that the crate builds against (Debian 12: librocksdb-dev
-# 7.8.3); otherwise the crate compiles the bundled C++, which takes over 40 CPU-minutes the first
-# time.
-if [ -z "${ROCKSDB_LIB_DIR:-}" ] &&
-  grep -qs '#define ROCKSDB_MAJOR 7' "${ROCKSDB_INCLUDE_DIR:-/usr/include}/rocksdb/version.h"; then
+# Test networks reserve gigabytes of disk space, which a /tmp in memory lacks. Debian 13 and Fedora have such a /tmp.
+if [ -z "${TMPDIR:-}" ] && [ "$(stat --file-system --format=%T /tmp 2>/dev/null)" = tmpfs ]; then
+  export TMPDIR=/var/tmp
+fi
+
+# The major versions of RocksDB that the node is tested with: Debian 12 has 7, Ubuntu 24.04 has 8, and Debian 13 has 9.
+# Without one of them, the crate compiles its bundled C++, which takes over 40 CPU-minutes the first time.
+ROCKSDB_MAJORS='[789]'
+# The bindings always come from the crate's bundled header. Later versions lack some of its functions, but the linker needs
+# only those that the node calls, and these have the same signatures in all three.
+if [ -z "${ROCKSDB_LIB_DIR:-}" ] && grep -qsx "#define ROCKSDB_MAJOR $ROCKSDB_MAJORS" /usr/include/rocksdb/version.h; then
   for dir in "/usr/lib/$(uname -m)-linux-gnu" /usr/lib64 /usr/lib; do
     if [ -e "$dir/librocksdb.so" ]; then
-      export ROCKSDB_LIB_DIR="$dir" ROCKSDB_INCLUDE_DIR="${ROCKSDB_INCLUDE_DIR:-/usr/include}"
+      export ROCKSDB_LIB_DIR="$dir"
       break
     fi
   done
@@ -29,16 +35,17 @@ if [ -z "${ROCKSDB_LIB_DIR:-}" ]; then
   export CXXFLAGS="${CXXFLAGS:-} -include cstdint"
 fi
 
-# Cargo takes what another clone built for this one's if it is newer than the sources here. So when
-# the clone changes, what was built of our own crates is forgotten; the dependencies stay.
+# Cargo takes what another clone built for this one's if it is newer than the sources here, and it does not notice that an
+# upgrade of the system replaced RocksDB. So when either changes, our own crates are built again; the dependencies stay.
 precinto_clone="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
-if [ "$(cat "$CARGO_TARGET_DIR/clone" 2>/dev/null)" != "$precinto_clone" ]; then
+built_from="$precinto_clone $(readlink -f "${ROCKSDB_LIB_DIR:-}/librocksdb.so")"
+if [ "$(cat "$CARGO_TARGET_DIR/clone" 2>/dev/null)" != "$built_from" ]; then
   find "$CARGO_TARGET_DIR" -type d -path '*/.fingerprint/precinto-*' -prune -exec rm -rf {} +
-  printf '%s\n' "$precinto_clone" >"$CARGO_TARGET_DIR/clone"
+  printf '%s\n' "$built_from" >"$CARGO_TARGET_DIR/clone"
 fi
 
 export RUSTC_WRAPPER="${RUSTC_WRAPPER:-$precinto_clone/scripts/unoptimized-tests.sh}"
 
 PRECINTO_COMMIT="$("$precinto_clone/scripts/commit.sh")"
 export PRECINTO_COMMIT
-unset precinto_clone
+unset precinto_clone built_from

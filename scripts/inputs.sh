@@ -3,7 +3,7 @@
 
 # Every stage depends on every file, except on these. A new kind of file therefore runs all stages.
 readonly DOCS='docs/.*|.*\.md' WEB='explorer/.*|sdk/typescript/.*' PYTHON='sdk/python/.*|examples/.*'
-readonly OTHER_PYTHON='tests/(ageing|clients|compat|deployment|failover|security)/.*'
+readonly OTHER_PYTHON='tests/(ageing|clients|compat|deployment|failover|plain|security)/.*'
 readonly OPTIONAL_INPUTS="$DOCS|$WEB|$PYTHON|$OTHER_PYTHON"
 
 # The optional inputs of each stage, as regular expressions for whole paths.

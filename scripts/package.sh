@@ -26,6 +26,7 @@ scripts/setup.sh package
 
 if [ -z "$binary" ]; then
   scripts/build-contracts.sh
+  scripts/contract-compiler.sh >&2
   scripts/build-explorer.sh
   # With the features of the whole workspace, like the binary that the tests run.
   cargo build --profile dist --locked --workspace --bin precinto
@@ -95,7 +96,10 @@ collect_common() {
 }
 
 build_deb() {
-  local root="$work/debian/precinto" libraries size
+  local root="$work/debian/precinto" libraries size system
+  # The package depends on the libraries of the system that builds it, so its name and description say which one that is.
+  system="$(. /etc/os-release && echo "${ID^} ${VERSION_ID:-unstable}")"
+  local version="$version+$(tr -d ' ' <<<"${system,,}")"
   mkdir -p "$root/DEBIAN"
   cp -a "$common" "$root/usr"
   install -D -m 644 -t "$root/lib/systemd/system" ops/systemd/*
@@ -108,7 +112,7 @@ build_deb() {
   libraries="$(cd "$work" && dpkg-shlibdeps -O debian/precinto/usr/bin/precinto)"
   libraries="${libraries#shlibs:Depends=}"
   size="$(du -sk --apparent-size "$root" | cut -f1)"
-  fill ops/debian/control version architecture maintainer size libraries >"$root/DEBIAN/control"
+  fill ops/debian/control version architecture maintainer size libraries system >"$root/DEBIAN/control"
   install -m 755 -t "$root/DEBIAN" ops/debian/{postinst,prerm,postrm}
   (cd "$root" && find lib usr -type f -print0 | LC_ALL=C sort -z | xargs -0 md5sum >DEBIAN/md5sums)
   dpkg-deb --root-owner-group -Zgzip -z6 --build "$root" "$work/dist" >/dev/null

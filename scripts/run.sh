@@ -5,14 +5,14 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 case "${RELEASE:-0}" in
-0) profile=dev output=debug minutes="15 to 20" ;;
-1) profile=release output=release minutes="25 to 30" ;;
+0) profile=dev output=debug minutes="about 30" ;;
+1) profile=release output=release minutes="well over 30" ;;
 *)
   echo "run: RELEASE must be 0 or 1, not '$RELEASE'" >&2
   exit 2
   ;;
 esac
-echo "run: the first build takes about $minutes minutes on two cores; later builds compile only what changed"
+echo "run: the first build takes $minutes minutes on two 2.0 GHz cores; later builds compile only what changed"
 scripts/build.sh --profile "$profile" --bin precinto
 # shellcheck source=scripts/env.sh
 . scripts/env.sh

@@ -2,16 +2,27 @@
 # Installs what the machine lacks to build Precinto, or says exactly what to install.
 # Idempotent, and done in well under a second when nothing is missing.
 #
-#   setup.sh [python] [training] [postgresql] [chaos] [bench] [typescript] [ops] [package] [deployment] [lint]    the same, and what the named parts need
+#   setup.sh [PART...]    the same, and what the named parts need; PARTS below lists them
 set -euo pipefail
 # shellcheck source=scripts/env.sh
 . "$(dirname "$0")/env.sh"
+# shellcheck source=scripts/versions.sh
+. "$(dirname "$0")/versions.sh"
 
-# The oldest compiler that builds the workspace (rust-version in Cargo.toml).
-readonly RUST_MAJOR=1 RUST_MINOR=95
+readonly PARTS="tests, python, training, postgresql, chaos, bench, typescript, ops, package, containers, deployment, lint"
 # Fetching the wasm target from a server that does not answer must not hold up the set-up.
 readonly RUSTUP_SECONDS=60
-readonly SLOW_ROCKSDB="RocksDB 7 library not found: the first build compiles it from source (40 CPU-minutes)"
+readonly SLOW_ROCKSDB="the system has no RocksDB 7, 8 or 9: the first build compiles RocksDB from source (40 CPU-minutes)"
+
+# The packages of other systems, where their names differ from Debian's. On macOS, Xcode's tools bring those without a name.
+declare -rA FEDORA=(
+  [build-essential]="gcc gcc-c++ make" [libclang-dev]=clang-devel [protobuf-compiler]="protobuf-compiler protobuf-devel"
+  [python3-venv]=python3 [iproute2]=iproute [postgresql]=postgresql-server [xz-utils]=xz
+)
+declare -rA HOMEBREW=(
+  [build-essential]="" [libclang-dev]="" [protobuf-compiler]=protobuf [nodejs]=node [npm]="" [python3-venv]=python
+  [iproute2]=iproute2mac [xz-utils]=xz [chromium]=google-chrome [dpkg-dev]=dpkg
+)
 
 say() { printf 'setup: %s\n' "$*"; }
 fail() {
@@ -23,13 +34,16 @@ have() { command -v "$1" >/dev/null 2>&1; }
 check_rust() {
   local hint="install it from https://rustup.rs, then run: rustup toolchain install stable"
   have cargo && have rustc || fail "Rust is missing: $hint"
-  local version major minor
+  local version
   version="$(rustc --version | cut -d' ' -f2)"
-  IFS=. read -r major minor _ <<<"$version"
-  if [ "$major" -lt $RUST_MAJOR ] || { [ "$major" -eq $RUST_MAJOR ] && [ "$minor" -lt $RUST_MINOR ]; }; then
-    fail "rustc $version is too old: $RUST_MAJOR.$RUST_MINOR or newer is needed" \
-      "  rustup update stable    (or $hint)"
-  fi
+  is_at_least "$version" $OLDEST_RUST ||
+    fail "rustc $version is too old: $OLDEST_RUST or newer is needed" "  rustup update stable    (or $hint)"
+}
+
+# check_version PROGRAM VERSION OLDEST SOURCE
+check_version() {
+  is_at_least "$2" "$3" ||
+    fail "$1 ${2:-(unknown version)} is too old: install $3 or newer from $4, and put it first on the PATH"
 }
 
 # bindgen (for RocksDB) loads libclang when it builds: libclang.so or libclang-14.so, but not the
@@ -45,16 +59,25 @@ have_libclang() {
   compgen -G '/Library/Developer/CommandLineTools/usr/lib/libclang.dylib' >/dev/null
 }
 
-have_venv() { python3 -c 'import ensurepip, venv, sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; }
-have_node() { node -e 'process.exit(process.versions.node.localeCompare("18.19", "en", { numeric: true }) < 0 ? 1 : 0)' 2>/dev/null; }
-have_browser() { have chromium-headless-shell || have chromium || have chromium-browser || have google-chrome; }
+have_venv() { python3 -c 'import ensurepip, venv' 2>/dev/null; }
+
+# Ubuntu's Chromium is a snap, which cannot read the tests' files in /tmp.
+have_browser() {
+  local name path
+  for name in chromium-headless-shell google-chrome chromium chromium-browser; do
+    path="$(command -v "$name")" || continue
+    [[ $path == /snap/* ]] || grep -qsI /snap/bin "$path" || return 0
+  done
+  return 1
+}
+
 have_torch() { /usr/bin/python3 -c 'import importlib.util as it, sys; sys.exit(not it.find_spec("torchvision"))' 2>/dev/null; }
 have_postgresql() { compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || have initdb; }
 
 # A fresh machine or container has no package lists.
 ensure_package_lists() { compgen -G '/var/lib/apt/lists/*_Packages*' >/dev/null || apt update; }
 
-# offers PACKAGE [VERSION PREFIX]: whether the distribution has the package.
+# offers PACKAGE [PATTERN OF THE VERSION'S START]: whether the distribution has the package.
 offers() {
   ensure_package_lists
   # Not into `grep -q`: it closes the pipe at the first match, and apt-cache fails for that.
@@ -101,8 +124,7 @@ install_packages() {
 install_on_debian() {
   local -a missing=("$@")
   if [ -z "${ROCKSDB_LIB_DIR:-}" ]; then
-    # The crate builds against RocksDB 7 only: see scripts/env.sh.
-    if offers librocksdb-dev 7.; then missing+=(librocksdb-dev); else say "$SLOW_ROCKSDB"; fi
+    if offers librocksdb-dev "$ROCKSDB_MAJORS."; then missing+=(librocksdb-dev); else say "$SLOW_ROCKSDB"; fi
   fi
   [ ${#missing[@]} -eq 0 ] || install_packages "${missing[@]}"
 }
@@ -130,18 +152,25 @@ install_cargo_deny() {
   fi
 }
 
+# explain PACKAGE...: fails with the commands that install these Debian packages' programs on a system without apt.
 explain() {
-  fail "missing dependencies: $*" \
-    "  a C compiler and make    Debian: build-essential; Fedora: gcc make; macOS: xcode-select --install" \
-    "  libclang                 Debian: libclang-dev; Fedora: clang-devel" \
-    "  protoc                   Debian: protobuf-compiler; Fedora: protobuf-compiler; macOS: brew install protobuf" \
-    "  the wasm target          rustup target add wasm32v1-none" \
-    "  python3-venv             Debian: python3-venv; elsewhere: Python 3.11 or newer" \
-    "  postgresql               Debian, Fedora, macOS: postgresql" \
-    "  nodejs, npm              Debian, Fedora: nodejs npm; macOS: brew install node; 18 or newer" \
-    "  openssl, age, dpkg-dev   the packages of these names" \
-    "  patchelf, help2man       the packages of these names" \
-    "Install them with the system's package manager, then run this script again."
+  local package fedora=() homebrew=()
+  for package in "$@"; do
+    fedora+=("${FEDORA[$package]-$package}")
+    homebrew+=("${HOMEBREW[$package]-$package}")
+  done
+  fail "packages are missing; Debian names them: $*" \
+    "  on Fedora, run: sudo dnf install ${fedora[*]}" \
+    "  on macOS, run: xcode-select --install; brew install $(xargs <<<"${homebrew[*]}")" \
+    "Then run this command again."
+}
+
+explain_browser() {
+  local package=google-chrome-stable_current_amd64.deb
+  fail "the tests need a browser, and this distribution has Chromium at most as a snap, which cannot read their files" \
+    "To install Google Chrome, run:" \
+    "  wget -P /tmp https://dl.google.com/linux/direct/$package && sudo apt-get install /tmp/$package" \
+    "Then run this command again."
 }
 
 main() {
@@ -150,15 +179,21 @@ main() {
   { have cc && have c++ && have make; } || missing+=(build-essential)
   have_libclang || missing+=(libclang-dev)
   have protoc || missing+=(protobuf-compiler)
-  have_node || missing+=(nodejs)
+  have node || missing+=(nodejs)
   have npm || missing+=(npm)
-  local part
+  # The README's commands use this.
+  have curl || missing+=(curl)
+  local part needs_python=no
   for part in "$@"; do
     case "$part" in
+    tests)
+      have git || missing+=(git)
+      have xz || missing+=(xz-utils)
+      ;;
     python)
+      needs_python=yes
       have_venv || missing+=(python3-venv)
-      # The commands of the README and the tour use these.
-      have curl || missing+=(curl)
+      # The commands of the tour use this.
       have ss || missing+=(iproute2)
       ;;
     # With the default BLAS, the tests of training take several times as long.
@@ -173,11 +208,11 @@ main() {
       ;;
     typescript)
       # The tests of the explorer and of the verifier page need a browser.
-      have apt-get && ! have_browser || continue
-      if offers chromium-headless-shell; then
+      ! have_browser || continue
+      if have apt-get && offers chromium-headless-shell; then
         missing+=(chromium-headless-shell)
       else
-        offers chromium || fail "this distribution has no package chromium: install Chromium or Google Chrome"
+        ! have apt-get || offers chromium || explain_browser
         missing+=(chromium)
       fi
       ;;
@@ -197,31 +232,33 @@ main() {
       have help2man || missing+=(help2man)
       have python3 || missing+=(python3)
       ;;
-    deployment)
+    containers)
       have systemd-nspawn || missing+=(systemd-container)
       have mmdebstrap || missing+=(mmdebstrap)
+      have rsync || missing+=(rsync)
+      ;;
+    deployment)
       have ip || missing+=(iproute2)
       have age || missing+=(age)
       ;;
     lint) have cargo-deny || install_cargo_deny ;;
-    *) fail "unknown part $part; expected one of: python, training, postgresql, chaos, bench, typescript, ops, package, deployment, lint" ;;
+    *) fail "unknown part $part; expected one of: $PARTS" ;;
     esac
   done
-  local wasm=yes
-  have_rustup_target || have_debian_wasm || add_rustup_target || wasm=no
+  if ! { have_rustup_target || have_debian_wasm || add_rustup_target; }; then
+    have apt-get && offers rustc-web ||
+      fail "the WASM target is missing: install Rust from https://rustup.rs, and run: rustup target add wasm32v1-none"
+    missing+=(rustc-web rust-web-src lld)
+  fi
 
   if have apt-get; then
-    if [ $wasm = no ]; then
-      offers rustc-web || fail "the WASM target is missing: run: rustup target add wasm32v1-none"
-      missing+=(rustc-web rust-web-src lld)
-    fi
     install_on_debian "${missing[@]}"
-    have_node || fail "Node.js $(node --version) is too old: install 18.19 or newer from https://nodejs.org"
-    return
+  else
+    [ ${#missing[@]} -eq 0 ] || explain "${missing[@]}"
+    [ -n "${ROCKSDB_LIB_DIR:-}" ] || say "$SLOW_ROCKSDB"
   fi
-  [ $wasm = yes ] || missing+=("the wasm target")
-  [ ${#missing[@]} -eq 0 ] || explain "${missing[*]}"
-  [ -n "${ROCKSDB_LIB_DIR:-}" ] || say "$SLOW_ROCKSDB"
+  check_version Node.js "$(node_version)" $OLDEST_NODE https://nodejs.org
+  [ $needs_python = no ] || check_version Python "$(python_version)" $OLDEST_PYTHON https://www.python.org
 }
 
 main "$@"

@@ -4,10 +4,10 @@
 #   CHANGED=1    skip each stage whose inputs are the same as at its last pass: see scripts/inputs.sh
 set -euo pipefail
 cd "$(dirname "$0")/.."
-echo "test: on two cores, all stages take about 22 minutes. The first build adds 20 minutes, or 5 after 'make run'"
+echo "test: on two 2.0 GHz cores, all stages take about 55 minutes. The first build adds 40 minutes, or 10 after 'make run'"
 # shellcheck source=scripts/progress.sh
 . scripts/progress.sh
-scripts/setup.sh chaos ops postgresql python training typescript
+scripts/setup.sh chaos ops postgresql python tests training typescript
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
 # shellcheck source=scripts/skips.sh

@@ -7,7 +7,8 @@ if [[ ! "${1:-}" =~ ^[0-9]+$ ]]; then
   echo 'verify-proposal: name the proposal by its number: make verify-proposal PROPOSAL=7 [ARGS="--url ..."]' >&2
   exit 2
 fi
-scripts/build.sh
+scripts/build.sh --bin precinto
+scripts/contract-compiler.sh >&2
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
 exec "$CARGO_TARGET_DIR/debug/precinto" contract check "$@" --contracts "$CARGO_TARGET_DIR/contracts"

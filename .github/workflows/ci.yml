@@ -1,4 +1,4 @@
-# Checks every change. For a tag such as v0.5.0, also publishes the packages as a release.
+# Checks every change. For a tag such as v0.6.0, also publishes the packages as a release.
 name: CI
 
 on:
@@ -19,7 +19,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.95.0-bookworm
       # The chaos tests create namespaces, and the tests end many processes.
       options: --privileged --init
     steps:
@@ -35,7 +35,8 @@ jobs:
     needs: check
     runs-on: ubuntu-24.04
     timeout-minutes: 120
-    container: rust:1.95-bookworm
+    # RELEASE_COMPILER in scripts/versions.sh names this image's compiler.
+    container: rust:1.95.0-bookworm
     steps:
       - uses: actions/checkout@v4
         with:

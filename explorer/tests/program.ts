@@ -6,6 +6,6 @@ export const TARGET = process.env.CARGO_TARGET_DIR ?? join(homedir(), ".cache/pr
 export const PROGRAM = join(TARGET, "debug/precinto");
 
 /** Chromium, if it is on the PATH. The headless shell comes first, because it opens a page with less work. */
-export const BROWSER = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"]
+export const BROWSER = ["chromium-headless-shell", "google-chrome", "chromium", "chromium-browser"]
   .flatMap((name) => (process.env.PATH ?? "").split(delimiter).map((it) => join(it, name)))
   .find(existsSync);

@@ -12,7 +12,7 @@ import { fileOf, lists, repeated, trustFile } from "./lists.js";
 import { type Bundle, bundle, chain, governance, governed, type Json, vectors } from "./vectors.js";
 
 const PAGE = new URL("../verify.html", import.meta.url).href;
-const BROWSERS = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
+const BROWSERS = ["chromium-headless-shell", "google-chrome", "chromium", "chromium-browser"];
 
 function find(programs: string[]): string | undefined {
   const directories = (process.env["PATH"] ?? "").split(delimiter);

@@ -9,6 +9,7 @@ mod manual;
 mod operation;
 mod rust_api;
 mod scripts;
+mod setup;
 mod shape;
 mod sources;
 mod stages;

@@ -105,7 +105,7 @@ fn only_a_pass_with_steady_inputs_counts() {
 
 #[test]
 fn the_whole_run_and_ci_skip_no_stage() {
-    let ci = "make() { [ $1 = lint ] || scripts/test.sh ${STAGES:-}; }; export -f make; CHANGED=1 STAGES=house .ci/run";
+    let ci = "echo true >.ci/oldest.sh; make() { [ $1 = lint ] || scripts/test.sh ${STAGES:-}; }; export -f make; CHANGED=1 STAGES=house .ci/run";
     for command in ["scripts/test.sh", ci] {
         let output = run(&format!("{RECORD_CALLS}\n{ALL_PASSED}\n{command}"));
         let started = String::from_utf8_lossy(&output.stdout).matches(": started").count();
