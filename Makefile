@@ -1,5 +1,5 @@
 # Thin: scripts/ does the work.
-.PHONY: help setup contracts reproducible verify-proposal build run package deployment-test test check lint simulate mutations properties chaos ageing clients failover fuzz bench bench-long clean-network
+.PHONY: help setup contracts reproducible verify-proposal build run package deployment-test plain-test test check lint simulate mutations properties chaos ageing clients failover fuzz bench bench-long clean-network
 .DEFAULT_GOAL := help
 
 help: ## list the targets
@@ -28,6 +28,9 @@ package: ## build the Debian package, the archive, the Python wheel and the list
 
 deployment-test: ## test the package and the archive in dist/ on containers, following docs/operating/DEPLOYMENT.md (needs root)
 	@tests/deployment/run.sh
+
+plain-test: ## follow the README as an ordinary user in a minimal Debian (DEBIAN=12 or 13, COLD=1, STAGES="rust"; needs root)
+	@tests/plain/run.sh $(or $(DEBIAN),12)
 
 test: ## run all tests (STAGES="cluster python" selects stages; CHANGED=1 skips unchanged ones)
 	@scripts/test.sh $(STAGES)
