@@ -13,6 +13,8 @@ fi
 
 venv="$(scripts/python.sh --venv | tail -n 1)"
 export PYTHONDONTWRITEBYTECODE=1 COMPAT_MODULES="$CARGO_TARGET_DIR/test-modules"
+# The first check of a kit compiles its contracts, which can take minutes on slow cores beside other stages.
+export COMPAT_PATIENCE_S="${COMPAT_PATIENCE_S:-300}"
 
 status=0
 # Without any kit, the unexpanded pattern fails the check.
