@@ -67,10 +67,11 @@ fi
 [ -d "$ROOT$CHECKOUT" ] || fail "there is no container yet: run this script without a command first"
 copy_sources
 
+# systemd-analyze needs /run/systemd, which a booted system has.
 # npm and pip otherwise trust only the certificate authorities that they bring.
 readonly AUTHORITIES=/etc/ssl/certs/ca-certificates.crt
 exec systemd-nspawn --quiet --register=no --keep-unit --as-pid2 --console=pipe --link-journal=no \
-  --resolv-conf=copy-host --timezone=off \
+  --resolv-conf=copy-host --timezone=off --tmpfs=/run/systemd \
   --directory="$ROOT" --hostname=plain --user=newcomer --chdir="$CHECKOUT" \
   --bind="$CRATES/registry:$USER_HOME/.cargo/registry" --bind="$CRATES/target:$USER_HOME/.cache/precinto/target" \
   --setenv=PATH="$USER_HOME/.cargo/bin:/usr/local/bin:/usr/bin:/bin" --setenv=STAGES="${STAGES:-}" \
