@@ -12,7 +12,7 @@ set -euo pipefail
 readonly PARTS="tests, python, training, postgresql, chaos, bench, typescript, ops, package, containers, deployment, lint"
 # Fetching the wasm target from a server that does not answer must not hold up the set-up.
 readonly RUSTUP_SECONDS=60
-readonly SLOW_ROCKSDB="the system has no RocksDB 7 or 8: the first build compiles RocksDB from source (40 CPU-minutes)"
+readonly SLOW_ROCKSDB="the system has no RocksDB 7: the first build compiles RocksDB from source (40 CPU-minutes)"
 
 # The packages of other systems, where their names differ from Debian's. On macOS, Xcode's tools bring those without a name.
 declare -rA FEDORA=(
@@ -124,7 +124,7 @@ install_packages() {
 install_on_debian() {
   local -a missing=("$@")
   if [ -z "${ROCKSDB_LIB_DIR:-}" ]; then
-    if offers librocksdb-dev "$ROCKSDB_MAJORS."; then missing+=(librocksdb-dev); else say "$SLOW_ROCKSDB"; fi
+    if offers librocksdb-dev "$ROCKSDB_MAJOR."; then missing+=(librocksdb-dev); else say "$SLOW_ROCKSDB"; fi
   fi
   [ ${#missing[@]} -eq 0 ] || install_packages "${missing[@]}"
 }

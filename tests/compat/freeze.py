@@ -44,7 +44,8 @@ def main() -> int:
     for name in ("surface", "binary", "rust_api", "checkout"):
         parser.add_argument(name, type=lambda text: Path(text).resolve())
     given = parser.parse_args()
-    broken = [(line, faults) for line, faults in surface.check(given.surface, given.binary, given.checkout) if faults]
+    checks = surface.check(given.surface, given.binary, given.checkout)
+    broken = [(line, faults) for line, faults in checks if faults]
     for line, faults in broken:
         print(f"FAILED {line}: {', '.join(faults)}")
     if broken:
