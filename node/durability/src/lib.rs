@@ -12,19 +12,24 @@
 //! * The watermark is written after the sync and is not synced itself. It may lag after a power failure, but it is
 //!   never ahead of what was on disk, so a crash cannot cause a refusal.
 //! * [`verify`] changes no file. It must run before the database is opened for writing, which discards the WAL.
+//! * RocksDB reads no database before [`check_headers`] or [`mark_headers`] has passed it.
 //!
 //! # What this crate must never depend on
 //! Any other crate of ours.
 #![forbid(unsafe_code)]
 
+mod headers;
+
 use std::{
     fs::{self, File},
     os::unix::fs::FileExt,
-    path::Path,
+    path::{Path, PathBuf},
     sync::{Mutex, PoisonError},
 };
 
 use rocksdb::{BlockBasedOptions, DB, DBRecoveryMode, Options, WriteBatch, WriteOptions};
+
+pub use crate::headers::{check_headers, mark_headers};
 
 /// Holds the sequence number and its complement, each as a big-endian `u64`.
 const FILE: &str = "SYNCED";
@@ -35,6 +40,14 @@ pub enum VerifyError {
     /// The database ends before its last synced write.
     #[error("the write-ahead log is damaged or truncated: {0} synced operations are missing")]
     Lost(u64),
+    /// A record has a type that none of our databases writes.
+    #[error("{} has a damaged record header at byte {offset}", file.display())]
+    Header {
+        /// The write-ahead log or manifest.
+        file: PathBuf,
+        /// The position of the type in the file.
+        offset: u64,
+    },
     /// RocksDB cannot open the database.
     #[error(transparent)]
     Database(#[from] rocksdb::Error),
@@ -47,6 +60,7 @@ pub enum VerifyError {
 /// # Errors
 /// See [`VerifyError`].
 pub fn verify(directory: &Path) -> Result<DB, VerifyError> {
+    check_headers(directory)?;
     let synced = read(directory);
     let mut options = Options::default();
     options.set_max_open_files(64);
@@ -126,8 +140,6 @@ impl Watermark {
 
 #[cfg(test)]
 mod tests {
-    use std::path::PathBuf;
-
     use tempfile::TempDir;
 
     use super::*;
@@ -158,11 +170,54 @@ mod tests {
             let mut bytes = whole.clone();
             bytes[bit / 8] ^= 1 << (bit % 8);
             fs::write(&wal, bytes).unwrap();
+            mark_headers(directory.path()).unwrap();
             assert_eq!(verify(directory.path()).is_ok(), bit / 8 >= synced, "bit {bit}");
         }
         for length in 0..=whole.len() {
             fs::write(&wal, &whole[..length]).unwrap();
             assert_eq!(verify(directory.path()).is_ok(), length >= synced, "{length} bytes");
+        }
+    }
+
+    /// Returns the offset of the type of the record that follows the first one of a block.
+    fn second_type(bytes: &[u8], block: usize) -> usize {
+        let start = block * 32 * 1024;
+        start + 7 + usize::from(u16::from_le_bytes([bytes[start + 4], bytes[start + 5]])) + 6
+    }
+
+    #[test]
+    fn the_type_of_a_recycled_log_is_damage_in_any_block_and_in_the_manifest() {
+        let directory = tempfile::tempdir().unwrap();
+        let db = DB::open_default(directory.path()).unwrap();
+        let watermark = Watermark::open(&db);
+        for key in 0..40_u8 {
+            let mut batch = WriteBatch::default();
+            // Values are full of the misleading type.
+            batch.put([key], [5; 1000]);
+            watermark.write_synced(&db, batch).unwrap();
+        }
+        drop(db);
+        let manifest = fs::read_to_string(directory.path().join("CURRENT")).unwrap();
+        for (name, block) in [(".log", 0), (".log", 1), (manifest.trim(), 0)] {
+            assert!(verify(directory.path()).is_ok());
+            let mut files = fs::read_dir(directory.path()).unwrap().map(|it| it.unwrap());
+            let path = files.find(|it| it.file_name().to_str().unwrap().contains(name));
+            let path = path.unwrap().path();
+            let whole = fs::read(&path).unwrap();
+            let at = second_type(&whole, block);
+            let mut bytes = whole.clone();
+            bytes[at] = 5;
+            fs::write(&path, &bytes).unwrap();
+
+            let Err(VerifyError::Header { file, offset }) = verify(directory.path()) else {
+                panic!("{name}: the header in block {block} was not refused");
+            };
+            assert_eq!((&file, offset), (&path, at as u64));
+            assert!(fs::read(&path).unwrap() == bytes, "verify changed {name}");
+            mark_headers(directory.path()).unwrap();
+            let refusal = verify(directory.path());
+            assert!(matches!(refusal, Err(VerifyError::Lost(_) | VerifyError::Database(_))));
+            fs::write(&path, whole).unwrap();
         }
     }
 

@@ -8,6 +8,7 @@ use std::{
     sync::PoisonError,
 };
 
+use precinto_durability::check_headers;
 use precinto_protocol::hash::Hash;
 use rocksdb::{IteratorMode, checkpoint::Checkpoint};
 use rustix::{
@@ -34,6 +35,7 @@ impl Vault {
         let _held = self.references.lock().unwrap_or_else(PoisonError::into_inner);
         Checkpoint::new(&*self.db)?.create_checkpoint(to)?;
         fs::create_dir(to.join(CONTENTS))?;
+        check_headers(to)?;
         let copy = Database::open_read_only(to)?;
         let table = copy.cf_handle(FILES).expect("the copy is opened with all of its tables");
         for row in copy.iterator_cf(table, IteratorMode::Start) {

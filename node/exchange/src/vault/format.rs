@@ -31,10 +31,7 @@ pub(super) fn check(directory: &Path) -> Result<bool, VaultError> {
         return if has_data { Err(damaged(&"the file CURRENT is missing")) } else { Ok(false) };
     }
     // A read-only open may leave out tables, so the unknown tables of a newer format do not hide the marker.
-    let db = verify(directory).map_err(|error| match error {
-        VerifyError::Database(error) if error.kind() == ErrorKind::IOError => error.into(),
-        error => damaged(&error),
-    })?;
+    let db = verify(directory)?;
     check_version(&db)?;
     // The key ring is the first row of every vault, so a vault without it was never used.
     if db.get(RING)?.is_none() {
@@ -44,6 +41,15 @@ pub(super) fn check(directory: &Path) -> Result<bool, VaultError> {
     match TABLES.iter().find(|table| !present.iter().any(|it| it == *table)) {
         Some(table) => Err(damaged(&format!("the table {table} is missing"))),
         None => Ok(true),
+    }
+}
+
+impl From<VerifyError> for VaultError {
+    fn from(error: VerifyError) -> VaultError {
+        match error {
+            VerifyError::Database(error) if error.kind() == ErrorKind::IOError => error.into(),
+            error => VaultError::DamagedDatabase(error.to_string()),
+        }
     }
 }
 

@@ -36,6 +36,7 @@ use std::{
 };
 
 use minicbor::{Decode, Encode};
+use precinto_durability::mark_headers;
 use precinto_protocol::{agreements::RecordRef, cbor, hash::Hash};
 use rocksdb::{ColumnFamily, ErrorKind, IteratorMode, WriteBatch};
 use zeroize::Zeroize;
@@ -209,6 +210,7 @@ impl Vault {
     /// [`VaultError::WrongKey`], [`VaultError::NewerFormat`], [`VaultError::DamagedFormat`], [`VaultError::DamagedDatabase`];
     /// [`VaultError::Storage`], also while another process has it open.
     pub fn open(directory: &Path, key: &[u8; 32]) -> Result<Vault, VaultError> {
+        mark_headers(directory)?;
         format::check(directory)?;
         let vault = Vault::with(Database::open(directory)?, key)?;
         format::mark(&vault.db)?;
@@ -232,6 +234,7 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`] if the database is damaged in another way.
     pub fn accept_loss(directory: &Path) -> Result<bool, VaultError> {
+        mark_headers(directory)?;
         let has_lost = format::has_lost_writes(directory)?;
         if has_lost {
             Database::open(directory)?;

@@ -2,7 +2,7 @@
 
 use std::{path::Path, sync::Arc};
 
-use precinto_durability::{VerifyError, Watermark};
+use precinto_durability::{VerifyError, Watermark, check_headers, mark_headers};
 use rocksdb::{
     ColumnFamily, DB, Direction, IteratorMode, ReadOptions, Snapshot, WriteBatch, WriteOptions,
     checkpoint::Checkpoint,
@@ -50,6 +50,7 @@ impl RocksEngine {
         if !exists(path) {
             return Err(StorageError::Missing { path: path.into() });
         }
+        mark_headers(path).map_err(|error| refusal(tables, error))?;
         let present = DB::list_cf(&options::database(false), path)?;
         let is_absent = |table: Table| !present.iter().any(|name| name == table.name());
         if let Some(lost) = tables.iter().find(|&&it| it <= last_required && is_absent(it)) {
@@ -62,10 +63,7 @@ impl RocksEngine {
         if is_raft_log(tables) {
             // A second attempt, because a running node may delete a file while the first one reads.
             let verify = || precinto_durability::verify(path);
-            verify().or_else(|_| verify()).map_err(|error| match error {
-                VerifyError::Database(error) => error.into(),
-                lost => StorageError::corrupt(Table::RaftEntries.name(), &[], lost.to_string()),
-            })?;
+            verify().or_else(|_| verify()).map_err(|error| refusal(tables, error))?;
         }
         Self::with_options(path, tables, false)
     }
@@ -78,6 +76,7 @@ impl RocksEngine {
         if !exists(path) {
             return Err(StorageError::Missing { path: path.into() });
         }
+        check_headers(path).map_err(|error| refusal(tables, error))?;
         let families = tables.iter().map(|table| table.descriptor());
         let db =
             DB::open_cf_descriptors_read_only(&options::database(false), path, families, false)?;
@@ -103,6 +102,14 @@ impl RocksEngine {
         })?;
         let watermark = is_raft_log(tables).then(|| Watermark::open(&db));
         Ok(RocksEngine { db: Arc::new(db), tables, watermark })
+    }
+}
+
+/// Damage of a whole database is reported for its first table.
+fn refusal(tables: &[Table], error: VerifyError) -> StorageError {
+    match error {
+        VerifyError::Database(error) => error.into(),
+        damage => StorageError::corrupt(tables[0].name(), &[], damage.to_string()),
     }
 }
 

@@ -1,0 +1,90 @@
+//! Damaged record headers that RocksDB does not notice.
+//!
+//! Write-ahead logs and manifests are sequences of records. RocksDB acts on a record's type before it compares the
+//! checksum. If damage gives a record one of the types of recycled log files, RocksDB 7 takes it for the regular end of
+//! the file, and RocksDB 9.10 reads it again without end. Our databases never recycle a log, so such a type is damage.
+
+use std::{
+    fs::{self, File},
+    io::Read,
+    os::unix::fs::FileExt,
+    path::{Path, PathBuf},
+};
+
+use crate::VerifyError;
+
+/// No record crosses a multiple of this size.
+const BLOCK_BYTES: u64 = 32 * 1024;
+
+/// A header has a checksum of four bytes, a little-endian length of two, and a type of one.
+const HEADER_BYTES: usize = 7;
+
+/// A type that no RocksDB knows. With it, RocksDB compares the checksum and reports the record as damaged.
+const UNKNOWN_TYPE: u8 = 0x7f;
+
+/// Refuses a database with a header that RocksDB would misread. Changes no file.
+///
+/// # Errors
+/// [`VerifyError::Header`].
+pub fn check_headers(directory: &Path) -> Result<(), VerifyError> {
+    match misleading_types(directory).next() {
+        Some((file, offset)) => Err(VerifyError::Header { file, offset }),
+        None => Ok(()),
+    }
+}
+
+/// Overwrites the type in each header that RocksDB would misread, so that RocksDB treats the record like any other
+/// damaged one. A database that is going to be opened for writing needs this first.
+///
+/// # Errors
+/// [`VerifyError::Header`] if such a header cannot be overwritten.
+pub fn mark_headers(directory: &Path) -> Result<(), VerifyError> {
+    misleading_types(directory).try_for_each(|(file, offset)| {
+        let opened = File::options().write(true).open(&file);
+        let written = opened.and_then(|it| it.write_all_at(&[UNKNOWN_TYPE], offset));
+        written.map_err(|_| VerifyError::Header { file, offset })
+    })
+}
+
+/// Returns the file and the offset of each misleading type. A file that cannot be read is left for RocksDB to report.
+fn misleading_types(directory: &Path) -> impl Iterator<Item = (PathBuf, u64)> {
+    let files = fs::read_dir(directory).into_iter().flatten().flatten().map(|it| it.path());
+    files.filter(|it| has_records(it)).flat_map(|path| {
+        let offsets = File::open(&path).map(offsets_in).unwrap_or_default();
+        offsets.into_iter().map(move |offset| (path.clone(), offset))
+    })
+}
+
+fn has_records(path: &Path) -> bool {
+    let name = path.file_name().and_then(|it| it.to_str()).unwrap_or_default();
+    name.starts_with("MANIFEST-") || path.extension().is_some_and(|it| it == "log")
+}
+
+fn offsets_in(file: File) -> Vec<u64> {
+    let mut offsets = Vec::new();
+    let mut block = Vec::new();
+    let mut start = 0;
+    while (&file).take(BLOCK_BYTES).read_to_end(&mut block).is_ok_and(|read| read > 0) {
+        match first_recycled_header(&block) {
+            // RocksDB reads a file that begins with such a record as a recycled one, and does not loop.
+            Some(0) if start == 0 => break,
+            Some(header) => offsets.push(start + (header + HEADER_BYTES - 1) as u64),
+            None => {}
+        }
+        start += BLOCK_BYTES;
+        block.clear();
+    }
+    offsets
+}
+
+/// RocksDB skips the rest of a block after a damaged record, so only the first one matters.
+fn first_recycled_header(block: &[u8]) -> Option<usize> {
+    let mut position = 0;
+    loop {
+        let [_, _, _, _, low, high, kind] = *block.get(position..)?.first_chunk()?;
+        if matches!(kind, 5..=8 | 11 | 131) {
+            return Some(position);
+        }
+        position += HEADER_BYTES + usize::from(u16::from_le_bytes([low, high]));
+    }
+}
