@@ -39,6 +39,7 @@ function useWording(): (change: Change) => [what: string, detail?: ReactNode] {
       if (change.reason) return [t("ineligible"), o.code("reason", change.reason)];
       return [t("partlyLost"), t("lostFor", { benefits: named(benefits) })];
     }
+    if (cause === "backdated") return [t("pastLost")];
     if (!lost) return isRefused(change) ? [t("regainedOnly"), reason] : [t("regained")];
     return [
       t("lost"),
@@ -75,6 +76,12 @@ export function ChangeTable({ rows, dismiss }: { rows: Change[]; dismiss: Dismis
                     {hasArrangement(change) && t("reviewConsignments")}
                   </small>
                 )}
+                {change.invalidated?.map((it) => (
+                  <small key={it.from_ms} className={css.detail}>
+                    {t("invalidated", { from: format.time(it.from_ms), until: format.time(it.until_ms) })}{" "}
+                    {hasArrangement(change) && t("reviewPeriod")}
+                  </small>
+                ))}
               </>
             );
           },

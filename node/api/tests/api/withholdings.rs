@@ -207,3 +207,36 @@ async fn a_backdated_suspension_is_announced_with_its_effective_time() {
     assert_eq!([1, 0].map(|it| changes[it]["backdated_ms"].as_u64()), [Some(since_ms), None]);
     assert_eq!(changes[0]["authorization"]["number"], "BR-3");
 }
+
+#[tokio::test]
+async fn a_reinstatement_repeats_the_backdated_period_unless_that_was_dismissed() {
+    for is_dismissed in [false, true] {
+        let api = granted();
+        let since_ms = day("2026-06-20").start_ms();
+        let change = |effective_ms| {
+            cbor::encode(&ChangeStatus {
+                operator: tag(1),
+                number: "BR-1".into(),
+                effective_ms,
+                class: ReasonClass::Security,
+                reference: String::new(),
+            })
+        };
+        call("br-rfb", "suspend", change(Some(since_ms)));
+        let loss = api.get("/v1/aeo/changes").await.json()["changes"][0].clone();
+        assert_eq!(loss["invalidated"], Value::Null);
+        if is_dismissed {
+            let seen = json!({
+                "member": "br-rfb", "number": "BR-1", "cause": "status", "changed_ms": loss["changed_ms"],
+            });
+            api.post("/v1/aeo/changes/dismiss", json!({ "changes": [seen] })).await;
+        }
+        executing::pass_to(day("2026-07-02"));
+        call("br-rfb", "reinstate", change(None));
+        let changes = api.get("/v1/aeo/changes").await.json()["changes"].clone();
+        let period = json!([{ "from_ms": since_ms, "until_ms": loss["changed_ms"] }]);
+        assert_eq!(changes.as_array().unwrap().len(), 1);
+        assert_eq!(changes[0]["lost"], false);
+        assert_eq!(changes[0]["invalidated"], if is_dismissed { Value::Null } else { period });
+    }
+}

@@ -54,6 +54,50 @@ fn a_loss_that_moves_further_back_is_announced_again_with_its_new_start() {
     assert_eq!(losses(&world), [(day(100) + 3, Some(day(40)))]);
 }
 
+/// The cause, time and lost periods of a change of validity.
+type Notice = (&'static str, u64, Vec<(u64, u64)>);
+
+fn notices(world: &World, after_ms: u64) -> Vec<Notice> {
+    let register = &world.register;
+    let all = register.changes(after_ms, &world.removals).chain(register.backdated(after_ms));
+    Vec::from_iter(all.map(|change| {
+        let periods = register.invalidated(&change, after_ms).into_iter();
+        (change.cause.name(), change.changed_ms, periods.map(|it| (it.start, it.end)).collect())
+    }))
+}
+
+#[test]
+fn past_days_that_lose_their_validity_are_announced_while_the_status_stays() {
+    let mut world = World::new();
+    world.grant(UY, "1", (Duns, "150000011"), "");
+    world.correct_first_day(UY, "1", 20);
+    world.correct_first_day(UY, "1", 30);
+    assert_eq!(notices(&world, 0), [("backdated", day(100) + 2, vec![(day(10), day(30))])]);
+    let later = [("backdated", day(100) + 2, vec![(day(20), day(30))])];
+    assert_eq!(notices(&world, day(100) + 1), later);
+    assert_eq!(notices(&world, day(100) + 2), []);
+    // Days that are valid again need no review.
+    world.correct_first_day(UY, "1", 15);
+    assert_eq!(notices(&world, 0), [("backdated", day(100) + 1, vec![(day(10), day(15))])]);
+    world.correct_first_day(UY, "1", 5);
+    assert_eq!(notices(&world, 0), []);
+}
+
+#[test]
+fn a_later_change_keeps_the_period_of_a_backdated_loss() {
+    let mut world = World::new();
+    world.grant(UY, "1", (Duns, "150000011"), "");
+    world.set(UY, "1", Suspended, Some(day(50)));
+    // The change's own backdating states this period.
+    assert_eq!(notices(&world, 0), [("status", day(100) + 1, vec![])]);
+    let lost = vec![(day(50), day(100) + 1)];
+    world.set(UY, "1", Valid, None);
+    assert_eq!(notices(&world, 0), [("status", day(100) + 2, lost.clone())]);
+    world.set(UY, "1", Revoked, None);
+    assert_eq!(notices(&world, 0), [("status", day(100) + 3, lost)]);
+    assert_eq!(notices(&world, day(100) + 1), [("status", day(100) + 3, vec![])]);
+}
+
 #[test]
 fn scheduled_suspensions_and_expiries_come_without_a_transaction() {
     let mut world = World::new();

@@ -138,6 +138,18 @@ impl World {
         self.record(Action::Amend, next);
     }
 
+    /// Records another first day one millisecond later, with effect from the earlier of the two days.
+    pub(crate) fn correct_first_day(&mut self, member: &str, number: &str, first_day: u32) {
+        self.now_ms += 1;
+        let history = &self.histories[&(member.into(), number.into())];
+        let mut next = history.last().unwrap().transition.authorization.clone();
+        next.effective_ms = next.valid_from.start_ms().min(Date(first_day).start_ms());
+        next.terms_ms = next.effective_ms;
+        next.recorded_ms = self.now_ms;
+        next.valid_from = Date(first_day);
+        self.record(Action::Amend, next);
+    }
+
     fn record(&mut self, action: Action, authorization: Authorization) {
         let key = (authorization.member.clone(), authorization.number.clone());
         let transition = Transition {

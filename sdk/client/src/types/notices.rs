@@ -41,7 +41,8 @@ pub struct StatusChange {
     pub authorization: AuthorizationRow,
     /// Whether the change is a loss.
     pub lost: bool,
-    /// `status`, `eligibility` or `scheduled`. A node before release 0.4 names none, and lists only changes of status.
+    /// `status`, `eligibility`, `scheduled`, or `backdated` if only past days lost their validity. A node before release
+    /// 0.4 names none, and lists only changes of status.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<String>,
     /// With the cause `eligibility`: the benefits that were lost or gained.

@@ -93,6 +93,7 @@ class Register:
                 "number": it.authorization.number,
                 "changed_ms": write(it.changed),
             }
+            | ({"cause": it.cause} if it.cause else {})
             for it in changes
         ]
         self._transport.ask_bytes(

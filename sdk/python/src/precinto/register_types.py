@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import date, datetime
 from enum import StrEnum
 from typing import TYPE_CHECKING, TypedDict
@@ -211,13 +211,29 @@ class RegisterPage(AsOf):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class InvalidatedPeriod:
+    """A past period in which an authorization no longer counts as valid."""
+
+    start: datetime = field(metadata={"json": "from_ms"})
+    end: datetime = field(metadata={"json": "until_ms"})
+    """The first time after the period."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class StatusChange:
-    """The last time that an authorization lost or regained its validity."""
+    """A loss or a gain of an authorization."""
 
     authorization: AuthorizationRow
     lost: bool
     changed: datetime
     watched: bool
+    cause: str | None = None
+    """What was lost or gained: `status` for the present validity, `eligibility` for benefits, `scheduled`
+    for the future validity, and `backdated` for the past validity alone."""
+    backdated: datetime | None = None
+    """The start of a loss of validity that was recorded only later."""
+    invalidated: tuple[InvalidatedPeriod, ...] = ()
+    """Further past periods that lost their validity."""
     valid_instead: AuthorizationRow | None = None
     """After a loss: another authorization of the operator that is valid now, such as a renewal."""
 

@@ -13,7 +13,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     Reader, Unnamed,
-    notices::{open_arrangements, open_changes, open_findings, open_withholdings},
+    notices::{open_arrangements, open_changes, open_findings, open_periods, open_withholdings},
     rows::{AuthorizationRow, DecisionAnswer, Rows},
     watch,
     withheld::Case,
@@ -90,7 +90,8 @@ struct StatusChange {
     /// `true` for a loss, `false` for a gain.
     lost: bool,
     /// `status`: the validity was lost or regained. `eligibility`: `benefits` were lost or gained, while the authorization
-    /// stayed valid. `scheduled`: the validity will be lost, as `scheduled` says.
+    /// stayed valid. `scheduled`: the validity will be lost, as `scheduled` says. `backdated`: only the past periods in
+    /// `invalidated` lost their validity.
     #[schema(example = "status", required = false)]
     cause: &'static str,
     /// The benefits that were lost or gained.
@@ -113,11 +114,25 @@ struct StatusChange {
     /// `changed_ms` still found the authorization valid, so review those consignments.
     #[serde(skip_serializing_if = "Option::is_none")]
     backdated_ms: Option<u64>,
+    /// Further past periods that lost their validity since the caller last dismissed a change of it, oldest first. Earlier
+    /// checks found the authorization valid in them, so review those consignments.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    invalidated: Vec<InvalidatedPeriod>,
     /// Whether the operator is on the caller's watch list.
     watched: bool,
     /// After a loss: another authorization of the operator that is valid now, such as a renewal.
     #[serde(skip_serializing_if = "Option::is_none")]
     valid_instead: Option<AuthorizationRow>,
+}
+
+/// A past period in which an authorization no longer counts as valid.
+#[derive(Serialize, ToSchema)]
+struct InvalidatedPeriod {
+    /// Start of the period, Unix time in milliseconds.
+    from_ms: u64,
+    /// First time after the period, Unix time in milliseconds.
+    until_ms: u64,
 }
 
 /// A type and a role for which benefits can be due.
@@ -227,12 +242,12 @@ pub(crate) async fn list(
     });
     let total_withholdings = logs.len();
     let decide = |change| {
-        let backdated_ms = register.backdated_ms(&change);
+        let past = (register.backdated_ms(&change), open_periods(&view, &watch, &change));
         let Change { authorization, lost, changed_ms, cause } = change;
         let all = register.reach(authorization.authorization.operator, &own, now);
         let is_valid = |it: &_| view.removals.authorization(it, now).0 == Standing::Valid.name();
         let instead = all.into_iter().find(|it| lost && cause == Cause::Status && is_valid(it));
-        Some((verdict(authorization)?, instead, lost, (changed_ms, backdated_ms), cause))
+        Some((verdict(authorization)?, instead, lost, (changed_ms, past), cause))
     };
     let open: Vec<_> = open.into_iter().take(limit).filter_map(decide).collect();
     let standing = |it: Named| {
@@ -256,26 +271,29 @@ pub(crate) async fn list(
     let has_findings = total_findings.is_some() && limit > 0;
     let unpermitted = state.feed.findings.unpermitted(has_findings).await?;
     let rows = Rows { names: names.reported(&state, &caller).await, removals, as_of: now };
-    let changes =
-        open.into_iter().map(|(verdict, instead, lost, (changed_ms, backdated_ms), cause)| {
-            let (watched, (authorization, decision)) =
-                (is_watched(&verdict.authorization), rows.verdict(verdict));
-            let (cause, benefits, reason, scheduled) = describe(cause);
-            let valid_instead = instead.map(|it| rows.authorization(it));
-            StatusChange {
-                authorization,
-                lost,
-                cause,
-                benefits,
-                reason,
-                scheduled,
-                decision,
-                changed_ms,
-                backdated_ms,
-                watched,
-                valid_instead,
-            }
-        });
+    let changes = open.into_iter().map(|(verdict, instead, lost, (changed_ms, past), cause)| {
+        let (backdated_ms, periods) = past;
+        let invalidated =
+            periods.iter().map(|it| InvalidatedPeriod { from_ms: it.start, until_ms: it.end });
+        let (watched, (authorization, decision)) =
+            (is_watched(&verdict.authorization), rows.verdict(verdict));
+        let (cause, benefits, reason, scheduled) = describe(cause);
+        let valid_instead = instead.map(|it| rows.authorization(it));
+        StatusChange {
+            authorization,
+            lost,
+            cause,
+            benefits,
+            reason,
+            scheduled,
+            decision,
+            changed_ms,
+            backdated_ms,
+            invalidated: invalidated.collect(),
+            watched,
+            valid_instead,
+        }
+    });
     let operator = |(verdict, role): (Verdict, _)| {
         let (watched, (authorization, decision)) =
             (is_watched(&verdict.authorization), rows.verdict(verdict));
@@ -307,7 +325,7 @@ fn describe(
 ) -> (&'static str, Vec<TypeAndRole>, Option<&'static str>, Option<ScheduledStatus>) {
     let name = cause.name();
     match cause {
-        Cause::Status => (name, Vec::new(), None, None),
+        Cause::Status | Cause::Backdated => (name, Vec::new(), None, None),
         Cause::Eligibility(benefits, reason) => {
             let pairs =
                 benefits.iter().map(|it| TypeAndRole { aeo_type: it.0.name(), role: it.1.name() });

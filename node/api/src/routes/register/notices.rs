@@ -1,10 +1,10 @@
 //! The notifications that an account sees until it dismisses them.
 
-use std::{cmp::Reverse, sync::Arc, time::Duration};
+use std::{cmp::Reverse, ops::Range, sync::Arc, time::Duration};
 
 use precinto_protocol::aeo::{DAY_MS, Standing, withholding::RecordedWithholding};
 use precinto_records::RecordType;
-use precinto_register::{ArrangementChange, Change, Finding, Named, View};
+use precinto_register::{ArrangementChange, Cause, Change, Finding, Named, View};
 
 use super::{watch, withheld};
 use crate::{
@@ -34,19 +34,33 @@ pub(super) fn finding_key(finding: &Finding) -> String {
     key(&finding.key.0, &finding.key.1.to_string())
 }
 
+/// Returns the time up to which an account has dismissed an authorization's changes of any of some causes.
+fn dismissed_ms(watch: &Watch, change: &Change<'_>, causes: &[&Cause]) -> u64 {
+    let of = &change.authorization.authorization;
+    let all = key(&of.member, &of.number);
+    let keys = causes.iter().map(|it| cause_key(it.name(), &all)).chain([all.clone()]);
+    let times = keys.filter_map(|it| watch.dismissed.get(&it).copied());
+    times.chain(watch.seen_ms).max().unwrap_or(0)
+}
+
+/// Returns the past periods that an authorization has lost since the account last dismissed a change of its validity. A
+/// later change replaces a notice, and must not hide what the earlier one asked the account to review.
+pub(super) fn open_periods(view: &View<'_>, watch: &Watch, change: &Change<'_>) -> Vec<Range<u64>> {
+    let after_ms = dismissed_ms(watch, change, &[&Cause::Status, &Cause::Backdated]);
+    view.register.invalidated(change, after_ms)
+}
+
 /// Returns the changes of partners' authorizations and of watched ones: losses first, then those of watched operators,
 /// then the newest.
 pub(super) fn open_changes<'a>(view: &View<'a>, watch: &Watch) -> Vec<Change<'a>> {
     let (watched, after_ms) = (watch::operators(watch), watch.seen_ms.unwrap_or_default());
     let is_watched = |it: &Change<'_>| watched.contains(&it.authorization.authorization.operator);
     let is_open = |it: &Change<'_>| {
-        let of = &it.authorization.authorization;
-        let all = key(&of.member, &of.number);
-        let seen_ms =
-            watch.dismissed.get(&all).max(watch.dismissed.get(&cause_key(it.cause.name(), &all)));
-        (of.member != view.party || is_watched(it)) && seen_ms.is_none_or(|ms| *ms < it.changed_ms)
+        (it.authorization.authorization.member != view.party || is_watched(it))
+            && dismissed_ms(watch, it, &[&it.cause]) < it.changed_ms
     };
     let mut open: Vec<_> = (view.register.changes(after_ms, view.removals))
+        .chain(view.register.backdated(after_ms))
         .chain(view.register.scheduled(after_ms, view.now, view.removals))
         .chain(view.eligibility_changes(after_ms, &watched))
         .filter(is_open)

@@ -39,6 +39,14 @@ struct Further {
 #[derive(Deserialize)]
 struct Backdating {
     backdated_ms: Option<u64>,
+    #[serde(default)]
+    invalidated: Vec<Period>,
+}
+
+#[derive(Deserialize)]
+struct Period {
+    from_ms: u64,
+    until_ms: u64,
 }
 
 impl Changes {
@@ -107,6 +115,9 @@ fn describe(change: &StatusChange) -> String {
     if let Some(it) = &change.scheduled {
         return format!("{} from {}", it.standing, output::time(it.effective_ms));
     }
+    if change.cause.as_deref() == Some("backdated") {
+        return "past validity lost".into();
+    }
     if !change.benefits.is_empty() {
         let pairs = change.benefits.iter().map(|it| format!("{} as {}", it.aeo_type, it.role));
         return match &change.reason {
@@ -168,8 +179,8 @@ fn print_changes(open: &StatusChanges, further: &Further) {
         "NAME",
         "WATCHED",
     ]);
-    for (change, Backdating { backdated_ms }) in open.changes.iter().zip(&further.changes) {
-        let backdated = backdated_ms.map(|it| format!(", backdated to {}", output::time(it)));
+    for (change, past) in open.changes.iter().zip(&further.changes) {
+        let backdated = past.backdated_ms.map(|it| format!(", backdated to {}", output::time(it)));
         let described = describe(change) + &backdated.unwrap_or_default();
         let it = change.authorization.clone();
         let name = output::plain(it.name.as_deref().unwrap_or("-"));
@@ -178,6 +189,17 @@ fn print_changes(open: &StatusChanges, further: &Further) {
     }
     if !table.is_empty() {
         output::table(&table);
+    }
+    for (change, past) in open.changes.iter().zip(&further.changes) {
+        for period in &past.invalidated {
+            output::line(format_args!(
+                "{} of {} no longer counts as valid from {} until {} UTC: review the consignments of that period",
+                change.authorization.number,
+                change.authorization.member,
+                output::time(period.from_ms),
+                output::time(period.until_ms)
+            ));
+        }
     }
     for it in &open.arrangements {
         output::line(format_args!(
