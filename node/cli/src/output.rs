@@ -115,9 +115,25 @@ pub fn time(time_ms: u64) -> String {
     format!("{date} {:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60)
 }
 
+/// Returns the time at which an authorization's status began. An authorization that is not yet valid has none: the API
+/// gives the time of its recording, which can be after the day that was asked about.
+pub fn status_since(standing: &str, since_ms: u64) -> String {
+    if standing == precinto_protocol::aeo::Standing::NotYetValid.name() {
+        "-".into()
+    } else {
+        time(since_ms)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_authorization_that_is_not_yet_valid_has_no_start_of_its_status() {
+        let shown = ["not-yet-valid", "valid"].map(|it| status_since(it, 0));
+        assert_eq!(shown, ["-", "1970-01-01 00:00:00"]);
+    }
 
     #[test]
     fn spans_have_one_unit() {

@@ -168,8 +168,8 @@ pub(super) async fn print_register(
         "REASON",
     ]);
     for RegisterRow { authorization: it, decision, .. } in found.iter().cloned() {
-        let (name, since) =
-            (output::plain(it.name.as_deref().unwrap_or("-")), output::time(it.since_ms));
+        let name = output::plain(it.name.as_deref().unwrap_or("-"));
+        let since = output::status_since(&it.standing, it.since_ms);
         let until = it.valid_until.unwrap_or_else(|| "-".into());
         table.row([
             name,

@@ -122,6 +122,16 @@ pub fn describe_kept(kept: &KeptStatus) -> String {
     )
 }
 
+/// Whether `new` schedules all that `old` did. An amendment of the present terms records a scheduled renewal again, with
+/// other previous values.
+fn restates(new: &AuthorizationVersion, old: &AuthorizationVersion) -> bool {
+    let keeps_values = old
+        .changes
+        .iter()
+        .all(|was| new.changes.iter().any(|it| it.term == was.term && it.to == was.to));
+    new.effective_ms == old.effective_ms && new.action == old.action && keeps_values
+}
+
 fn dated(change: &AuthorizationVersion) -> String {
     format!(
         "{} from {} UTC (version {})",
@@ -148,12 +158,7 @@ pub async fn announced(
     }
     report(&done, json)?;
     if let (Ok(before), Ok(after)) = (before, after) {
-        let stays = |old: &AuthorizationVersion| {
-            after
-                .scheduled
-                .iter()
-                .any(|it| it.effective_ms == old.effective_ms && describe(it) == describe(old))
-        };
+        let stays = |old: &AuthorizationVersion| after.scheduled.iter().any(|it| restates(it, old));
         for change in before.scheduled.iter().filter(|it| !stays(it)) {
             output::notice(format_args!("No longer scheduled: {}", dated(change)));
         }

@@ -272,7 +272,7 @@ pub fn standings<'a>(all: impl Iterator<Item = &'a Detailed>) -> Table {
             terms.types.join("+"),
             terms.roles.join("+"),
             standing.standing.clone(),
-            output::time(standing.since_ms),
+            output::status_since(&standing.standing, standing.since_ms),
             authorization.valid_from.clone(),
             terms.valid_until.clone().unwrap_or_else(|| "-".to_owned()),
         ]);

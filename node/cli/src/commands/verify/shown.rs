@@ -6,6 +6,7 @@ use precinto_protocol::{
     aeo::{
         self, AsOf,
         proven::read_history,
+        schedule::{Phase, phases},
         withholding::{concerns_withholding, read_log},
     },
     cbor, documents,
@@ -130,6 +131,8 @@ pub(super) struct ShownAuthorization {
 #[derive(Debug, Serialize)]
 struct ShownChange {
     action: String,
+    #[serde(skip)]
+    phase: Phase,
     recorded_ms: u64,
     effective_ms: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -329,8 +332,10 @@ fn history(
     let Some(stood) = aeo::standing(&all, as_of) else { return Some(None) };
     let (standing, since_ms) = removals.authorization(&stood, as_of);
     let authorization = stood.authorization;
-    let changes = entries.iter().zip(&all).map(|(entry, recorded)| ShownChange {
+    let changes = entries.iter().zip(&all).zip(phases(&all, as_of.recorded_ms));
+    let changes = changes.map(|((entry, recorded), phase)| ShownChange {
         action: recorded.transition.action.to_string(),
+        phase,
         recorded_ms: recorded.recorded_ms,
         effective_ms: recorded.transition.effective_ms,
         reason: recorded.transition.class.map(|it| it.to_string()),
@@ -420,7 +425,7 @@ fn print_authorizations(all: &ShownAuthorizations, operator: &str) {
             it.types.join("+"),
             it.roles.join("+"),
             it.standing.clone(),
-            output::time(it.since_ms),
+            output::status_since(&it.standing, it.since_ms),
         ]);
     }
     output::table(&table);
@@ -435,12 +440,24 @@ fn print_authorizations(all: &ShownAuthorizations, operator: &str) {
             "REFERENCE",
         ]);
         for ShownChange {
-            action, recorded_ms, effective_ms, valid_until, reason, reference, ..
+            action,
+            phase,
+            recorded_ms,
+            effective_ms,
+            valid_until,
+            reason,
+            reference,
+            ..
         } in &it.changes
         {
             let [effective, recorded] = [*effective_ms, *recorded_ms].map(output::time);
+            let change = match phase {
+                Phase::Replaced => format!("{action} (replaced)"),
+                Phase::Cancellation => "cancel scheduled change".into(),
+                _ => action.clone(),
+            };
             table.row([
-                action.clone(),
+                change,
                 effective,
                 recorded,
                 valid_until.clone().unwrap_or_default(),
