@@ -12,7 +12,9 @@ readonly SECONDS_PER_ROLE=12
 # Away from the development network and from the cluster tests, which use 127.<pid>.
 readonly ADDRESS=127.254.254.1
 readonly API="http://$ADDRESS:8701"
-readonly READY_SECONDS=180
+readonly READY_SECONDS=300
+# A step that hangs must fail the stage with its log.
+readonly STEP_SECONDS=300
 readonly CHECKS=not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance
 readonly SEED="${PROPTEST_RNG_SEED:-1}"
 readonly ROLES=(officer analyst supervisor auditor admin)
@@ -57,20 +59,31 @@ done
 
 # Before generated requests change the accounts: the table of roles, and searched text in the audit trail.
 for script in roles trail; do
-  python3 -B "tests/security/$script.py" "$API" "$work/network/nodes/1"
+  timeout --verbose $STEP_SECONDS python3 -B "tests/security/$script.py" "$API" "$work/network/nodes/1"
 done
 
 # What the node itself serves, not the copy in schemas/. The event stream is left out: it has no end.
-curl --silent --show-error --fail -H "Authorization: Bearer $(token officer)" \
+curl --silent --show-error --fail --max-time $STEP_SECONDS -H "Authorization: Bearer $(token officer)" \
   "$API/v1/openapi.json" >"$work/openapi.json"
 # During an election a node answers 503, as documented.
 cat >"$work/schemathesis.toml" <<'TOML'
 [checks.not_a_server_error]
 expected-statuses = ["2xx", "3xx", "4xx", "503"]
 TOML
+# Python 3.11.2 can deadlock while it finalizes the threads of Hypothesis (CPython issue 102126), so the process exits
+# without finalizing. Debian's build of that version has the fix.
+readonly PROGRAM='
+import os, sys
+from schemathesis.cli import schemathesis
+try:
+    schemathesis()
+except SystemExit as ended:
+    sys.stdout.flush()
+    os._exit(1 if ended.code else 0)
+'
 for role in "${ROLES[@]}"; do
   printf 'schemathesis: as %s, seed %s\n' "$role" "$SEED"
-  if ! (cd "$work" && "$venv/bin/schemathesis" run openapi.json --url "$API" \
+  if ! (cd "$work" && timeout --verbose $STEP_SECONDS "$venv/bin/python" -c "$PROGRAM" run openapi.json --url "$API" \
     --header "Authorization: Bearer $(token "$role")" --exclude-operation-id follow_events \
     --checks "$CHECKS" --phases examples,coverage,fuzzing --max-examples 50 --seed "$SEED" \
     --max-time "$SECONDS_PER_ROLE" --warnings off --no-color >"$work/$role.log" 2>&1); then
@@ -80,5 +93,6 @@ for role in "${ROLES[@]}"; do
   grep -E 'generated|Tested' "$work/$role.log"
 done
 # Nothing of it has stopped a node or spoiled its accounts or its audit trail.
-curl --silent --show-error --fail --retry "$READY_SECONDS" --retry-delay 1 "$API/readyz" >/dev/null
+curl --silent --show-error --fail --max-time 60 --retry "$READY_SECONDS" --retry-max-time "$READY_SECONDS" --retry-delay 1 \
+  "$API/readyz" >/dev/null
 "$CARGO_TARGET_DIR/debug/precinto" audit verify "$work"/network/nodes/1/audit/trail-*.jsonl

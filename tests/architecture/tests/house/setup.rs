@@ -6,7 +6,7 @@ use crate::{cargo::root, scripts::run};
 
 /// Defines `fake NAME OUTPUT`, and leaves only a few basic programs and Rust on the path.
 const BARE_SYSTEM: &str = r#"mkdir bin
-for it in bash chmod cut dirname env find grep id mkdir readlink rm sort stat uname xargs echo cat; do ln -s "$(type -P $it)" bin; done
+for it in bash chmod cut dirname env find grep id ln mkdir readlink rm sort stat uname xargs echo cat; do ln -s "$(type -P $it)" bin; done
 fake() { printf '#!/bin/sh\necho "%s"\n' "$2" >"bin/$1" && chmod +x "bin/$1"; }
 PATH=$PWD/bin
 fake cargo ''; fake rustc 'rustc 1.95.0'; fake rustup wasm32v1-none"#;
@@ -58,7 +58,8 @@ fn the_set_up_accepts_the_oldest_versions_and_none_before_them() {
 #[test]
 fn ci_refuses_to_test_with_newer_versions_than_the_oldest() {
     let ci = |change: &str| run(&format!("{BARE_SYSTEM}\n{BUILD_TOOLS}; {change}; .ci/run"));
-    let output = ci("fake node 18.20.4");
+    let behind_a_newer_python = "mkdir later; ln bin/python3 later; rm bin/python3; fake python3 3.11.7; PATH=$PATH:$PWD/later";
+    let output = ci(&format!("fake node 18.20.4; {behind_a_newer_python}"));
     let printed = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{output:?}");
     assert!(
