@@ -27,7 +27,15 @@ import cbor2
 ROOT = Path(__file__).resolve().parents[2]
 PARTY = "br-rfb"
 RELEASES = {"8103445": (0, 1), "f60a54c1": (0, 2), "b50b1146": (0, 3), "06c50852": (0, 4), "75f83027": (0, 5)}
-LABELS = {"proof/1": (0, 3), "proof/2": (0, 4), "answer/1": (0, 4), "list/1": (0, 3), "list/2": (0, 4)}
+LABELS = {
+    "proof/1": (0, 3),
+    "proof/2": (0, 4),
+    "proof/3": (0, 5),
+    "answer/1": (0, 4),
+    "answer/2": (0, 5),
+    "list/1": (0, 3),
+    "list/2": (0, 4),
+}
 """The released labels, each with the first release that decides eligibility from such a file."""
 REFUSED = (1, 6)
 
