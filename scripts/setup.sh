@@ -12,7 +12,7 @@ set -euo pipefail
 readonly PARTS="tests, python, training, postgresql, chaos, bench, typescript, ops, package, containers, deployment, lint"
 # Fetching the wasm target from a server that does not answer must not hold up the set-up.
 readonly RUSTUP_SECONDS=60
-readonly SLOW_ROCKSDB="the system has no RocksDB 7: the first build compiles RocksDB from source (40 CPU-minutes)"
+readonly SLOW_ROCKSDB="the system has no RocksDB 7, 8 or 9: the first build compiles RocksDB from source (40 CPU-minutes)"
 
 # The packages of other systems, where their names differ from Debian's. On macOS, Xcode's tools bring those without a name.
 declare -rA FEDORA=(
