@@ -208,6 +208,16 @@ impl Amending<'_> {
                 );
                 return Err(bad_argument("correct_from", &rule));
             }
+            // The officer may mean the running period, whose past days would get the terms of the renewal.
+            Some(previous)
+                if begun_ms > self.now_ms
+                    && day.end_ms() <= self.now_ms.min(end_ms(&previous.terms)) =>
+            {
+                let rule = format!(
+                    "a renewal is scheduled from {wrong}: cancel it first to correct the first day of the period before it"
+                );
+                return Err(Rejection::new(code::LATER_AMENDMENT, rule));
+            }
             Some(previous) => {
                 versions.extend(
                     (begun_ms < from_ms).then_some(Version { effective_ms: begun_ms, ..previous }),

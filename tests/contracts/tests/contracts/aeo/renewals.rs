@@ -17,6 +17,7 @@ native_and_wasm!(
     an_amendment_before_a_renewal_keeps_the_renewal,
     a_passed_last_day_reaches_back_before_a_scheduled_renewal_too,
     a_correction_moves_the_first_day_and_keeps_later_amendments,
+    a_correction_does_not_move_a_scheduled_renewal_over_past_days,
     the_consent_can_be_withdrawn_after_the_end,
     a_proposed_revocation_can_suspend,
 );
@@ -157,6 +158,19 @@ fn a_correction_moves_the_first_day_and_keeps_later_amendments(ledger: MockLedge
         .into_iter()
         .map(|it| cbor::encode(&it.1)[0] & 0x1f);
     assert_eq!(Vec::from_iter(lengths), [7, 7, 8, 8, 8, 8, 7, 8, 8]);
+}
+
+fn a_correction_does_not_move_a_scheduled_renewal_over_past_days(ledger: MockLedger) {
+    let mut ledger = granted(ledger, "2028-01-10");
+    let renewed = || until("2031-03-31", false);
+    assert_eq!(amend(&mut ledger, "renew 2028-04-01", renewed()), "ok");
+    assert_eq!(amend(&mut ledger, "correct 2025-04-01", renewed()), code::LATER_AMENDMENT);
+    assert_eq!(amend(&mut ledger, "correct 2028-01-09", renewed()), code::LATER_AMENDMENT);
+    assert_eq!(amend(&mut ledger, "correct 2028-02-01", renewed()), "ok");
+    expect(
+        &ledger,
+        &[("2027-07-01", "valid 2025-03-01 true"), ("2028-03-15", "valid 2028-02-01 false")],
+    );
 }
 
 fn the_consent_can_be_withdrawn_after_the_end(ledger: MockLedger) {
