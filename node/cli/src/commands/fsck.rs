@@ -80,8 +80,8 @@ fn repair(args: &FsckArgs, node: &Stopped, worst: Severity) -> anyhow::Result<Op
     }
     agree(args, worst)?;
     if worst == Severity::Vault {
-        let hint = "nothing was changed. Restore the vault from a backup, or file the missing records and attach \
-                    the missing files again";
+        let hint = "no record was changed. Restore the vault from a backup. If the vault still opens, you can instead file \
+                    the missing records and attach the missing files again";
         let failed = |error| Failure::failed("not-repairable", format!("{error:#}"), hint);
         return Ok(node.repair_vault().map(|()| None).map_err(failed)?);
     }

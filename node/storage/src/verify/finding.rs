@@ -39,8 +39,8 @@ impl Severity {
         match self {
             Severity::Notice => "no action is needed: the node handles this automatically",
             Severity::Vault => {
-                "a running node fetches the copies that partners hold; for the rest, restore the vault from a backup, or \
-                 file the records and attach the files again (docs/operating/RECOVERY.md, \"A damaged vault\")"
+                "follow docs/operating/RECOVERY.md, \"A damaged vault\". If the vault still opens, a running node fetches the \
+                 copies that partners hold; otherwise restore the vault from a backup"
             }
             Severity::Derived => "run `precinto fsck --repair` to recompute the data",
             Severity::Ledger => {
