@@ -137,6 +137,8 @@ struct ShownChange {
     effective_ms: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<String>,
+    #[serde(skip)]
+    valid_from: String,
     /// The last day of validity that the change recorded.
     #[serde(skip_serializing_if = "Option::is_none")]
     valid_until: Option<String>,
@@ -339,6 +341,7 @@ fn history(
         recorded_ms: recorded.recorded_ms,
         effective_ms: recorded.transition.effective_ms,
         reason: recorded.transition.class.map(|it| it.to_string()),
+        valid_from: recorded.transition.authorization.valid_from.to_string(),
         valid_until: recorded.transition.authorization.terms.valid_until.map(|it| it.to_string()),
         reference: recorded.transition.reference.clone(),
         transaction: entry.transaction.to_hex(),
@@ -435,6 +438,7 @@ fn print_authorizations(all: &ShownAuthorizations, operator: &str) {
             "CHANGE",
             "EFFECTIVE (UTC)",
             "RECORDED (UTC)",
+            "FIRST DAY",
             "LAST DAY",
             "REASON",
             "REFERENCE",
@@ -444,6 +448,7 @@ fn print_authorizations(all: &ShownAuthorizations, operator: &str) {
             phase,
             recorded_ms,
             effective_ms,
+            valid_from,
             valid_until,
             reason,
             reference,
@@ -452,7 +457,7 @@ fn print_authorizations(all: &ShownAuthorizations, operator: &str) {
         {
             let [effective, recorded] = [*effective_ms, *recorded_ms].map(output::time);
             let change = match phase {
-                Phase::Replaced => format!("{action} (replaced)"),
+                Phase::Scheduled | Phase::Replaced => format!("{action} ({phase})"),
                 Phase::Cancellation => "cancel scheduled change".into(),
                 _ => action.clone(),
             };
@@ -460,6 +465,7 @@ fn print_authorizations(all: &ShownAuthorizations, operator: &str) {
                 change,
                 effective,
                 recorded,
+                valid_from.clone(),
                 valid_until.clone().unwrap_or_default(),
                 reason.clone().unwrap_or_default(),
                 printable(reference),
