@@ -1,7 +1,5 @@
 //! Authorizations that lost or regained their validity, or are going to lose it.
 
-use std::ops::Range;
-
 use precinto_protocol::{
     aeo::{AsOf, Standing, StandingAuthorization},
     proof::Removals,
@@ -21,7 +19,7 @@ pub enum Cause {
     Eligibility(Benefits, Option<&'static str>),
     /// Its validity from a time to come, when it gets this status.
     Scheduled(Standing, u64),
-    /// Its validity in the past only, while its present status stayed.
+    /// Its validity or benefits in the past, while its present status stayed.
     Backdated,
 }
 
@@ -76,30 +74,6 @@ impl Entry {
         let since_ms = |at_ms: u64| self.lost_since_ms(points, at_ms);
         is_backdated
             && since_ms(time_ms).zip(since_ms(before_ms)).is_some_and(|(new, old)| new < old)
-    }
-
-    /// Returns the periods that a change recorded after `after_ms` made invalid retroactively, and that are still invalid
-    /// at `now_ms`. Each period comes with the time of that recording.
-    fn invalidations(&self, after_ms: u64, now_ms: u64) -> Vec<(u64, Range<u64>)> {
-        let backdated = self.moments[1..].iter().filter(|it| it.effective_ms < it.recorded_ms);
-        let mut recordings = Vec::from_iter(backdated.map(|it| it.recorded_ms));
-        recordings.retain(|it| *it > after_ms);
-        recordings.dedup();
-        let mut found = Vec::new();
-        for changed_ms in recordings {
-            let mut points = self.turning_points();
-            points.retain(|it| *it <= changed_ms);
-            for pair in points.windows(2) {
-                let is_valid = |recorded_ms: u64| {
-                    let stood = self.at(AsOf { effective_ms: pair[0], recorded_ms });
-                    stood.is_some_and(|it| it.standing == Standing::Valid)
-                };
-                if is_valid(changed_ms - 1) && !is_valid(changed_ms) && !is_valid(now_ms) {
-                    found.push((changed_ms, pair[0]..pair[1]));
-                }
-            }
-        }
-        found
     }
 
     /// Returns the last of the turning `points` at which the validity was lost or regained, or was lost for more days of
@@ -159,46 +133,6 @@ impl Register {
         let entry = &self.entries[self.position(&of.member, &of.number)?];
         let (_, now_ms) = self.state();
         entry.lost_since_ms(&entry.turning_points(), now_ms).filter(|it| *it < change.changed_ms)
-    }
-
-    /// Returns the authorizations that lost their validity for a past period after `after_ms`, and after their last
-    /// change of status.
-    pub fn backdated(&self, after_ms: u64) -> impl Iterator<Item = Change<'_>> {
-        let (_, now_ms) = self.state();
-        self.entries.iter().filter_map(move |entry| {
-            let after_ms = after_ms.max(entry.changed_ms.unwrap_or(0));
-            let (changed_ms, _) = entry.invalidations(after_ms, now_ms).pop()?;
-            Some(Change {
-                authorization: &entry.present,
-                lost: true,
-                changed_ms,
-                cause: Cause::Backdated,
-            })
-        })
-    }
-
-    /// Returns the past periods that lost their validity after `after_ms` and up to a change of validity, oldest first.
-    /// The period that [`Register::backdated_ms`] begins is left out.
-    pub fn invalidated(&self, change: &Change<'_>, after_ms: u64) -> Vec<Range<u64>> {
-        let of = &change.authorization.authorization;
-        let concerns_validity = matches!(change.cause, Cause::Status | Cause::Backdated);
-        let Some(position) = self.position(&of.member, &of.number).filter(|_| concerns_validity)
-        else {
-            return Vec::new();
-        };
-        let (_, now_ms) = self.state();
-        let stated_ms = self.backdated_ms(change).unwrap_or(u64::MAX);
-        let mut found = self.entries[position].invalidations(after_ms, now_ms);
-        found.retain(|(recorded_ms, it)| *recorded_ms <= change.changed_ms && it.start < stated_ms);
-        found.sort_by_key(|(_, it)| it.start);
-        let mut periods: Vec<Range<u64>> = Vec::new();
-        for (_, period) in found {
-            match periods.last_mut().filter(|last| last.end >= period.start) {
-                Some(last) => last.end = period.end,
-                None => periods.push(period),
-            }
-        }
-        periods
     }
 
     /// Returns each authorization's next suspension or ending, if it was recorded after `after_ms` and is not yet in effect.

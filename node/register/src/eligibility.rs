@@ -139,13 +139,13 @@ impl<'a> View<'a> {
     }
 
     /// Returns the times at which many authorizations can change together.
-    fn shared_points(&self) -> BTreeSet<u64> {
+    pub(crate) fn shared_points(&self) -> BTreeSet<u64> {
         let removed = self.removals.former().iter().map(|it| it.removed_ms);
         self.register.mras().iter().flat_map(turning_points).chain(removed).collect()
     }
 
     /// Returns the benefits of an authorization; `None` unless it is valid.
-    fn benefits(&self, entry: &Entry, as_of: AsOf) -> Option<Benefits> {
+    pub(crate) fn benefits(&self, entry: &Entry, as_of: AsOf) -> Option<Benefits> {
         let verdict = self.verdict(entry, as_of)?;
         let status = self.removals.authorization(&verdict.authorization, as_of).0;
         let pairs = verdict.arrangements.iter().flat_map(|it| {

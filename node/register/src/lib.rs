@@ -18,6 +18,7 @@
 //! Storage, network, clocks and randomness.
 #![forbid(unsafe_code)]
 
+mod backdated;
 mod changes;
 mod check;
 mod checked;
@@ -33,6 +34,7 @@ mod names;
 mod readings;
 mod register;
 
+pub use backdated::PastLoss;
 pub use changes::{Cause, Change};
 pub use check::Checker;
 pub use checked::{Checked, Match, Part};

@@ -76,9 +76,12 @@ export function ChangeTable({ rows, dismiss }: { rows: Change[]; dismiss: Dismis
                     {hasArrangement(change) && t("reviewConsignments")}
                   </small>
                 )}
-                {change.invalidated?.map((it) => (
+                {change.past_losses?.map((it) => (
                   <small key={it.from_ms} className={css.detail}>
-                    {t("invalidated", { from: format.time(it.from_ms), until: format.time(it.until_ms) })}{" "}
+                    {t(it.cause === "status" ? "pastValidity" : "pastBenefits", {
+                      from: format.time(it.from_ms),
+                      until: format.time(it.until_ms),
+                    })}{" "}
                     {hasArrangement(change) && t("reviewPeriod")}
                   </small>
                 ))}

@@ -224,19 +224,21 @@ async fn a_reinstatement_repeats_the_backdated_period_unless_that_was_dismissed(
         };
         call("br-rfb", "suspend", change(Some(since_ms)));
         let loss = api.get("/v1/aeo/changes").await.json()["changes"][0].clone();
-        assert_eq!(loss["invalidated"], Value::Null);
+        assert_eq!(loss["past_losses"], Value::Null);
         if is_dismissed {
             let seen = json!({
                 "member": "br-rfb", "number": "BR-1", "cause": "status", "changed_ms": loss["changed_ms"],
             });
-            api.post("/v1/aeo/changes/dismiss", json!({ "changes": [seen] })).await;
+            let form = json!({ "changes": [seen] });
+            assert_eq!(api.post_as(AUDITOR, "/v1/aeo/changes/dismiss", form).await.status, 204);
         }
         executing::pass_to(day("2026-07-02"));
         call("br-rfb", "reinstate", change(None));
         let changes = api.get("/v1/aeo/changes").await.json()["changes"].clone();
-        let period = json!([{ "from_ms": since_ms, "until_ms": loss["changed_ms"] }]);
+        let period =
+            json!([{ "cause": "status", "from_ms": since_ms, "until_ms": loss["changed_ms"] }]);
         assert_eq!(changes.as_array().unwrap().len(), 1);
         assert_eq!(changes[0]["lost"], false);
-        assert_eq!(changes[0]["invalidated"], if is_dismissed { Value::Null } else { period });
+        assert_eq!(changes[0]["past_losses"], if is_dismissed { Value::Null } else { period });
     }
 }

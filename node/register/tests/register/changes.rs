@@ -16,7 +16,7 @@ use precinto_protocol::{
     proof::Removals,
     registry::Member,
 };
-use precinto_register::{Cause, Rows, View};
+use precinto_register::{Cause, PastLoss, Rows, View};
 
 use crate::world::*;
 
@@ -58,10 +58,10 @@ fn a_loss_that_moves_further_back_is_announced_again_with_its_new_start() {
 type Notice = (&'static str, u64, Vec<(u64, u64)>);
 
 fn notices(world: &World, after_ms: u64) -> Vec<Notice> {
-    let register = &world.register;
-    let all = register.changes(after_ms, &world.removals).chain(register.backdated(after_ms));
+    let view = view(world);
+    let all = world.register.changes(after_ms, &world.removals).chain(view.backdated(after_ms));
     Vec::from_iter(all.map(|change| {
-        let periods = register.invalidated(&change, after_ms).into_iter();
+        let periods = view.past_losses(&change, after_ms).into_iter().map(|it| it.period_ms);
         (change.cause.name(), change.changed_ms, periods.map(|it| (it.start, it.end)).collect())
     }))
 }
@@ -81,6 +81,20 @@ fn past_days_that_lose_their_validity_are_announced_while_the_status_stays() {
     assert_eq!(notices(&world, 0), [("backdated", day(100) + 1, vec![(day(10), day(15))])]);
     world.correct_first_day(UY, "1", 5);
     assert_eq!(notices(&world, 0), []);
+}
+
+#[test]
+fn past_days_that_lose_their_benefits_stay_announced_when_the_benefits_return() {
+    let mut world = World::new();
+    world.grant(UY, "1", (Duns, "150000011"), "");
+    world.amend_from(UY, "1", day(50), |it| it.consent = false);
+    world.amend(UY, "1", |it| it.consent = true);
+    let view = view(&world);
+    let [change] = &view.backdated(0)[..] else { panic!("one notice is due") };
+    let loss = PastLoss { period_ms: day(50)..day(100) + 1, stays_valid: true };
+    assert_eq!((change.changed_ms, view.past_losses(change, 0)), (day(100) + 1, vec![loss]));
+    // Chile has no arrangement, so it granted nothing.
+    assert_eq!(View { party: CL, ..view }.backdated(0), []);
 }
 
 #[test]

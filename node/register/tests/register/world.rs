@@ -129,12 +129,22 @@ impl World {
 
     /// Records other terms one millisecond later.
     pub(crate) fn amend(&mut self, member: &str, number: &str, change: impl FnOnce(&mut Terms)) {
+        self.amend_from(member, number, self.now_ms + 1, change);
+    }
+
+    /// Records other terms one millisecond later, with effect from a time.
+    pub(crate) fn amend_from(
+        &mut self,
+        member: &str,
+        number: &str,
+        from_ms: u64,
+        change: impl FnOnce(&mut Terms),
+    ) {
         self.now_ms += 1;
         let history = &self.histories[&(member.into(), number.into())];
         let mut next = history.last().unwrap().transition.authorization.clone();
         change(&mut next.terms);
-        (next.effective_ms, next.recorded_ms, next.terms_ms) =
-            (self.now_ms, self.now_ms, self.now_ms);
+        (next.effective_ms, next.recorded_ms, next.terms_ms) = (from_ms, self.now_ms, from_ms);
         self.record(Action::Amend, next);
     }
 

@@ -41,7 +41,7 @@ pub struct StatusChange {
     pub authorization: AuthorizationRow,
     /// Whether the change is a loss.
     pub lost: bool,
-    /// `status`, `eligibility`, `scheduled`, or `backdated` if only past days lost their validity. A node before release
+    /// `status`, `eligibility`, `scheduled`, or `backdated` if past days lost validity or benefits. A node before release
     /// 0.4 names none, and lists only changes of status.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<String>,

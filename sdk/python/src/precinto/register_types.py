@@ -211,9 +211,11 @@ class RegisterPage(AsOf):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class InvalidatedPeriod:
-    """A past period in which an authorization no longer counts as valid."""
+class PastLoss:
+    """A past period for which a check now grants less than it once did."""
 
+    cause: str
+    """`status` if the authorization is no longer valid then, or `eligibility` if it lost benefits."""
     start: datetime = field(metadata={"json": "from_ms"})
     end: datetime = field(metadata={"json": "until_ms"})
     """The first time after the period."""
@@ -229,11 +231,11 @@ class StatusChange:
     watched: bool
     cause: str | None = None
     """What was lost or gained: `status` for the present validity, `eligibility` for benefits, `scheduled`
-    for the future validity, and `backdated` for the past validity alone."""
+    for the future validity, and `backdated` for `past_losses`."""
     backdated: datetime | None = None
     """The start of a loss of validity that was recorded only later."""
-    invalidated: tuple[InvalidatedPeriod, ...] = ()
-    """Further past periods that lost their validity."""
+    past_losses: tuple[PastLoss, ...] = ()
+    """Further past periods that lost their validity or benefits."""
     valid_instead: AuthorizationRow | None = None
     """After a loss: another authorization of the operator that is valid now, such as a renewal."""
 

@@ -5,7 +5,7 @@ use precinto_protocol::aeo::{
     DAY_MS, Standing, StandingAuthorization,
     verdict::{Inquiry, Verdict},
 };
-use precinto_register::{ArrangementChange, Cause, Change, Named, View};
+use precinto_register::{ArrangementChange, Cause, Change, Named, PastLoss, View};
 use precinto_wire::withholdings::WithholdingRow;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -13,7 +13,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     Reader, Unnamed,
-    notices::{open_arrangements, open_changes, open_findings, open_periods, open_withholdings},
+    notices::{open_arrangements, open_changes, open_findings, open_losses, open_withholdings},
     rows::{AuthorizationRow, DecisionAnswer, Rows},
     watch,
     withheld::Case,
@@ -90,8 +90,8 @@ struct StatusChange {
     /// `true` for a loss, `false` for a gain.
     lost: bool,
     /// `status`: the validity was lost or regained. `eligibility`: `benefits` were lost or gained, while the authorization
-    /// stayed valid. `scheduled`: the validity will be lost, as `scheduled` says. `backdated`: only the past periods in
-    /// `invalidated` lost their validity.
+    /// stayed valid. `scheduled`: the validity will be lost, as `scheduled` says. `backdated`: the status stayed, but
+    /// `past_losses` lists past periods that lost something.
     #[schema(example = "status", required = false)]
     cause: &'static str,
     /// The benefits that were lost or gained.
@@ -114,11 +114,11 @@ struct StatusChange {
     /// `changed_ms` still found the authorization valid, so review those consignments.
     #[serde(skip_serializing_if = "Option::is_none")]
     backdated_ms: Option<u64>,
-    /// Further past periods that lost their validity since the caller last dismissed a change of it, oldest first. Earlier
-    /// checks found the authorization valid in them, so review those consignments.
+    /// Further past periods that lost their validity or benefits, and that the caller has not dismissed: oldest first.
+    /// Earlier checks granted more for them, so review those consignments.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
-    invalidated: Vec<InvalidatedPeriod>,
+    past_losses: Vec<PastLossAnswer>,
     /// Whether the operator is on the caller's watch list.
     watched: bool,
     /// After a loss: another authorization of the operator that is valid now, such as a renewal.
@@ -126,9 +126,11 @@ struct StatusChange {
     valid_instead: Option<AuthorizationRow>,
 }
 
-/// A past period in which an authorization no longer counts as valid.
+/// A past period for which a check now grants less than it once did.
 #[derive(Serialize, ToSchema)]
-struct InvalidatedPeriod {
+struct PastLossAnswer {
+    /// `status`: the authorization is no longer valid in the period. `eligibility`: it is valid, but lost benefits.
+    cause: &'static str,
     /// Start of the period, Unix time in milliseconds.
     from_ms: u64,
     /// First time after the period, Unix time in milliseconds.
@@ -242,7 +244,7 @@ pub(crate) async fn list(
     });
     let total_withholdings = logs.len();
     let decide = |change| {
-        let past = (register.backdated_ms(&change), open_periods(&view, &watch, &change));
+        let past = (register.backdated_ms(&change), open_losses(&view, &watch, &change));
         let Change { authorization, lost, changed_ms, cause } = change;
         let all = register.reach(authorization.authorization.operator, &own, now);
         let is_valid = |it: &_| view.removals.authorization(it, now).0 == Standing::Valid.name();
@@ -272,9 +274,7 @@ pub(crate) async fn list(
     let unpermitted = state.feed.findings.unpermitted(has_findings).await?;
     let rows = Rows { names: names.reported(&state, &caller).await, removals, as_of: now };
     let changes = open.into_iter().map(|(verdict, instead, lost, (changed_ms, past), cause)| {
-        let (backdated_ms, periods) = past;
-        let invalidated =
-            periods.iter().map(|it| InvalidatedPeriod { from_ms: it.start, until_ms: it.end });
+        let (backdated_ms, losses) = past;
         let (watched, (authorization, decision)) =
             (is_watched(&verdict.authorization), rows.verdict(verdict));
         let (cause, benefits, reason, scheduled) = describe(cause);
@@ -289,7 +289,7 @@ pub(crate) async fn list(
             decision,
             changed_ms,
             backdated_ms,
-            invalidated: invalidated.collect(),
+            past_losses: losses.into_iter().map(Into::into).collect(),
             watched,
             valid_instead,
         }
@@ -337,6 +337,13 @@ fn describe(
             None,
             Some(ScheduledStatus { standing: standing.name(), effective_ms }),
         ),
+    }
+}
+
+impl From<PastLoss> for PastLossAnswer {
+    fn from(loss: PastLoss) -> PastLossAnswer {
+        let cause = if loss.stays_valid { "eligibility" } else { "status" };
+        PastLossAnswer { cause, from_ms: loss.period_ms.start, until_ms: loss.period_ms.end }
     }
 }
 

@@ -1,10 +1,10 @@
 //! The notifications that an account sees until it dismisses them.
 
-use std::{cmp::Reverse, ops::Range, sync::Arc, time::Duration};
+use std::{cmp::Reverse, sync::Arc, time::Duration};
 
 use precinto_protocol::aeo::{DAY_MS, Standing, withholding::RecordedWithholding};
 use precinto_records::RecordType;
-use precinto_register::{ArrangementChange, Cause, Change, Finding, Named, View};
+use precinto_register::{ArrangementChange, Cause, Change, Finding, Named, PastLoss, View};
 
 use super::{watch, withheld};
 use crate::{
@@ -43,11 +43,11 @@ fn dismissed_ms(watch: &Watch, change: &Change<'_>, causes: &[&Cause]) -> u64 {
     times.chain(watch.seen_ms).max().unwrap_or(0)
 }
 
-/// Returns the past periods that an authorization has lost since the account last dismissed a change of its validity. A
+/// Returns an authorization's past losses since the account last dismissed a change that listed them. A
 /// later change replaces a notice, and must not hide what the earlier one asked the account to review.
-pub(super) fn open_periods(view: &View<'_>, watch: &Watch, change: &Change<'_>) -> Vec<Range<u64>> {
+pub(super) fn open_losses(view: &View<'_>, watch: &Watch, change: &Change<'_>) -> Vec<PastLoss> {
     let after_ms = dismissed_ms(watch, change, &[&Cause::Status, &Cause::Backdated]);
-    view.register.invalidated(change, after_ms)
+    view.past_losses(change, after_ms)
 }
 
 /// Returns the changes of partners' authorizations and of watched ones: losses first, then those of watched operators,
@@ -60,7 +60,7 @@ pub(super) fn open_changes<'a>(view: &View<'a>, watch: &Watch) -> Vec<Change<'a>
             && dismissed_ms(watch, it, &[&it.cause]) < it.changed_ms
     };
     let mut open: Vec<_> = (view.register.changes(after_ms, view.removals))
-        .chain(view.register.backdated(after_ms))
+        .chain(view.backdated(after_ms))
         .chain(view.register.scheduled(after_ms, view.now, view.removals))
         .chain(view.eligibility_changes(after_ms, &watched))
         .filter(is_open)

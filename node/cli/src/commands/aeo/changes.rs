@@ -40,11 +40,12 @@ struct Further {
 struct Backdating {
     backdated_ms: Option<u64>,
     #[serde(default)]
-    invalidated: Vec<Period>,
+    past_losses: Vec<PastLoss>,
 }
 
 #[derive(Deserialize)]
-struct Period {
+struct PastLoss {
+    cause: String,
     from_ms: u64,
     until_ms: u64,
 }
@@ -116,7 +117,7 @@ fn describe(change: &StatusChange) -> String {
         return format!("{} from {}", it.standing, output::time(it.effective_ms));
     }
     if change.cause.as_deref() == Some("backdated") {
-        return "past validity lost".into();
+        return "backdated loss".into();
     }
     if !change.benefits.is_empty() {
         let pairs = change.benefits.iter().map(|it| format!("{} as {}", it.aeo_type, it.role));
@@ -191,9 +192,14 @@ fn print_changes(open: &StatusChanges, further: &Further) {
         output::table(&table);
     }
     for (change, past) in open.changes.iter().zip(&further.changes) {
-        for period in &past.invalidated {
+        for period in &past.past_losses {
+            let loss = if period.cause == "status" {
+                "no longer counts as valid"
+            } else {
+                "lost benefits"
+            };
             output::line(format_args!(
-                "{} of {} no longer counts as valid from {} until {} UTC: review the consignments of that period",
+                "{} of {} {loss} between {} and {} UTC: review the consignments of that period",
                 change.authorization.number,
                 change.authorization.member,
                 output::time(period.from_ms),

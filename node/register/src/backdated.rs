@@ -1,0 +1,89 @@
+//! Past periods that lost their validity or benefits through a backdated change. Officers review their consignments.
+
+use std::{collections::BTreeSet, ops::Range};
+
+use precinto_protocol::aeo::AsOf;
+
+use crate::{Benefits, Cause, Change, View, register::Entry};
+
+/// A past period for which a check now grants less than it once did.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct PastLoss {
+    /// The effective times.
+    pub period_ms: Range<u64>,
+    /// Whether the authorization is still valid in the period, and lost only benefits.
+    pub stays_valid: bool,
+}
+
+/// Whether `after` lacks the validity, or some benefit, that `before` has. `None` means that there is no validity.
+fn lacks(after: Option<&Benefits>, before: Option<&Benefits>) -> bool {
+    before.is_some_and(|before| after.is_none_or(|after| !before.is_subset(after)))
+}
+
+/// Returns the times after `after_ms` at which a backdated change was recorded, ascending.
+fn recordings(entry: &Entry, after_ms: u64) -> BTreeSet<u64> {
+    let backdated = entry.moments[1..].iter().filter(|it| it.effective_ms < it.recorded_ms);
+    backdated.map(|it| it.recorded_ms).filter(|it| *it > after_ms).collect()
+}
+
+impl<'a> View<'a> {
+    /// Returns what the changes that were recorded at a time took from the past, unless a later change gave it back.
+    fn taken(&self, entry: &Entry, changed_ms: u64) -> Vec<PastLoss> {
+        let operator = entry.present.authorization.operator;
+        let decisions = self.removals.withholdings().logs().flatten().map(|it| &it.decision);
+        let mut points = self.shared_points();
+        points.extend(entry.turning_points());
+        points.extend(decisions.filter(|it| it.operator == operator).map(|it| it.effective_ms));
+        let points = Vec::from_iter(points.range(..=changed_ms).copied());
+        let loss = |pair: &[u64]| {
+            let known =
+                |recorded_ms| self.benefits(entry, AsOf { effective_ms: pair[0], recorded_ms });
+            let before = known(changed_ms - 1);
+            let present = known(self.now.recorded_ms);
+            let is_lost = lacks(present.as_ref(), before.as_ref())
+                && lacks(known(changed_ms).as_ref(), before.as_ref());
+            is_lost
+                .then(|| PastLoss { period_ms: pair[0]..pair[1], stays_valid: present.is_some() })
+        };
+        points.windows(2).filter_map(loss).collect()
+    }
+
+    /// Returns the authorizations that had a past loss after `after_ms`, and after their last change of status.
+    pub fn backdated(&self, after_ms: u64) -> Vec<Change<'a>> {
+        let change = |entry: &'a Entry| {
+            let times = recordings(entry, after_ms.max(entry.changed_ms.unwrap_or(0)));
+            let changed_ms = times.into_iter().rfind(|it| !self.taken(entry, *it).is_empty())?;
+            let authorization = &entry.present;
+            Some(Change { authorization, lost: true, changed_ms, cause: Cause::Backdated })
+        };
+        self.register.entries.iter().filter_map(change).collect()
+    }
+
+    /// Returns the past losses that were recorded after `after_ms` and up to a change of status or a backdated change,
+    /// oldest first. The period that [`crate::Register::backdated_ms`] begins is left out.
+    pub fn past_losses(&self, change: &Change<'_>, after_ms: u64) -> Vec<PastLoss> {
+        let of = &change.authorization.authorization;
+        let position = self.register.position(&of.member, &of.number);
+        let lists_them = matches!(change.cause, Cause::Status | Cause::Backdated);
+        let Some(position) = position.filter(|_| lists_them) else { return Vec::new() };
+        let entry = &self.register.entries[position];
+        let times = recordings(entry, after_ms).into_iter().filter(|it| *it <= change.changed_ms);
+        let mut found = Vec::from_iter(times.flat_map(|it| self.taken(entry, it)));
+        let stated_ms = self.register.backdated_ms(change).unwrap_or(u64::MAX);
+        found.retain(|it| it.period_ms.start < stated_ms);
+        found.sort_by_key(|it| it.period_ms.start);
+        let mut joined: Vec<PastLoss> = Vec::new();
+        for loss in found {
+            match joined.last_mut() {
+                Some(last)
+                    if last.stays_valid == loss.stays_valid
+                        && last.period_ms.end >= loss.period_ms.start =>
+                {
+                    last.period_ms.end = loss.period_ms.end;
+                }
+                _ => joined.push(loss),
+            }
+        }
+        joined
+    }
+}
