@@ -4,7 +4,7 @@
 #   CHANGED=1    skip each stage whose inputs are the same as at its last pass: see scripts/inputs.sh
 set -euo pipefail
 cd "$(dirname "$0")/.."
-echo "test: on two 2.0 GHz cores, all stages take about an hour. The first build adds 40 minutes, or 10 after 'make run'"
+echo "test: on two 2.0 GHz cores, all stages take about 50 minutes. The first build adds 45 minutes, or 15 after 'make run'"
 # shellcheck source=scripts/progress.sh
 . scripts/progress.sh
 scripts/setup.sh chaos ops postgresql python tests training typescript
