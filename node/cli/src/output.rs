@@ -115,8 +115,13 @@ pub fn time(time_ms: u64) -> String {
     format!("{date} {:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60)
 }
 
-/// Returns the time at which an authorization's status began. An authorization that is not yet valid has none: the API
-/// gives the time of its recording, which can be after the day that was asked about.
+/// Returns a count with its noun, whose plural must end in "s".
+pub fn counted(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+/// Returns the time at which an authorization's status began. An authorization that is not yet valid shows none,
+/// because a reader would take the time of its recording for its first day.
 pub fn status_since(standing: &str, since_ms: u64) -> String {
     if standing == precinto_protocol::aeo::Standing::NotYetValid.name() {
         "-".into()
@@ -133,6 +138,14 @@ mod tests {
     fn an_authorization_that_is_not_yet_valid_has_no_start_of_its_status() {
         let shown = ["not-yet-valid", "valid"].map(|it| status_since(it, 0));
         assert_eq!(shown, ["-", "1970-01-01 00:00:00"]);
+    }
+
+    #[test]
+    fn only_a_count_of_one_is_singular() {
+        assert_eq!(
+            [0, 1, 2].map(|it| counted(it, "change")),
+            ["0 changes", "1 change", "2 changes"]
+        );
     }
 
     #[test]

@@ -56,6 +56,9 @@ pub fn run(args: &FsckArgs, json: bool) -> anyhow::Result<()> {
         }
     });
     let aside = repaired?;
+    if !json {
+        output::line(format_args!("The repair is complete. The result of a second check follows."));
+    }
     let after = node.examine(false).map_err(not_checked)?;
     print(&after, aside, json);
     match after.worst() {

@@ -44,7 +44,8 @@ impl Severity {
             }
             Severity::Derived => "run `precinto fsck --repair` to recompute the data",
             Severity::Ledger => {
-                "run `precinto fsck --repair` to rebuild the ledger from its blocks"
+                "run `precinto fsck --repair` to rebuild the ledger from its blocks; if the ledger no longer opens, \
+                 replace the node"
             }
             Severity::Promise => {
                 "cannot be repaired: replace the node (`precinto node prepare`, `node replace`)"

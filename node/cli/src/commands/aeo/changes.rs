@@ -70,7 +70,8 @@ impl Changes {
             dismiss_withholdings(client, &further.withholdings).await?;
             let changes = open.changes.len() + open.arrangements.len() + further.withholdings.len();
             output::notice(format_args!(
-                "Dismissed {changes} changes{}",
+                "Dismissed {}{}",
+                output::counted(changes, "change"),
                 and_findings(open.findings.len())
             ));
         }
@@ -106,7 +107,7 @@ pub(super) fn warn_of_unpermitted(response: &Value) {
 }
 
 fn and_findings(count: usize) -> String {
-    if count == 0 { String::new() } else { format!("; {count} findings") }
+    if count == 0 { String::new() } else { format!("; {}", output::counted(count, "finding")) }
 }
 
 /// Says what an authorization lost or gained, and why.
@@ -229,8 +230,11 @@ fn print_changes(open: &StatusChanges, further: &Further) {
         ""
     };
     output::line(format_args!(
-        "{} changes, {} of them of watched operators{}{rest}",
-        open.total + open.arrangements.len() + further.total_withholdings,
+        "{}, {} of them of watched operators{}{rest}",
+        output::counted(
+            open.total + open.arrangements.len() + further.total_withholdings,
+            "change"
+        ),
         open.watched,
         and_findings(findings)
     ));

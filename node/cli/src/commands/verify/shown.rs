@@ -457,7 +457,8 @@ fn print_authorizations(all: &ShownAuthorizations, operator: &str) {
         {
             let [effective, recorded] = [*effective_ms, *recorded_ms].map(output::time);
             let change = match phase {
-                Phase::Scheduled | Phase::Replaced => format!("{action} ({phase})"),
+                Phase::Scheduled => format!("{action} (scheduled)"),
+                Phase::Replaced => format!("{action} (cancelled or replaced)"),
                 Phase::Cancellation => "cancel scheduled change".into(),
                 _ => action.clone(),
             };
