@@ -96,7 +96,7 @@ def stood(history, effective_ms, recorded_ms):
     elif status == SUSPENDED:
         standing, since = 2, status_ms
     elif effective_ms < START:
-        standing, since = 0, counted[-1][0]
+        standing, since = 0, min(counted[-1][0], effective_ms)
     else:
         standing, since = 1, max(status_ms, START)
     return [whole, standing, since, terms_ms]

@@ -3,11 +3,11 @@ import { type ReactElement, useState } from "react";
 import { api, ApiError, ok, type Schemas } from "../api/client";
 import type { operations } from "../api/schema";
 import { useSession } from "../api/session";
-import { isoDay, useText } from "../text";
+import { useText } from "../text";
 import { Note } from "../ui/feedback";
 import { Day, Issuer, useMembers } from "../ui/marks";
 import { List } from "../ui/tables";
-import { Eligible, identifierText, OperatorLink, Standing, useStandingText } from "./operators";
+import { Eligible, identifierText, OperatorLink, sinceDay, Standing, useStandingText } from "./operators";
 import { useRefusalText } from "./withholdings";
 
 type Query = NonNullable<operations["list_register"]["parameters"]["query"]>;
@@ -67,8 +67,8 @@ export function AuthorizationList({ filters, empty, sort = "name", action }: Pro
           {
             title: t("since"),
             sort: "since",
-            text: (it) => isoDay(it.since_ms),
-            cell: (it) => <Day at={it.since_ms} />,
+            text: sinceDay,
+            cell: (it) => sinceDay(it) && <Day at={it.since_ms} />,
           },
           !isOwn && {
             title: t("eligible"),

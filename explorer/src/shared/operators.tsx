@@ -27,6 +27,14 @@ export function useHome(): { country: string; scheme: string } {
 
 export type Authorization = Schemas["AuthorizationRow"];
 
+/**
+ * Returns the day on which a status began. An authorization that is not yet valid shows none, because a reader would
+ * take the day of its recording for its first day.
+ */
+export function sinceDay({ standing, since_ms }: { standing: string; since_ms: number }): string {
+  return standing === "not-yet-valid" ? "" : isoDay(since_ms);
+}
+
 export function toneOf(standing: string): Tone {
   if (standing === "valid" || standing === "suspended") return standing;
   return standing === "not-yet-valid" ? "neutral" : "ended";

@@ -182,7 +182,9 @@ export class Authorization {
       return stood(given.status, given.effectiveMs);
     if (end !== null && effectiveMs >= end) return stood("expired", expiredSince(counting));
     if (given.status === "suspended") return stood("suspended", given.effectiveMs);
-    if (effectiveMs < start) return stood("not-yet-valid", (counting[0] ?? grant).recordedMs);
+    const { recordedMs } = counting[0] ?? grant;
+    if (effectiveMs < start)
+      return stood("not-yet-valid", recordedMs < effectiveMs ? recordedMs : effectiveMs);
     return stood("valid", given === grant || given.effectiveMs < start ? start : given.effectiveMs);
   }
 }

@@ -235,11 +235,27 @@ export function evaluate(
       issuer: pair[1],
       number: of?.number ?? null,
       reason: best.reason,
-      sinceMs: best.sinceMs,
+      sinceMs: sinceFor(asked, best, stood),
       types: unique(due.map((it) => it.type)),
       roles: unique(due.map((it) => it.role)),
     }
   );
+}
+
+/**
+ * Returns the time since which a result applies to the question. If the arrangement lacks a type or role that came
+ * from the authorization, the refusal is no older than the terms: earlier terms may have been eligible.
+ */
+function sinceFor(
+  asked: Asked,
+  { reason, sinceMs }: Pick<Eligibility, "reason" | "sinceMs">,
+  stood: Standing | null,
+): bigint | null {
+  const dependsOnTerms =
+    (reason === "type-not-recognized" && asked.type === undefined) ||
+    (reason === "role-not-recognized" && asked.role === undefined);
+  if (!dependsOnTerms || stood === null) return sinceMs;
+  return stood.termsMs <= asked.effectiveMs ? latest(sinceMs ?? 0n, stood.termsMs) : null;
 }
 
 /** Applies the party's decision to a benefit that is otherwise due. */

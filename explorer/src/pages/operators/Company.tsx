@@ -5,7 +5,7 @@ import { api, ok, type Schemas } from "../../api/client";
 import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
 import { EraseCopy, EraseReplaced } from "../../records/Erase";
-import { Eligible, OperatorLink, Standing } from "../../shared/operators";
+import { Eligible, OperatorLink, sinceDay, Standing } from "../../shared/operators";
 import { useFormat, useText } from "../../text";
 import { ErrorNote, Loaded } from "../../ui/feedback";
 import { Facts, Section } from "../../ui/layout";
@@ -93,7 +93,7 @@ export function OtherAuthorizations({ query }: { query: UseQueryResult<{ rows: O
                 ),
               },
               { title: t("status"), cell: (it) => <Standing standing={it.standing} /> },
-              { title: t("since"), cell: (it) => <Day at={it.since_ms} /> },
+              { title: t("since"), cell: (it) => sinceDay(it) && <Day at={it.since_ms} /> },
               { title: t("issuer"), cell: (it) => <Issuer id={it.member} /> },
               { title: t("eligible"), cell: (it) => <Eligible of={it} /> },
             ]}

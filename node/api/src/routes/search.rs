@@ -22,7 +22,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::{
     aeo::{
         IdentifierAnswer,
-        expiry::date_expiries,
+        expiry::date_statuses,
         list::next_change,
         names::{Names, key, may_read},
     },
@@ -337,7 +337,7 @@ impl Search<'_> {
         let query = NumberQuery { member, number, as_of: None };
         let answer = optional(ask(&*self.state.node, "number", &query, Local).await)?;
         let mut found: Option<StandingAuthorization> = answer.and_then(|(found, _)| found);
-        date_expiries(&*self.state.node, found.iter_mut().collect()).await?;
+        date_statuses(&*self.state.node, found.iter_mut().collect(), query.as_of).await?;
         Ok(found)
     }
 

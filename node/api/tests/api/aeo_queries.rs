@@ -117,6 +117,22 @@ async fn nobody_is_an_answer_and_a_typing_error_is_a_problem() {
 }
 
 #[tokio::test]
+async fn no_status_begins_after_the_time_that_was_asked_about() {
+    let api = api();
+    // An older module dates this status from its recording.
+    let coming = StandingAuthorization {
+        standing: precinto_protocol::aeo::Standing::NotYetValid,
+        since_ms: TIME_MS,
+        ..authorization("UY-1", "2026-11-22")
+    };
+    let operator = FoundOperator { operator: tag(), via: vec![], authorizations: vec![coming] };
+    let asked = AsOf { effective_ms: 5, recorded_ms: u64::MAX };
+    api.node.answer("find", &found(asked, vec![operator]));
+    let answer = api.get(&format!("{OPERATOR}?effective=5")).await.json();
+    assert_eq!(answer["operators"][0]["authorizations"][0]["since_ms"], 5);
+}
+
+#[tokio::test]
 async fn a_question_about_the_past_carries_both_times() {
     let api = api();
     let asked = AsOf { effective_ms: 5, recorded_ms: u64::MAX };

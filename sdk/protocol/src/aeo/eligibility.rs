@@ -3,8 +3,8 @@
 use alloc::{collections::BTreeSet, vec::Vec};
 
 use super::{
-    AeoType, AsOf, BenefitAnswer, BenefitQuery, Mra, StandingAuthorization, SupplyChainRole,
-    benefit::benefit_with,
+    AeoType, AsOf, BenefitAnswer, BenefitQuery, BenefitReason, Mra, StandingAuthorization,
+    SupplyChainRole, benefit::benefit_with,
 };
 use crate::{governance::FormerMember, hash::Hash, identity::MemberId, proof::Removals};
 
@@ -98,6 +98,20 @@ impl Question {
         let due = answers.iter().filter(|(answer, _)| answer.is_due());
         let (types, roles) = due.map(|(_, query)| (query.aeo_type, query.role)).unzip();
         let (answer, query) = answers.into_iter().max_by_key(|(answer, _)| answer.rank())?;
+        let since_ms = self.since_ms(&answer, authorization.as_ref());
+        let answer = BenefitAnswer { since_ms, ..answer };
         Some(Eligibility { query, answer, authorization, types, roles })
+    }
+
+    /// Returns the time since which a result applies to this question. If the arrangement lacks a type or role that came
+    /// from the authorization, the refusal is no older than the terms: earlier terms may have been eligible.
+    fn since_ms(&self, answer: &BenefitAnswer, of: Option<&StandingAuthorization>) -> Option<u64> {
+        let depends_on_terms = match answer.reason {
+            BenefitReason::TypeNotRecognized => self.aeo_type.is_none(),
+            BenefitReason::RoleNotRecognized => self.role.is_none(),
+            _ => false,
+        };
+        let Some(of) = of.filter(|_| depends_on_terms) else { return answer.since_ms };
+        answer.since_ms.max(Some(of.terms_ms)).filter(|it| *it <= self.as_of.effective_ms)
     }
 }

@@ -200,7 +200,10 @@ impl Authorization {
             (AeoStatus::Annulled, _) => (Standing::Annulled, effective_ms),
             (_, Some(ends_ms)) if at_ms >= ends_ms => (Standing::Expired, ends_ms),
             (AeoStatus::Suspended, _) => (Standing::Suspended, effective_ms),
-            (AeoStatus::Valid, _) if at_ms < starts_ms => (Standing::NotYetValid, self.recorded_ms),
+            // This status has no start of its own. It counts from its recording, but never from after the time asked about.
+            (AeoStatus::Valid, _) if at_ms < starts_ms => {
+                (Standing::NotYetValid, self.recorded_ms.min(at_ms))
+            }
             (AeoStatus::Valid, _) => (Standing::Valid, effective_ms.max(starts_ms)),
         };
         StandingAuthorization { authorization: self, standing, since_ms, terms_ms }

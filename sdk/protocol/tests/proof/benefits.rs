@@ -63,6 +63,13 @@ const CASES: &[(&str, &[(&str, &str)])] = &[
     ("h/another i/another m/open", &[("", "withdrawn")]),
     ("h/annulled i/annulled m/open", &[("", "annulled")]),
     ("h/brief i/brief m/open", &[("", "expired"), ("effective=9", "not-yet-valid"), ("effective=10", "due")]),
+    // These terms take effect on day 10, later than the arrangements.
+    ("h/broker i/broker m/open", &[
+        ("", "role-not-recognized"),
+        ("effective=9", "role-not-recognized"),
+        ("role=broker", "role-not-recognized"),
+    ]),
+    ("h/broker i/broker m/south", &[("", "type-not-recognized"), ("type=AEOC", "type-not-recognized")]),
     ("h/alias i/alias h/valid h/silent m/south", &[
         ("", "no-consent"),
         ("known=17", "unknown-operator"),
@@ -143,6 +150,10 @@ pub(crate) fn world() -> World {
         it.terms.valid_until = Some(Date::of_ms(day(20)));
         (it.terms.types, it.terms.roles) = (vec![C, S], vec![Importer, Exporter, Broker]);
     });
+    world.certify_with("broker", |it| {
+        (it.valid_from, it.effective_ms, it.terms_ms) = (Date::of_ms(day(10)), day(10), day(10));
+        (it.terms.types, it.terms.roles) = (vec![C], vec![Broker]);
+    });
     for mra in arrangements() {
         let value = RecordValue::Plain(cbor::encode(&mra).into());
         world.state.insert(key(&format!("m/{}", mra.id)), value);
@@ -188,6 +199,24 @@ pub(crate) fn row(it: &Eligibility) -> String {
     let roles = it.roles.iter().map(|it| it.name()).collect::<Vec<_>>().join("+");
     let (party, issuer, reason) = (&it.query.member, &it.query.partner, it.answer.reason_name());
     format!("{party},{issuer},{number},{reason},{since},{types},{roles}")
+}
+
+#[test]
+fn a_refusal_of_the_authorizations_own_type_or_role_is_no_older_than_its_terms() {
+    let world = world();
+    let arrangements = arrangements();
+    let since = |mra: &str, asked: &str| {
+        let listings = ["h/broker", "i/broker", mra];
+        let claims = listings.map(|it| Claim::Listing(world.listing(key(it))));
+        let proven = ProvenOperators::read(&world.bundle(&[1, 2, 3], claims.into()), AEO);
+        let question = question("broker", &format!("party=br-rfb {asked}"));
+        let mra = arrangements.iter().find(|it| it.id == mra[2..]);
+        proven.decide(mra, &question).results[0].answer.since_ms
+    };
+    assert_eq!([since("m/open", ""), since("m/south", "")], [Some(day(10)); 2]);
+    assert_eq!(since("m/open", "effective=9"), None);
+    // An arrangement has refused a type or role that the question names from its start.
+    assert_eq!([since("m/open", "role=broker"), since("m/south", "type=AEOC")], [Some(day(2)); 2]);
 }
 
 #[test]

@@ -77,8 +77,7 @@ pub(crate) struct ArrangementEligibility {
     /// Reason code, as in `/v1/aeo/benefit`, of the pair that comes closest to eligibility.
     #[schema(example = "suspended")]
     reason: String,
-    /// Time since which `reason` has applied, if known, Unix time in milliseconds. For a type or role that the arrangement
-    /// does not recognize, it is the arrangement's start, even if the operator had other terms and was eligible later.
+    /// Time since which `reason` has applied, if known, Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     since_ms: Option<u64>,
     /// The eligible AEO types.

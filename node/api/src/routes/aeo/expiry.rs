@@ -8,12 +8,14 @@ use super::versions::History;
 use crate::{error::ApiError, ports::port::NodePort};
 
 /// Corrects `since_ms` in the results of the contract's queries. Every module dates an expiry from the end of the last day,
-/// also if that day took effect later.
-pub(in crate::routes) async fn date_expiries(
+/// also if that day took effect later. Modules before 0.6 can date `not-yet-valid` from after the time that was `asked`.
+pub(in crate::routes) async fn date_statuses(
     node: &dyn NodePort,
     found: Vec<&mut StandingAuthorization>,
+    asked: Option<AsOf>,
 ) -> Result<(), ApiError> {
     for it in found {
+        it.since_ms = it.since_ms.min(asked.map_or(u64::MAX, |it| it.effective_ms));
         if it.standing != Standing::Expired || it.terms_ms < it.since_ms {
             continue;
         }

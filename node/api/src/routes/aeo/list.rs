@@ -24,7 +24,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     answers::{AsKnown, StandingAnswer},
-    expiry::date_expiries,
+    expiry::date_statuses,
     names::{Names, key},
     versions::History,
 };
@@ -263,7 +263,7 @@ impl Place {
             limit: u32::try_from(wanted).unwrap_or(u32::MAX),
         };
         let (mut page, at): (ListPage, _) = ask(node, "list", &query, consistency).await?;
-        date_expiries(node, page.items.iter_mut().collect()).await?;
+        date_statuses(node, page.items.iter_mut().collect(), query.as_of).await?;
         if self.height == 0 {
             self.height = at.height;
             let recorded_ms = page.as_of.recorded_ms.min(at.time_ms);

@@ -21,7 +21,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     answers::{AsKnown, StandingAnswer},
-    expiry::date_expiries,
+    expiry::date_statuses,
     fields::{self, Operator},
     names::{Names, key},
     proving::named,
@@ -236,7 +236,7 @@ async fn by_tag(
 ) -> Result<(FindAnswer, AsOf), ApiError> {
     let (mut found, at): (FindAnswer, _) = ask(node, "find", query, consistency).await?;
     let all = found.operators.iter_mut().flat_map(|it| &mut it.authorizations);
-    date_expiries(node, all.collect()).await?;
+    date_statuses(node, all.collect(), query.as_of).await?;
     Ok((found, at))
 }
 
@@ -333,7 +333,7 @@ pub(super) async fn by_number(
     let (found, at): (Option<StandingAuthorization>, _) =
         ask(node, "number", &query, consistency).await?;
     let mut found = found.ok_or_else(|| unknown_authorization(&query.member, &query.number, at))?;
-    date_expiries(node, vec![&mut found]).await?;
+    date_statuses(node, vec![&mut found], query.as_of).await?;
     Ok((found, at))
 }
 

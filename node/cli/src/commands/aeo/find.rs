@@ -7,7 +7,6 @@ use precinto_client::{
     Client, ClientError, Consistency,
     types::{Asked, DetailedNumber, DetailedSearch, EligibilityAnswer, OperatorHit, SearchAnswer},
 };
-use precinto_protocol::aeo::BenefitReason;
 use serde_json::json;
 
 use super::{
@@ -245,14 +244,6 @@ async fn of_one_operator(
     Err(Failure::usage("ambiguous-operator", message, hint).into())
 }
 
-/// Says since when an operator has had its eligibility. The time of a type or role that is not recognized describes the
-/// arrangement: the operator may have had other terms since.
-fn since_words(reason: &str, since_ms: Option<u64>) -> String {
-    let of_arrangement = [BenefitReason::TypeNotRecognized, BenefitReason::RoleNotRecognized];
-    let since_ms = since_ms.filter(|_| of_arrangement.iter().all(|it| it.name() != reason));
-    since_ms.map(|ms| format!(" since {} UTC", output::time(ms))).unwrap_or_default()
-}
-
 fn print_eligibility(own: &str, found: &DetailedNumber, answer: &EligibilityAnswer) {
     let (standing, details) = (&found.authorization.public, &found.authorization.details);
     let (member, number) = (&standing.authorization.member, &standing.authorization.number);
@@ -265,23 +256,13 @@ fn print_eligibility(own: &str, found: &DetailedNumber, answer: &EligibilityAnsw
     }
     for it in &answer.arrangements {
         let mra = &it.mra;
-        let since = since_words(&it.reason, it.since_ms);
+        let since =
+            it.since_ms.map(|ms| format!(" since {} UTC", output::time(ms))).unwrap_or_default();
         if it.due {
             let (types, roles) = (it.types.join("+"), it.roles.join("+"));
             output::line(format_args!("  Eligible under {mra}{since}: {types} as {roles}"));
         } else {
             output::line(format_args!("  Not eligible under {mra}{since} [{}]", it.reason));
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_start_of_an_arrangement_is_not_given_as_the_start_of_a_refusal() {
-        let words = ["role-not-recognized", "no-consent"].map(|it| since_words(it, Some(0)));
-        assert_eq!(words, ["", " since 1970-01-01 00:00:00 UTC"]);
     }
 }

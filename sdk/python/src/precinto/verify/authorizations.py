@@ -86,7 +86,7 @@ def _standing(
     if recorded is AeoStatus.SUSPENDED:
         return Standing.SUSPENDED, status.effective
     if day < terms.valid_from:
-        return Standing.NOT_YET_VALID, last.recorded
+        return Standing.NOT_YET_VALID, min(last.recorded, effective)
     start = _start(terms.valid_from)
     return Standing.VALID, start if status.action is Action.CERTIFY else max(start, status.effective)
 

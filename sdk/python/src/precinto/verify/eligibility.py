@@ -249,6 +249,10 @@ class Inputs:
         )
         answers = {it: refusal or _judge(mra, start, stood, *it) for it in kinds}
         reason, since = max(answers.values(), key=lambda it: _rank(it[0]))
+        named = {"type-not-recognized": asked.type, "role-not-recognized": asked.role}
+        if stood and reason in named and not named[reason]:
+            # The type or role came from the authorization, whose earlier terms may have been eligible.
+            since = max(start, stood.terms_since) if stood.terms_since <= self.effective else None
         due = [kind for kind, answer in answers.items() if answer[0] == "due"]
         if due and stood and (decision := self.deciding(stood, party, governing)):
             if decision.action == "withhold":
