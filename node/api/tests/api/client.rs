@@ -233,9 +233,10 @@ async fn every_question_about_operators_is_understood() {
     let found: Vec<_> = found.authorizations().collect();
     assert_eq!(found[0].authorization.terms.roles, ["importer"]);
     api.node.answer("number", &Some(standing.clone()));
-    let asked = Asked { known: Some("7".into()), ..Asked::default() };
+    let earlier_ms = TIME_MS - 7;
+    let asked = Asked { known: Some(earlier_ms.to_string()), ..Asked::default() };
     let known = client.aeo_number("uy-dna", "UY-1", asked).await.unwrap();
-    assert_eq!((known.as_of.known_ms, &known.authorization), (7, found[0]));
+    assert_eq!((known.as_of.known_ms, &known.authorization), (earlier_ms, found[0]));
     api.node.answer("history", &Vec::<u8>::new());
     let history = client.aeo_history("uy-dna", "UY-1", 0, None).await.unwrap_err();
     assert_eq!(history.code(), Some("unknown-authorization"));
