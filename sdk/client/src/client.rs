@@ -445,7 +445,8 @@ pub(crate) async fn decode<T: DeserializeOwned>(response: Response) -> Result<T,
     let (status, url) = (response.status().as_u16(), response.url().clone());
     let body = response.bytes().await?;
     json::observe(&body);
-    serde_json::from_slice(&body).map_err(|error| {
+    // The status 204 has no content, which a caller reads as `()`.
+    serde_json::from_slice(if status == 204 { b"null" } else { &body }).map_err(|error| {
         let reason = format!("the response{} cannot be read: {error}", proxy::through(Some(&url)));
         ClientError::Unexpected { status, reason }
     })
