@@ -1,7 +1,7 @@
 //! Decimal numbers as records write them.
 
 /// Digits behind the point at most.
-const PLACES: usize = 9;
+pub(crate) const PLACES: usize = 9;
 
 /// A decimal number in billionths: exact, so that all nodes come to the same result. `None` if the
 /// text is none, or has more than 18 digits before the point or [`PLACES`] behind it.

@@ -5,11 +5,13 @@ use std::collections::BTreeSet;
 use precinto_protocol::{
     aeo::Scheme,
     hash::Hash,
+    identity::MemberId,
     records::{
         Annotation, Category, ConsignmentScheme, ControlFacts, DocumentFacts, Finding, Licence,
-        MAX_TAGS, Modality, ReferenceFacts, TableFacts,
+        MAX_TAGS, Modality, RecordId, ReferenceFacts, TableFacts,
     },
 };
+use serde_json::Value;
 
 use crate::{Record, RecordType, place::Place, tables::CATEGORIES};
 
@@ -81,10 +83,11 @@ impl Record {
         found.into_iter().collect()
     }
 
-    /// SHA-256 of the files with its images or spectra, or of the one that it describes, each once.
+    /// SHA-256 of the files with its images, spectra or photos, or of the one that it describes, each once.
     pub fn files(&self) -> Vec<Hash> {
         let record = self.root();
         let files = record.entries("images").chain(record.entries("spectra"));
+        let files = files.chain(record.entries("photos"));
         let files = files.chain(record.field("file")).chain(record.field("manifest"));
         let digest = |file: Place<'_>| file.text("sha256")?.parse().ok();
         files.filter_map(digest).collect::<BTreeSet<Hash>>().into_iter().collect()
@@ -118,6 +121,12 @@ impl Record {
     fn root_of(&self, record_type: RecordType) -> Option<Place<'_>> {
         (self.schema().record_type == record_type).then(|| self.root())
     }
+}
+
+/// Returns the owner and the id of the result that prompted a control.
+pub fn prompted_by(document: &Value) -> Option<(MemberId, RecordId)> {
+    let link = &document["prompted_by"];
+    Some((link["member"].as_str()?.into(), link["id"].as_str()?.parse().ok()?))
 }
 
 /// HS chapter of all lines, or 0.

@@ -40,6 +40,7 @@ mod problem;
 mod reading;
 mod rules;
 mod schema;
+mod seized;
 mod shown;
 mod tables;
 mod terms;
@@ -48,6 +49,7 @@ mod violation;
 
 pub use checker::{Checker, Record, read_declaration};
 pub use completion::{complete, with_normal_number};
+pub use facts::prompted_by;
 pub use history::{Change, Delay, changes};
 pub use lists::{Code, CodeList};
 pub use nearest::nearest;
@@ -56,8 +58,12 @@ pub use precinto_protocol::commitment::RecordType;
 pub use problem::{Fault, Problem};
 pub use reading::first_invisible;
 pub use schema::Schema;
+pub use seized::{Amount, Seized};
 pub use tables::{ALWAYS, Tables};
-pub use terms::{MAX_TERMS, Terms, equivalent as equivalent_identifier, plain as without_accent};
+pub use terms::{
+    Coded as CodedField, MAX_TERMS, Terms, equivalent as equivalent_identifier,
+    plain as without_accent,
+};
 pub use time::parse as parse_time;
 
 /// The schema of the documents that [`read_declaration`] accepts.

@@ -51,6 +51,7 @@ impl Schema {
         schema!(Aeo, "aeo", 1, "exporter"),
         schema!(Aeo, "aeo", 2, "exporter"),
         schema!(ControlResult, "control-result", 1, "cocaine-in-reefer"),
+        schema!(ControlResult, "control-result", 2, "cocaine-in-reefer"),
         schema!(ReferenceData, "reference-data", 1, "drugs-in-bananas"),
         schema!(ReferenceData, "reference-data", 2, "drugs-in-bananas"),
         schema!(ReferenceTable, "reference-table", 1, "hs-2022"),
@@ -69,6 +70,12 @@ impl Schema {
     pub fn newest(record_type: RecordType) -> &'static Schema {
         let newest = Schema::ALL.iter().rfind(|schema| schema.record_type == record_type);
         newest.expect("callers ask for types that have one")
+    }
+
+    /// Whether a control result under the schema with this hash can have photos. Only the first version has none.
+    pub fn has_photos(hash: Hash) -> bool {
+        let first = Schema::ALL.iter().find(|it| it.record_type == RecordType::ControlResult);
+        first.is_some_and(|it| it.hash() != hash)
     }
 
     /// Its name in manifests of contracts: `control-result/1`.

@@ -7,7 +7,7 @@
 //! 2. Add a vault format with a reindex pass for the stored records (`node/exchange/src/vault/{format,reindex}.rs`).
 //! 3. Return that format from [`Terms::index_format`], so that a node refuses such queries until the pass is complete.
 //!    Name the term in that refusal (`node/server/src/node/services/records/finding.rs`).
-//! 4. Add the parameter in `node/api/src/routes/records/finding.rs`, and regenerate the OpenAPI document.
+//! 4. Add the parameter in `node/api/src/routes/records/filter.rs`, and regenerate the OpenAPI document.
 //! 5. Add the option to `Filter` in `node/cli/src/commands/record/find.rs`. The Rust client's `RecordFilter` is frozen
 //!    and cannot gain a field, so the CLI sends the search with `Client::call`.
 //! 6. In Python, extend `RecordQuestion` (`records/types.py`), and `FILTERS` and the parser (`records/options.py`).
@@ -23,8 +23,9 @@ use serde_json::Value;
 use crate::{Record, RecordType, facts::finding, place::Place, tables::CATEGORIES};
 
 /// Fields whose text is looked into word by word.
-const TEXTS: [&str; 13] = [
+const TEXTS: [&str; 14] = [
     "arrangement",
+    "caption",
     "concealment",
     "description",
     "goods",
@@ -52,12 +53,41 @@ pub const MAX_TERMS: usize = 256;
 /// The term of a record that has more words and commodity codes than the index holds.
 const OVERFLOW: &str = "overflow";
 
+/// Lookups to which the alternatives of a query may multiply. Further alternatives are checked on each record.
+const MAX_LOOKUPS: usize = 64;
+
+/// A field of a control result that a search matches by its code.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Coded {
+    /// A country between those of dispatch and destination.
+    Via,
+    /// A declared country of origin.
+    Origin,
+    /// The place of the control.
+    Place,
+    /// The mode of transport.
+    TransportMode,
+    /// A drug that was found.
+    Drug,
+    /// A method of concealment.
+    Concealment,
+    /// The id of the partner's result that prompted the control.
+    PromptedBy,
+}
+
+impl Coded {
+    /// The kinds of these terms, in the order of the variants.
+    const KINDS: [&str; 7] = ["via", "origin", "place", "mode", "drug", "concealment", "prompt"];
+}
+
 /// Terms of a record or of a question, each once.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Terms {
     indexed: BTreeSet<String>,
     operators: BTreeSet<String>,
     unindexed: BTreeSet<String>,
+    /// Only in a query: lists of queries. A record must match one of each list.
+    alternatives: Vec<Vec<Terms>>,
 }
 
 impl Terms {
@@ -103,6 +133,43 @@ impl Terms {
         self.add("category", category.name());
     }
 
+    /// A code of a control result.
+    pub fn coded(&mut self, field: Coded, code: &str) {
+        self.add(Coded::KINDS[field as usize], code);
+    }
+
+    /// The country of dispatch, the country of destination, or both. A pair is one term, so that a search for a rare route
+    /// between two busy countries reads only its matches.
+    pub fn route(&mut self, departure: Option<&str>, destination: Option<&str>) {
+        if departure.or(destination).is_some() {
+            let ends = [departure, destination].map(Option::unwrap_or_default);
+            self.add("route", &ends.join(">"));
+        }
+    }
+
+    /// Returns the queries for a country in each part of a route.
+    pub fn of_route_through(country: &str) -> Vec<Terms> {
+        let mut parts = vec![Terms::default(); 3];
+        parts[0].route(Some(country), None);
+        parts[1].coded(Coded::Via, country);
+        parts[2].route(None, Some(country));
+        parts
+    }
+
+    /// Limits a query to the records that match any of some other queries.
+    pub fn any_of(&mut self, queries: Vec<Terms>) {
+        self.alternatives.push(queries);
+    }
+
+    /// Whether a query names a reference, and nothing else of a document.
+    pub fn is_by_reference(&self) -> bool {
+        let mut kinds = self.indexed.iter().map(|it| kind(it)).filter(|it| *it != "member");
+        let has_others = !self.operators.is_empty()
+            || !self.unindexed.is_empty()
+            || !self.alternatives.is_empty();
+        (kinds.next(), kinds.next(), has_others) == (Some("reference"), None, false)
+    }
+
     /// The words of a text, without regard to case and to the accents of Spanish and Portuguese.
     pub fn words(&mut self, text: &str) {
         for word in text.split(|c: char| !c.is_alphanumeric()) {
@@ -136,19 +203,30 @@ impl Terms {
             let others = self.indexed.iter().filter(|it| !is_of_goods(it)).cloned();
             lookups.push([OVERFLOW.to_owned()].into_iter().chain(others).collect());
         }
-        if self.operators.is_empty() {
-            return lookups;
+        if !self.operators.is_empty() {
+            let operators = self.operators.iter().map(|it| vec![it.clone()]);
+            lookups = combined(&Vec::from_iter(operators), &lookups);
         }
-        let pairs = self.operators.iter().flat_map(|it| lookups.iter().map(move |rest| (it, rest)));
-        pairs
-            .map(|(operator, rest)| [operator].into_iter().chain(rest).cloned().collect())
-            .collect()
+        for queries in &self.alternatives {
+            let any: Vec<_> = queries.iter().flat_map(Terms::lookups).collect();
+            if any.len() * lookups.len() <= MAX_LOOKUPS {
+                lookups = combined(&lookups, &any);
+            }
+        }
+        // The vault walks through the records of the first term.
+        for terms in &mut lookups {
+            terms.sort_by_key(|it| matches!(kind(it), "member" | "mode" | "place"));
+        }
+        lookups
     }
 
     /// Returns the first format of the vault whose index has all terms on which this query depends.
     pub fn index_format(&self) -> u32 {
+        let is_of_route = |it: &String| kind(it) == "route" || Coded::KINDS.contains(&kind(it));
         // Format 2 has a branch only under its own number.
-        if self.operators.iter().any(|it| it.starts_with(Scheme::BrCnpj.name())) {
+        if self.indexed.iter().any(is_of_route) || !self.alternatives.is_empty() {
+            4
+        } else if self.operators.iter().any(|it| it.starts_with(Scheme::BrCnpj.name())) {
             3
         } else if !self.operators.is_empty() || self.indexed.iter().any(|it| is_of_goods(it)) {
             2
@@ -162,6 +240,7 @@ impl Terms {
         self.indexed.is_subset(&record.indexed)
             && self.unindexed.is_subset(&record.unindexed)
             && (self.operators.is_empty() || !self.operators.is_disjoint(&record.operators))
+            && self.alternatives.iter().all(|any| any.iter().any(|it| it.matches(record)))
     }
 
     /// Whether a record's stored terms suffice to show that this query matches.
@@ -169,6 +248,7 @@ impl Terms {
         self.indexed.iter().all(|it| stored.contains(it))
             && self.unindexed.is_empty()
             && (self.operators.is_empty() || self.operators.iter().any(|it| stored.contains(it)))
+            && self.alternatives.iter().all(|any| any.iter().any(|it| it.matches_stored(stored)))
     }
 
     fn add(&mut self, kind: &str, value: &str) {
@@ -176,8 +256,20 @@ impl Terms {
     }
 }
 
+fn kind(term: &str) -> &str {
+    term.split_once(':').map_or(term, |it| it.0)
+}
+
 fn is_of_goods(term: &str) -> bool {
-    term.starts_with("hs:") || term.starts_with("word:")
+    matches!(kind(term), "hs" | "origin" | "word")
+}
+
+/// Returns each of the `first` lookups joined with each of the `second`.
+fn combined(first: &[Vec<String>], second: &[Vec<String>]) -> Vec<Vec<String>> {
+    first
+        .iter()
+        .flat_map(|one| second.iter().map(move |other| [&one[..], other].concat()))
+        .collect()
 }
 
 /// Returns the national tax number in a TIN, or the TIN of a national tax number.
@@ -254,8 +346,31 @@ impl Record {
         if let Some(finding) = record.text("result").and_then(finding) {
             terms.finding(finding);
         }
+        if self.schema().record_type == RecordType::ControlResult {
+            add_codes(&record, &mut terms);
+        }
         walk(record, &mut terms);
         terms
+    }
+}
+
+/// Adds the route and the other codes by which officers look for a control result.
+fn add_codes(result: &Place<'_>, terms: &mut Terms) {
+    let route = &result.value["route"];
+    let [departure, destination] = ["departure", "destination"].map(|it| route[it].as_str());
+    terms.route(departure, None);
+    terms.route(None, destination);
+    terms.route(departure, destination);
+    let mut add =
+        |field, code: &Value| code.as_str().into_iter().for_each(|it| terms.coded(field, it));
+    route["via"].as_array().into_iter().flatten().for_each(|it| add(Coded::Via, it));
+    add(Coded::Place, &result.value["place"]);
+    add(Coded::TransportMode, &result.value["transport_mode"]);
+    add(Coded::PromptedBy, &result.value["prompted_by"]["id"]);
+    result.entries("lines").for_each(|it| add(Coded::Origin, &it.value["origin"]));
+    for irregularity in result.entries("irregularities") {
+        add(Coded::Drug, &irregularity.value["drug"]["type"]);
+        add(Coded::Concealment, &irregularity.value["concealment"]);
     }
 }
 
@@ -294,6 +409,39 @@ mod tests {
         let mut terms = Terms::default();
         terms.operator(scheme, identifier);
         terms
+    }
+
+    #[test]
+    fn a_route_matches_in_its_direction_and_a_country_in_any_part() {
+        let text = r#"{"route": {"departure": "PY", "via": ["AR"], "destination": "BR"}}"#;
+        let schema = crate::Schema::newest(RecordType::ControlResult).hash();
+        let record = Record::stored(schema, text).unwrap().terms();
+        let stored = record.clone().into_sorted();
+        let finds = |query: &Terms| {
+            let is_looked_up =
+                query.lookups().iter().any(|all| all.iter().all(|it| stored.contains(it)));
+            assert_eq!([query.matches(&record), query.matches_stored(&stored)], [is_looked_up; 2]);
+            assert_eq!(query.index_format(), 4);
+            is_looked_up
+        };
+        for (departure, destination, expected) in [
+            (Some("PY"), None, true),
+            (None, Some("BR"), true),
+            (Some("PY"), Some("BR"), true),
+            (Some("BR"), Some("PY"), false),
+            (Some("AR"), None, false),
+        ] {
+            let mut query = Terms::default();
+            query.route(departure, destination);
+            assert_eq!(finds(&query), expected, "{departure:?} {destination:?}");
+        }
+        for (countries, expected) in
+            [(&["AR"][..], true), (&["BR", "PY"], true), (&["PY", "CL"], false)]
+        {
+            let mut query = Terms::default();
+            countries.iter().for_each(|it| query.any_of(Terms::of_route_through(it)));
+            assert_eq!(finds(&query), expected, "{countries:?}");
+        }
     }
 
     #[test]

@@ -30,7 +30,9 @@ static LISTS: LazyLock<BTreeMap<&str, Labels>> = LazyLock::new(|| {
             let parts =
                 ALTERNATIVES.iter().fold((*name).to_owned(), |text, sign| text.replace(sign, "\t"));
             let parts = parts.split('\t').filter(|_| !matches!(list, "countries" | "field"));
-            for name in parts.chain([*name]).map(fold).filter(|it| !it.is_empty()) {
+            let is_place = list == "concealment-methods" && code != "none";
+            let places = parts.clone().filter(|_| is_place).map(without_preposition);
+            for name in parts.chain(places).chain([*name]).map(fold).filter(|it| !it.is_empty()) {
                 let codes = labels.by_name.entry(name).or_default();
                 codes.extend((!codes.contains(&code)).then_some(code));
             }
@@ -38,6 +40,16 @@ static LISTS: LazyLock<BTreeMap<&str, Labels>> = LazyLock::new(|| {
     }
     lists
 });
+
+/// Returns `cooling unit` for `In the cooling unit`.
+fn without_preposition(mut name: &str) -> &str {
+    while let Some((word, rest)) = name.split_once(' ')
+        && (word.chars().count() <= 3 || word.eq_ignore_ascii_case("dans"))
+    {
+        name = rest;
+    }
+    name
+}
 
 impl Labels {
     /// Returns the list of a name, such as `countries`, `units` or `field`.
@@ -78,4 +90,9 @@ pub fn country(text: &str) -> Option<&'static str> {
             .iter()
             .find_map(|name| if let [only] = countries.all(name) { Some(*only) } else { None })
     })
+}
+
+/// Returns the codes of a list, such as `drug-types`, that a text names in English, Spanish, Portuguese or French.
+pub fn codes_named(list: &str, text: &str) -> &'static [&'static str] {
+    Labels::named(list).map_or(&[], |it| it.all(text))
 }

@@ -82,7 +82,7 @@ impl Shape {
             ("country" | "currency" | "place" | "unit", _) => {
                 Kind::Capitals(base["x-codes"].as_str().unwrap_or_default().into())
             }
-            ("pseudonym" | "sha256", _) => Kind::Hex,
+            ("pseudonym" | "record_id" | "sha256", _) => Kind::Hex,
             ("authorization_number", _) => Kind::Number,
             _ => choices(place, base).map_or(Kind::Text(Class::Text), Kind::Choice),
         })

@@ -98,7 +98,9 @@ pub fn granted<'a>(
                 closest = closest.max(Obstacle::Ended);
             }
             Ok(share) => {
-                let fewer = |best: Grant<'_>| share.withheld.len() < best.share.withheld.len();
+                let count =
+                    |it: &Share| it.withheld.iter().filter(|it| *it != Share::WITH_PHOTOS).count();
+                let fewer = |best: Grant<'_>| count(share) < count(best.share);
                 if best.is_none_or(fewer) {
                     best = Some(Grant { agreement, share });
                 }

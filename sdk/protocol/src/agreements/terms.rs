@@ -101,6 +101,23 @@ pub struct Share {
 }
 
 impl Share {
+    /// The entry of `withheld` with which the parties choose to share the photos of control results. It matches no field,
+    /// so every contract module stores it, and a signer with an earlier release can read what it means.
+    #[doc(hidden)]
+    pub const WITH_PHOTOS: &str = "/(photos are shared)";
+
+    /// The field of a control result that is withheld without [`Share::WITH_PHOTOS`].
+    #[doc(hidden)]
+    pub const PHOTOS: &str = "/photos";
+
+    /// Removes [`Share::WITH_PHOTOS`] from the withheld fields, and returns whether the share had it.
+    #[doc(hidden)]
+    pub fn take_photos(&mut self) -> bool {
+        let before = self.withheld.len();
+        self.withheld.retain(|it| it != Share::WITH_PHOTOS);
+        self.withheld.len() < before
+    }
+
     /// Whether the field at a JSON pointer is withheld.
     pub fn withholds(&self, pointer: &str) -> bool {
         self.withheld.iter().any(|withheld| is_within(pointer, withheld))

@@ -1,0 +1,94 @@
+//! The quantities that a control result reports as seized.
+
+use std::fmt;
+
+use serde_json::Value;
+
+use crate::decimal;
+
+/// The measures that take goods from their holder.
+const SEIZING: [&str; 2] = ["seized", "destroyed"];
+
+/// An exact amount, in billionths of its unit.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
+pub struct Amount(pub u128);
+
+impl fmt::Display for Amount {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let one = decimal::whole(1);
+        let text = format!("{}.{:0width$}", self.0 / one, self.0 % one, width = decimal::PLACES);
+        f.write_str(text.trim_end_matches('0').trim_end_matches('.'))
+    }
+}
+
+/// The quantity of one irregularity.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Seized<'a> {
+    /// The type of the irregularity.
+    pub irregularity: &'a str,
+    /// The drug, if it is one.
+    pub drug: Option<&'a str>,
+    /// The method of concealment.
+    pub concealment: Option<&'a str>,
+    /// The unit. Every metric mass is in kilograms, and millilitres are in litres.
+    pub unit: &'a str,
+    /// The amount in that unit.
+    pub amount: Amount,
+}
+
+impl<'a> Seized<'a> {
+    /// Returns the seized quantities of a result. Returns `None` if the result has quantities, but does not say whether the
+    /// goods were seized: its measures are absent or withheld.
+    pub fn all(document: &'a Value) -> Option<Vec<Seized<'a>>> {
+        let irregularities = document["irregularities"].as_array().into_iter().flatten();
+        let found: Vec<_> = irregularities.filter_map(Seized::read).collect();
+        let Some(measures) = document["measures"].as_array() else {
+            return found.is_empty().then_some(found);
+        };
+        let is_seized = measures.iter().any(|it| SEIZING.iter().any(|measure| it == measure));
+        Some(if is_seized { found } else { Vec::new() })
+    }
+
+    fn read(irregularity: &'a Value) -> Option<Seized<'a>> {
+        let amount = decimal::parse(irregularity["quantity"]["amount"].as_str()?)?;
+        let (unit, amount) = match irregularity["quantity"]["unit"].as_str()? {
+            "TNE" => ("KGM", amount * 1000),
+            "GRM" => ("KGM", amount / 1000),
+            "MGM" => ("KGM", amount / 1_000_000),
+            "MLT" => ("LTR", amount / 1000),
+            unit => (unit, amount),
+        };
+        Some(Seized {
+            irregularity: irregularity["type"].as_str()?,
+            drug: irregularity["drug"]["type"].as_str(),
+            concealment: irregularity["concealment"].as_str(),
+            unit,
+            amount: Amount(amount),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn only_seized_goods_count_and_masses_are_in_kilograms() {
+        let found = |amount: &str, unit: &str| json!({ "type": "tobacco", "quantity": { "amount": amount, "unit": unit } });
+        let irregularities = [found("1.5", "TNE"), found("250", "GRM"), found("200", "NAR")];
+        let amounts = |measures: Value| {
+            let document = json!({ "irregularities": irregularities, "measures": measures });
+            let all = Seized::all(&document)?;
+            Some(Vec::from_iter(all.iter().map(|it| format!("{} {}", it.amount, it.unit))))
+        };
+        assert_eq!(
+            amounts(json!(["fined", "seized"])).unwrap(),
+            ["1500 KGM", "0.25 KGM", "200 NAR"]
+        );
+        assert_eq!(amounts(json!(["released"])), Some(Vec::new()));
+        assert_eq!(amounts(Value::Null), None);
+        assert_eq!(Seized::all(&json!({})), Some(Vec::new()));
+    }
+}
