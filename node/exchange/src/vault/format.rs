@@ -14,9 +14,9 @@ use super::{
     ring::RING,
 };
 
-/// Format that this release writes. Formats 2 and 3 have more search terms, which an earlier release would
+/// Format that this release writes. Formats 2 to 4 have more search terms, which an earlier release would
 /// omit from the records that it adds.
-pub const VERSION: u32 = 3;
+pub const VERSION: u32 = 4;
 
 const MARKER: &[u8] = b"format";
 

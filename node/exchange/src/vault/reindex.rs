@@ -12,10 +12,10 @@ use super::{Entry, KEYS, Packer, RECORDS, Sealer, TERMS, Vault, VaultError, form
 
 /// In the default table, for each format with new terms: the key at which indexing continues. Empty when indexing is
 /// complete, absent before it starts.
-const POSITIONS: [(u32, &[u8]); 2] = [(2, b"reindexed"), (3, POSITION)];
+const POSITIONS: [(u32, &[u8]); 3] = [(2, b"reindexed"), (3, b"reindexed-3"), (4, POSITION)];
 
 /// The entry of [`POSITIONS`] that this release advances.
-const POSITION: &[u8] = b"reindexed-3";
+const POSITION: &[u8] = b"reindexed-4";
 
 /// Records of one step, during which the vault serves nobody else.
 const STEP: usize = 64;

@@ -124,8 +124,10 @@ fn indexing_resumes_after_a_restart_and_erasure_wipes_the_added_tokens() {
     // The mark of a release of format 2 does not end the indexing.
     vault.db.put_opt(b"reindexed", [], Synced).unwrap();
     assert_eq!(vault.indexed_format().unwrap(), 2);
+    vault.db.put_opt(b"reindexed-3", [], Synced).unwrap();
+    assert_eq!(vault.indexed_format().unwrap(), 3);
     assert!(vault.reindex(terms).unwrap() && vault.reindex(terms).unwrap());
-    assert_eq!((visits.get(), vault.indexed_format().unwrap()), (100, 3));
+    assert_eq!((visits.get(), vault.indexed_format().unwrap()), (100, 4));
 
     let search = Search { limit: 200, ..search(&["eori:NL1"]) };
     assert_eq!(vault.places(&search).unwrap().0.len(), 100);
