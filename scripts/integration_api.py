@@ -20,7 +20,7 @@ OPERATIONS = (
     *("file_records", "withdraw_record", "show_record", "list_record_versions", "read_feed", "status"),
     *("find_operator_proof", "check_list_proof", "show_record_proof"),
 )
-CONTROL_RESULT = "records/control-result/1.json"
+CONTROL_RESULT = "records/control-result/2.json"
 # The fields that are free-form objects in the source, with the name and the file of their type.
 DOCUMENTS = {
     ("RecordsForm", "records"): ("ControlResult", CONTROL_RESULT),

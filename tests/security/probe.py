@@ -108,6 +108,8 @@ class Node:
                         values.update(role="exporter", type="AEOC", partner="br-rfb")
                     case "lookup_tags" | "link_firms":
                         body["identifiers"] = [{it: VALUES[it] for it in ("scheme", "identifier")}]
+                    case "compare_agreement":
+                        body["terms"].update(purposes=["joint-operation"], shares=[])
                     case "check_list":
                         body["entries"] = ["probe"]
                     case "check_declarations":

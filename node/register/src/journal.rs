@@ -15,7 +15,8 @@ pub fn fingerprint(content: &impl std::fmt::Debug) -> Fingerprint {
 
 /// Gives each change a rising number, and retains only the last change of each key. A removal is a change.
 pub struct Journal<K> {
-    by_key: BTreeMap<K, (u64, Option<Fingerprint>)>,
+    /// The number and the content of each key's last change, and whether that was the key's first change.
+    by_key: BTreeMap<K, (u64, Option<Fingerprint>, bool)>,
     by_number: BTreeMap<u64, K>,
 }
 
@@ -32,11 +33,16 @@ impl<K: Ord + Clone> Journal<K> {
         if before.and_then(|it| it.1) == content {
             return;
         }
-        if let Some((number, _)) = before {
+        if let Some((number, ..)) = before {
             self.by_number.remove(&number);
         }
-        self.by_key.insert(key.clone(), (number, content));
+        self.by_key.insert(key.clone(), (number, content, before.is_none()));
         self.by_number.insert(number, key);
+    }
+
+    /// Whether a key has changed only once, so that no consumer can have an earlier content.
+    pub fn is_new(&self, key: &K) -> bool {
+        self.by_key.get(key).is_some_and(|it| it.2)
     }
 
     /// Returns the number of the last change; 0 before the first.
@@ -63,5 +69,6 @@ mod tests {
         }
         assert_eq!(Vec::from_iter(journal.after(0)), [(2, &'b'), (4, &'a')]);
         assert_eq!(journal.after(journal.newest()).count(), 0);
+        assert_eq!(['a', 'b', 'c'].map(|it| journal.is_new(&it)), [false, true, false]);
     }
 }

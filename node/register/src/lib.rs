@@ -42,7 +42,8 @@ pub use confirmed::OpenName;
 pub use eligibility::{ArrangementChange, Benefits, Rows, View};
 pub use entry::Entry;
 pub use findings::{
-    Finding, FindingKey, FindingLinks, Findings, Linked, Matching, Named, Shipment,
+    ANNOUNCED_MS, Audience, Concern, Finding, FindingKey, FindingLinks, Findings, Holder, Linked,
+    Matching, Named, Notice, ResultChange, Revision, Shipment,
 };
 pub use firm::Firm;
 pub use journal::{Fingerprint, Journal, fingerprint};

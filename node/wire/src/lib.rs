@@ -11,5 +11,7 @@
 //! Any other crate of Precinto, and I/O.
 #![forbid(unsafe_code)]
 
+pub mod agreements;
+pub mod results;
 pub mod spellings;
 pub mod withholdings;

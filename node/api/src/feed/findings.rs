@@ -13,7 +13,9 @@ use precinto_protocol::{
     identity::Role,
 };
 use precinto_records::RecordType;
-use precinto_register::{Checked, Checker, Finding, FindingLinks, Linked, Match, Named};
+use precinto_register::{
+    Checked, Checker, Finding, FindingLinks, Holder, Linked, Match, Named, View,
+};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -33,7 +35,7 @@ pub(crate) struct FindingAnswer {
     member: String,
     /// Id of the record of type `control-result`.
     id: String,
-    /// Number of its newest version.
+    /// Number of the version, which is the newest unless the finding is replaced.
     version: u32,
     /// Time at which the ledger recorded that version, Unix time in milliseconds.
     recorded_ms: u64,
@@ -59,6 +61,32 @@ impl From<&Finding> for FindingAnswer {
             controlled_on: it.controlled_on.to_string(),
             serious: it.is_serious,
             categories: it.categories.iter().map(|it| it.name()).collect(),
+        }
+    }
+}
+
+/// What became of a firm after a finding on it was replaced.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct Measures {
+    /// Present and true if the result's findings no longer name this holder, as far as the node can read them.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    former: bool,
+    /// With a replaced finding: the time at which this member suspended, revoked or annulled the authorization after the
+    /// result was first recorded, if that decision stands. Unix time in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    suspended_ms: Option<u64>,
+    /// The same for this member's withholding of the holder's benefits.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    withheld_ms: Option<u64>,
+}
+
+impl From<&Holder> for Measures {
+    fn from(it: &Holder) -> Measures {
+        Measures {
+            former: it.is_former,
+            suspended_ms: it.suspended_ms,
+            withheld_ms: it.withheld_ms,
         }
     }
 }
@@ -91,6 +119,15 @@ pub(crate) struct Linking<'a> {
 }
 
 impl Linking<'_> {
+    pub(crate) fn view(&self) -> View<'_> {
+        View {
+            register: self.checker.register,
+            removals: self.checker.removals,
+            party: self.party,
+            now: self.now,
+        }
+    }
+
     /// Returns the own authorizations and those of watched operators that a finding names.
     pub(crate) fn concerned(&self, it: &Linked, watched: &BTreeSet<Hash>) -> Vec<Named> {
         let concerns = |it: &&Named| it.member == self.party || watched.contains(&it.operator);

@@ -1,11 +1,14 @@
 //! The pages and items of the feed.
 
 use precinto_protocol::{aeo::verdict::Verdict, agreements::RecordRef, hash::Hash};
-use precinto_register::{Finding, FindingKey, Named};
+use precinto_register::{Finding, FindingKey, Holder, Named, Notice, View};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::{AUTHORIZATION, FINDING, findings::FindingAnswer};
+use super::{
+    AUTHORIZATION, FINDING,
+    findings::{FindingAnswer, Measures},
+};
 use crate::{
     error::ApiError,
     model::AsOf,
@@ -57,9 +60,12 @@ pub(crate) struct FeedItem {
     /// Present if the record may be used for the requested `purpose`.
     #[serde(rename = "use", skip_serializing_if = "Option::is_none")]
     usable: Option<FeedUse>,
-    /// A partner's result with an irregularity that names an own AEO or a watched operator.
+    /// A partner's result with an irregularity that names an own AEO or a watched firm.
     #[serde(skip_serializing_if = "Option::is_none")]
     finding: Option<FeedFinding>,
+    /// With a `finding`, or a finding that is `gone`: the owner's correction or withdrawal of the last 90 days.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    revision: Option<FeedRevision>,
     /// With `gone`: the owner of the record.
     #[serde(skip_serializing_if = "Option::is_none")]
     member: Option<String>,
@@ -117,9 +123,48 @@ struct FeedOperator {
     member: String,
     /// Authorization number.
     number: String,
+    #[serde(flatten)]
+    measures: Measures,
+}
+
+impl From<Holder> for FeedOperator {
+    fn from(holder: Holder) -> FeedOperator {
+        let measures = Measures::from(&holder);
+        let Named { role, member, number, .. } = holder.named;
+        FeedOperator { role, member, number, measures }
+    }
+}
+
+/// A correction or a withdrawal that replaced a finding.
+#[derive(Serialize, ToSchema)]
+struct FeedRevision {
+    /// `corrected`; `moved`, if the correction names other firms; `cleared`, if it has no irregularity; `withdrawn`.
+    #[schema(example = "cleared")]
+    change: &'static str,
+    /// Number of the newest version.
+    version: u32,
+    /// Time at which the ledger recorded that version, Unix time in milliseconds.
+    recorded_ms: u64,
+    /// The reason for a withdrawal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    withdrawn: Option<&'static str>,
+    /// The authorizations whose holders the result names or named.
+    operators: Vec<FeedOperator>,
 }
 
 impl FeedItem {
+    /// Adds what replaced the item's earlier findings.
+    pub(super) fn revised(self, notice: Option<&Notice<'_>>, view: &View<'_>) -> FeedItem {
+        let revision = notice.map(|it| FeedRevision {
+            change: it.change().name(),
+            version: it.newest.version,
+            recorded_ms: it.newest.recorded_ms,
+            withdrawn: it.revision.and_then(|it| it.withdrawn).map(|it| it.name()),
+            operators: it.holders(view).into_iter().map(Into::into).collect(),
+        });
+        FeedItem { revision, ..self }
+    }
+
     pub(super) fn mark(kind: &'static str) -> FeedItem {
         FeedItem { kind, ..FeedItem::default() }
     }
@@ -155,8 +200,7 @@ impl FeedItem {
     }
 
     pub(super) fn finding(finding: &Finding, named: Vec<Named>) -> FeedItem {
-        let operator = |Named { role, member, number, .. }| FeedOperator { role, member, number };
-        let operators = named.into_iter().map(operator).collect();
+        let operators = named.into_iter().map(|it| Holder::from(it).into()).collect();
         FeedItem {
             finding: Some(FeedFinding { result: finding.into(), operators }),
             ..FeedItem::keyed(FINDING, FINDING, &finding.key.0, &finding.key.1.to_string())

@@ -8,7 +8,7 @@ use std::{
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::cbor;
-use precinto_register::{View, fingerprint};
+use precinto_register::{Audience, ResultChange, View, fingerprint};
 use tokio::time::{Instant, sleep};
 
 use super::{FINDING, FeedPage, Selection, findings::Linker, items::FeedItem};
@@ -221,17 +221,36 @@ impl StateFeed {
         }
         let read = self.findings.read(LOOK_EVERY, |it| {
             let first = *page.place.first_findings.get_or_insert(it.links.newest());
+            let view = it.view();
+            let mut audience =
+                Audience { watched: page.wanted.watched.clone(), ..Audience::default() };
             let mut shown = Vec::new();
             for (number, key, linked) in it.links.after(page.place.findings) {
-                let named = linked.map(|of| (&of.finding, it.concerned(of, &page.wanted.watched)));
-                let fits = match named.filter(|it| !it.1.is_empty()) {
-                    Some((finding, named)) => page.add(|| {
-                        shown.push(finding.clone());
-                        FeedItem::finding(finding, named)
-                    }),
-                    None if number <= first => true,
-                    None => page.add(|| FeedItem::gone(FINDING, key.clone(), "unrelated")),
-                };
+                let may_have_key = number > first && !it.links.is_new(key);
+                audience.told = may_have_key.then(|| key.clone()).into_iter().collect();
+                let revised =
+                    it.links.notice(key, &view, &audience).filter(|it| !it.earlier.is_empty());
+                // A consumer learns of a retraction also after a reset, when it has no key to delete.
+                let is_retracted = revised.is_some_and(|it| {
+                    it.change() != ResultChange::Corrected || it.standing.is_none()
+                });
+                let named =
+                    linked.map(|of| it.concerned(of, &audience.watched)).unwrap_or_default();
+                let wanted =
+                    linked.filter(|of| !named.is_empty() || of.names_any(&audience.watched));
+                let is_sent = wanted.is_some() || is_retracted || may_have_key;
+                let fits = !is_sent
+                    || page.add(|| {
+                        shown.extend(wanted.map(|it| it.finding.clone()));
+                        shown.extend(
+                            revised.and_then(|it| it.before().filter(|it| it.is_read).cloned()),
+                        );
+                        let item = match wanted {
+                            Some(linked) => FeedItem::finding(&linked.finding, named),
+                            None => FeedItem::gone(FINDING, key.clone(), "unrelated"),
+                        };
+                        item.revised(revised.as_ref(), &view)
+                    });
                 if !fits {
                     break;
                 }

@@ -319,6 +319,8 @@ pub struct Pending {
     pub withdrawal: Option<WithdrawalReason>,
     /// Whether the replaced versions are to be erased instead. The document is then the last of them.
     pub erases_replaced: bool,
+    /// Number of the record's newest version; `None` if the ledger does not have the record.
+    pub newest: Option<u32>,
     /// The proposer.
     pub by: OnBehalf,
     /// Time of the proposal by the node's clock, Unix time in milliseconds.
@@ -451,10 +453,25 @@ pub struct KeptRecord {
     pub document: Option<String>,
     /// Whether only some of the fields were delivered to this node.
     pub partial: bool,
+    /// The fields that agreements withhold of the document, as they name them.
+    pub withheld: Vec<String>,
+    /// Without a document of a partner's newest version: the last replaced version that this node holds.
+    pub earlier: Option<EarlierCopy>,
     /// Whether the owner has lost the document.
     pub lost: bool,
     /// The terms of use of a partner's document; `None` for own records and without a document.
     pub sharing: Option<Sharing>,
+}
+
+/// A replaced version of a partner's record that this node holds.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct EarlierCopy {
+    /// Number of the version.
+    pub version: u32,
+    /// Commitment of its document.
+    pub commitment: Hash,
+    /// The owner's reference, unless it is withheld.
+    pub reference: Option<String>,
 }
 
 /// A version of a record with all that its commitment is computed from.

@@ -1,16 +1,25 @@
 //! The port for lookups across records: operators' names, counts of control results, and recent transactions.
 
 use std::collections::BTreeMap;
-use std::{ops::Deref, time::Duration};
+use std::{
+    ops::{Deref, RangeInclusive},
+    sync::Arc,
+    time::Duration,
+};
 
-use precinto_protocol::{commitment::Disclosure, records::RecordId};
+use precinto_protocol::{
+    agreements::Agreement,
+    commitment::Disclosure,
+    records::{Month, RecordId},
+};
 use precinto_protocol::{
     identity::MemberId,
     outcome::{Event, Outcome},
     transaction::TransactionId,
 };
-use precinto_register::{Findings, NameIndex, OperatorDetails, Register};
+use precinto_register::{Finding, Findings, NameIndex, OperatorDetails, Register};
 use serde::Serialize;
+use serde_json::Value;
 use utoipa::ToSchema;
 
 use crate::ports::{
@@ -39,6 +48,12 @@ pub trait SearchPort: Send + Sync + 'static {
     /// Returns the findings that may raise an alert now; `index-incomplete` if that takes longer than `within`.
     fn findings(&self, within: Duration) -> PortFuture<'_, Held<Findings>>;
 
+    /// Returns the fields of each finding's version that may appear in an alert now; null if there are none.
+    fn alert_documents(&self, of: Vec<Arc<Finding>>) -> PortFuture<'_, Vec<Value>>;
+
+    /// Returns the agreements that the member has signed.
+    fn agreements(&self) -> PortFuture<'_, Vec<Agreement>>;
+
     /// Returns the partners that share control results, but for no purpose that permits alerts.
     fn without_alerts(&self) -> PortFuture<'_, Vec<MemberId>>;
 
@@ -54,8 +69,8 @@ pub trait SearchPort: Send + Sync + 'static {
         of: BTreeMap<(MemberId, RecordId), Vec<String>>,
     ) -> PortFuture<'_, BTreeMap<(MemberId, RecordId), Disclosure>>;
 
-    /// Counts the usable control results of one member, or of all members.
-    fn control_summary(&self, member: Option<MemberId>) -> PortFuture<'_, ControlSummary>;
+    /// Counts the usable control results of a scope.
+    fn control_summary(&self, scope: SummaryScope) -> PortFuture<'_, ControlSummary>;
 
     /// Returns a page of executed transactions, newest first.
     fn transactions(&self, filter: TransactionFilter) -> PortFuture<'_, TransactionPage>;
@@ -74,7 +89,24 @@ pub struct NameMatches {
     pub indexing: bool,
 }
 
-/// Counts of the control results that a member may use. Withdrawn results are not counted.
+/// The control results that a summary counts.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct SummaryScope {
+    /// The owner; `None` for all members.
+    pub member: Option<MemberId>,
+    /// The months of the controls.
+    pub months: RangeInclusive<Month>,
+}
+
+impl SummaryScope {
+    /// Whether the scope has a member's results of a month.
+    pub fn has(&self, member: &str, month: Month) -> bool {
+        self.member.as_ref().is_none_or(|it| it == member) && self.months.contains(&month)
+    }
+}
+
+/// Counts of the control results that a member may use. Withdrawn results are not counted. The results in `left_out` count
+/// only in `categories` and in the seized quantities.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
 pub struct ControlSummary {
     /// Whether the counts are incomplete because the node is still reading its records.
@@ -92,6 +124,54 @@ pub struct ControlSummary {
     /// Outcomes of the cases that a model or chance selected, by member, month and model. They count the results that may be
     /// used for training.
     pub hit_rates: Vec<HitRateRow>,
+    /// The partners with results that enter no rate, because an agreement selects them, or their fields, by their finding.
+    #[schema(required = false)]
+    pub left_out: Vec<LeftOut>,
+    /// The seized quantities by goods and by the countries of dispatch and destination.
+    #[schema(required = false)]
+    pub seized_by_route: Vec<SeizedQuantity>,
+    /// The seized quantities by goods and by method of concealment.
+    #[schema(required = false)]
+    pub seized_by_concealment: Vec<SeizedQuantity>,
+    /// Number of results with a quantity that is not counted as seized, because their measures are absent or withheld.
+    #[schema(required = false)]
+    pub seized_unknown: u64,
+}
+
+/// The results of one partner that enter no rate.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct LeftOut {
+    /// Id of the partner.
+    pub member: String,
+    /// Number of results.
+    pub count: u64,
+}
+
+/// The total quantity of one kind of goods, in results with the measure `seized` or `destroyed`. A country or a method is
+/// absent if the results do not state it, or if it is withheld.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
+pub struct SeizedQuantity {
+    /// Code of the list `irregularity-types`.
+    #[serde(rename = "type")]
+    pub irregularity: String,
+    /// Code of the list `drug-types`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub drug: Option<String>,
+    /// The total, as a decimal number.
+    pub amount: String,
+    /// Unit of the total. Tonnes, grams and milligrams are converted to `KGM`, and millilitres to `LTR`.
+    pub unit: String,
+    /// Number of results.
+    pub count: u64,
+    /// In `seized_by_route`: the country of dispatch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub departure: Option<String>,
+    /// In `seized_by_route`: the country of destination.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub destination: Option<String>,
+    /// In `seized_by_concealment`: the code of the list `concealment-methods`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub concealment: Option<String>,
 }
 
 /// The controls that one method selected at one member in one month.

@@ -14,12 +14,16 @@ use precinto_protocol::{
     names::UnknownName,
 };
 use precinto_records::{FILED, Schema};
+use precinto_wire::agreements::TermChange;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use super::common::{
-    calls::{Answer, ask_contract, run},
-    fields::{Wrong, bounded, date, hash, named, set},
+use super::{
+    agreement_changes::changes,
+    common::{
+        calls::{Answer, ask_contract, run},
+        fields::{Wrong, bounded, date, hash, named, set},
+    },
 };
 use crate::{
     access::auth::Caller,
@@ -88,6 +92,9 @@ pub(crate) struct ShareForm {
     #[serde(default)]
     #[schema(example = json!(["/author", "/lines/*/value"]))]
     withheld: Vec<String>,
+    /// Whether the photos of control results are shared. No agreement shares them without this choice.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    photos: bool,
     /// Only control results for goods in these HS chapters. If empty, all chapters.
     #[serde(default)]
     chapters: Vec<u8>,
@@ -159,9 +166,19 @@ impl ShareForm {
             );
             return Err(Wrong::new("withheld", rule));
         }
+        let mut withheld = BTreeSet::from_iter(self.withheld);
+        if self.photos {
+            if record_type != RecordType::ControlResult || withheld.contains(Share::PHOTOS) {
+                return Err(Wrong::new(
+                    "photos",
+                    "needs a share of control results that does not withhold /photos",
+                ));
+            }
+            withheld.insert(Share::WITH_PHOTOS.into());
+        }
         Ok(Share {
             record_type,
-            withheld: BTreeSet::from_iter(self.withheld).into_iter().collect(),
+            withheld: withheld.into_iter().collect(),
             chapters: BTreeSet::from_iter(self.chapters).into_iter().collect(),
             categories: limits("categories", &self.categories)?,
             aeo_types: limits("aeo_types", &self.aeo_types)?,
@@ -195,11 +212,13 @@ impl From<Terms> for TermsForm {
 }
 
 impl From<Share> for ShareForm {
-    fn from(share: Share) -> ShareForm {
+    fn from(mut share: Share) -> ShareForm {
+        let photos = share.take_photos();
         let Share { record_type, withheld, chapters, categories, aeo_types, aeo_roles } = share;
         ShareForm {
             record_type: record_type.to_string(),
             withheld,
+            photos,
             chapters,
             categories: categories.iter().map(ToString::to_string).collect(),
             aeo_types: aeo_types.iter().map(ToString::to_string).collect(),
@@ -277,6 +296,9 @@ pub(crate) struct AgreementAnswer {
     /// then still share records with each other. Nodes before release 0.4 omit this field.
     #[schema(required = false)]
     among_all: &'static str,
+    /// What the agreement changes of the one that it replaces; absent if it replaces none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    changes: Option<Vec<TermChange>>,
 }
 
 /// The status of one party to an agreement. Times are ledger time, Unix time in milliseconds.
@@ -305,7 +327,10 @@ impl AgreementAnswer {
             let Party { member, initialled_ms, signed_ms, suspended_ms, left_ms } = it;
             PartyAnswer { member, initialled_ms, signed_ms, suspended_ms, left_ms }
         };
+        let replaced = all.iter().find(|it| Some(&it.id) == agreement.terms.replaces.as_ref());
+        let parties = Vec::from_iter(agreement.parties.iter().map(|it| it.member.clone()));
         AgreementAnswer {
+            changes: replaced.map(|old| changes(old, &parties, &agreement.terms)),
             among_all: binds_all(all, &agreement, now_ms())
                 .map_or_else(|it| it.name(), |()| "in-force"),
             id: agreement.id,
@@ -376,10 +401,48 @@ pub(crate) async fn show(
         AgreementQuery { id: bounded("id", &id).map_err(Wrong::parameter)?.into(), from: 0 };
     let (found, _): (Option<Agreement>, _) =
         ask_contract(&*node, (CONTRACT, "agreement"), &query, params.consistency).await?;
-    let unknown =
-        || ApiError::new(codes::UNKNOWN_AGREEMENT, format!("agreement {id:?} does not exist"));
-    let found = found.ok_or_else(unknown)?.after_removals(&node.former_members().await?);
+    let found = found.ok_or_else(|| unknown(&id))?.after_removals(&node.former_members().await?);
     Ok(Json(AgreementAnswer::new(found, &all(&*node).await?)))
+}
+
+fn unknown(id: &str) -> ApiError {
+    ApiError::new(codes::UNKNOWN_AGREEMENT, format!("agreement {id:?} does not exist"))
+}
+
+/// The parties and the terms of a successor that is not yet proposed.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct SuccessorForm {
+    /// Member ids of the parties.
+    parties: Vec<String>,
+    terms: TermsForm,
+}
+
+/// The differences between two agreements.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct TermChanges {
+    /// What the successor adds, removes and changes.
+    changes: Vec<TermChange>,
+}
+
+/// Compares an agreement with a successor that is not yet proposed.
+///
+/// Proposing also signs, so the proposer sees the differences here. The request changes nothing.
+#[utoipa::path(
+    post, path = "/v1/agreements/{id}/compare", operation_id = "compare_agreement", tag = "agreements",
+    params(("id" = String, Path, description = "Id of the agreement that would be replaced")),
+    request_body = SuccessorForm,
+    responses((status = 200, description = "The differences", body = TermChanges)),
+)]
+pub(crate) async fn compare(
+    State(node): State<Arc<dyn NodePort>>,
+    ApiPath(id): ApiPath<String>,
+    ApiJson(form): ApiJson<SuccessorForm>,
+) -> Result<Json<TermChanges>, ApiError> {
+    let id = bounded("id", &id).map_err(Wrong::parameter)?;
+    let terms = form.terms.read()?;
+    let old = all(&*node).await?.into_iter().find(|it| it.id == id).ok_or_else(|| unknown(id))?;
+    Ok(Json(TermChanges { changes: changes(&old, &form.parties, &terms) }))
 }
 
 /// Who would have whose records.

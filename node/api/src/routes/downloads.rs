@@ -68,7 +68,7 @@ impl DownloadParams {
 #[utoipa::path(
     get, path = "/v1/records/{type}/{id}/files/{sha256}", operation_id = "download_file", tag = "records",
     params(
-        ("type" = String, Path, description = "Record type: `reference-data`"),
+        ("type" = String, Path, description = "Record type, such as `reference-data` or `control-result`"),
         ("id" = String, Path, description = "Id of the record"),
         ("sha256" = String, Path, description = "SHA-256 of the file, 64 hexadecimal characters"),
         DownloadParams,

@@ -51,9 +51,9 @@ pub(super) fn digest(text: &str) -> Result<Hash, ApiError> {
     hash("sha256", text).map_err(Wrong::parameter)
 }
 
-/// Refuses a caller who files no images, documents or models and publishes no tables.
+/// Refuses a caller who files no images, photos, documents or models and publishes no tables.
 pub(super) fn check_author(caller: &Caller) -> Result<(), ApiError> {
-    match [Role::Officer, Role::Supervisor, Role::Analyst]
+    match [Role::Officer, Role::Inspector, Role::Supervisor, Role::Analyst]
         .iter()
         .any(|role| caller.roles().contains(role))
     {
@@ -94,7 +94,7 @@ pub(crate) struct ChunkParams {
 ///
 /// A chunk has 262,144 bytes; the last chunk has the remaining bytes. Send the chunks in order. The
 /// operation is idempotent: a chunk that is already stored changes nothing. Requires the role
-/// `analyst`, `annotator`, `officer` or `supervisor`.
+/// `analyst`, `annotator`, `inspector`, `officer` or `supervisor`.
 #[utoipa::path(
     put, path = "/v1/files/{sha256}/{chunk}", operation_id = "add_chunk", tag = "records",
     params(
@@ -147,7 +147,7 @@ pub(crate) struct ReadParams {
 #[utoipa::path(
     get, path = "/v1/records/{type}/{id}/files/{sha256}/{chunk}", operation_id = "read_chunk", tag = "records",
     params(
-        ("type" = String, Path, description = "Record type: `reference-data`"),
+        ("type" = String, Path, description = "Record type, such as `reference-data` or `control-result`"),
         ("id" = String, Path, description = "Id of the record"),
         ("sha256" = String, Path, description = "SHA-256 of the file, 64 hexadecimal characters"),
         ("chunk" = u32, Path, description = "Chunk number, starting at 0"),

@@ -3,6 +3,7 @@
 //! `import_routes` (large bodies) or `account_routes` (all others that need a token).
 
 pub(crate) mod aeo;
+mod agreement_changes;
 mod agreements;
 mod analytics;
 mod audit;
@@ -226,6 +227,7 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(documents::commands::cancel_movement))
         .routes(routes!(agreements::propose, agreements::list))
         .routes(routes!(agreements::show))
+        .routes(routes!(agreements::compare))
         .routes(routes!(agreements::change))
         .routes(routes!(agreements::grants))
         .routes(routes!(exchange::show))

@@ -139,6 +139,9 @@ struct RecordHit {
     /// Reason for which the record was withdrawn, if it was. Its findings then no longer hold.
     #[serde(skip_serializing_if = "Option::is_none")]
     withdrawn: Option<&'static str>,
+    /// The number of the last version that this node holds, if it lacks the owner's correction. That version no longer holds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    replaces_held: Option<u32>,
     /// Terms of use of a partner's record; absent for own records.
     #[serde(skip_serializing_if = "Option::is_none")]
     sharing: Option<Sharing>,
@@ -269,11 +272,13 @@ impl OperatorHit {
 impl From<(RecordType, KeptRecord)> for RecordHit {
     fn from((record_type, kept): (RecordType, KeptRecord)) -> RecordHit {
         let document = kept.document.and_then(|it| serde_json::from_str::<Value>(&it).ok());
+        let reference = document.and_then(|it| Some(it["reference"].as_str()?.to_owned()));
         RecordHit {
             record_type: record_type.name(),
             member: kept.version.member,
             id: kept.version.id.to_string(),
-            reference: document.and_then(|it| Some(it["reference"].as_str()?.to_owned())),
+            replaces_held: kept.earlier.as_ref().map(|it| it.version),
+            reference: reference.or(kept.earlier.and_then(|it| it.reference)),
             state: kept.state.name(),
             withdrawn: kept.version.withdrawn.map(|it| it.name()),
             sharing: kept.sharing,

@@ -92,6 +92,8 @@ impl FakeKeeper {
             transaction: TRANSACTION,
             document: Some(document),
             partial: false,
+            withheld: Vec::new(),
+            earlier: None,
             lost: false,
             sharing: None,
         };
@@ -165,6 +167,7 @@ impl RecordsPort for FakeKeeper {
                 proposed,
                 withdrawal,
                 erases_replaced: false,
+                newest: Some(version.number),
                 by,
                 proposed_ms: TIME_MS,
                 document,
@@ -502,6 +505,17 @@ impl SearchPort for FakeKeeper {
         Box::pin(async { Ok(Box::new(Box::<precinto_register::Findings>::default()) as Held<_>) })
     }
 
+    fn alert_documents(
+        &self,
+        _: Vec<std::sync::Arc<precinto_register::Finding>>,
+    ) -> PortFuture<'_, Vec<serde_json::Value>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
+
+    fn agreements(&self) -> PortFuture<'_, Vec<precinto_protocol::agreements::Agreement>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
+
     fn without_alerts(&self) -> PortFuture<'_, Vec<String>> {
         Box::pin(async { Ok(Vec::new()) })
     }
@@ -521,7 +535,7 @@ impl SearchPort for FakeKeeper {
         Box::pin(async { Ok(Vec::new()) })
     }
 
-    fn control_summary(&self, _: Option<String>) -> PortFuture<'_, ControlSummary> {
+    fn control_summary(&self, _: precinto_api::SummaryScope) -> PortFuture<'_, ControlSummary> {
         Box::pin(async { Ok(ControlSummary::default()) })
     }
 

@@ -2,7 +2,7 @@
 
 use clap::{Args, Subcommand};
 use precinto_client::{
-    Client,
+    Client, Request,
     types::{Agreement, Grant, NewAgreement, Party, Share, SharingTerms, TransactionAnswer},
 };
 use precinto_protocol::{
@@ -12,6 +12,9 @@ use precinto_protocol::{
     records::Category,
 };
 use precinto_records::{FILED, Schema};
+use precinto_wire::agreements::TermChange;
+use serde::Deserialize;
+use serde_json::Value;
 
 use super::{aeo::args::names, tx};
 use crate::{
@@ -87,6 +90,9 @@ pub struct Propose {
     /// repeated
     #[arg(long, value_name = "POINTER")]
     withhold: Vec<String>,
+    /// Also share the photos of control results; without this option, no agreement shares them
+    #[arg(long)]
+    photos: bool,
     /// Share only control results for goods in this HS chapter; may be repeated
     #[arg(long = "chapter", value_name = "NUMBER")]
     chapters: Vec<u8>,
@@ -153,14 +159,25 @@ impl Propose {
             present_member(client, party).await?;
         }
         let id = self.id.clone();
-        let done = client.propose_agreement(&self.agreement(), Some(WAIT)).received().await?;
+        let shares_photos = self.photos;
+        // The Rust client's type is frozen, and cannot gain the field.
+        let mut form = serde_json::to_value(self.agreement())?;
+        for share in form["terms"]["shares"].as_array_mut().into_iter().flatten() {
+            if shares_photos && share["type"] == RecordType::ControlResult.name() {
+                share["photos"] = true.into();
+            }
+        }
+        let wait = [("wait", "committed".to_owned()), ("timeout_ms", WAIT.as_millis().to_string())];
+        let done =
+            client.call(Request::Signed(&form), &["v1", "agreements"], &wait).received().await?;
         conclude(client, &id, &done, json).await
     }
 
     /// Refuses a limit that none of the shared types has: all of their records would be given, against what was meant.
     fn check_limits(&self) -> Result<(), Failure> {
         use RecordType::{Aeo, ControlResult, ReferenceData};
-        let limits: [(_, _, &[RecordType]); 4] = [
+        let limits: [(_, _, &[RecordType]); 5] = [
+            ("--photos", usize::from(self.photos), &[ControlResult]),
             ("--chapter", self.chapters.len(), &[ControlResult]),
             ("--category", self.categories.len(), &[ControlResult, ReferenceData]),
             ("--types", self.types.len(), &[Aeo]),
@@ -248,8 +265,8 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
     let Agreement { id, terms, parties } = agreement.value;
     let mut table = Table::new(["AGREEMENT", &id]);
     let mut row = |name: &str, value: String| table.row([name.to_owned(), value]);
-    for share in &terms.shares {
-        row("shared", in_words(share));
+    for (at, share) in terms.shares.iter().enumerate() {
+        row("shared", in_words(share, &agreement.json["terms"]["shares"][at]));
     }
     if terms.shares.is_empty() {
         row("shared", NO_RECORDS.into());
@@ -266,6 +283,10 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
     }
     if let Some(replaced) = terms.replaces {
         row("replaces", replaced);
+        let changes = Option::<Vec<TermChange>>::deserialize(&agreement.json["changes"])?;
+        for change in changes.unwrap_or_default() {
+            row(&format!("  {}", change.effect), change_in_words(&change));
+        }
     }
     if terms.two_persons {
         row("approval", "four-eyes approval by each party".into());
@@ -279,7 +300,7 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
 }
 
 /// Returns the node's status of an agreement among all its parties, in words.
-fn status(agreement: &serde_json::Value) -> &str {
+fn status(agreement: &Value) -> &str {
     match agreement["among_all"].as_str().unwrap_or("-") {
         "in-force" => "in force",
         "not-signed" => "not signed by all",
@@ -308,8 +329,22 @@ fn stands(party: &Party) -> String {
     }
 }
 
-/// What is shared of one type of record.
-fn in_words(share: &Share) -> String {
+fn change_in_words(change: &TermChange) -> String {
+    let TermChange { term, record_type, values, staying, except, before, after, .. } = change;
+    let mut words = term.replace('_', " ");
+    words.extend(record_type.as_ref().map(|it| format!(" of {it}")));
+    if change.effect == "changes" {
+        let [before, after] = [before, after].map(|it| it.as_deref().unwrap_or("not set"));
+        return format!("{words}: from {before} to {after}");
+    }
+    words += if *except { ": all except " } else { ": " };
+    words += &values.join(" ");
+    words.extend((!staying.is_empty()).then(|| format!(", still without {}", staying.join(" "))));
+    words
+}
+
+/// Says what is shared of one type of record. `sent` is the share as the node sent it.
+fn in_words(share: &Share, sent: &Value) -> String {
     let mut words = share.record_type.clone();
     if !share.chapters.is_empty() {
         let chapters: Vec<String> = share.chapters.iter().map(|it| format!("{it:02}")).collect();
@@ -323,6 +358,9 @@ fn in_words(share: &Share) -> String {
     }
     if !share.aeo_roles.is_empty() {
         words += &format!(", with role {}", share.aeo_roles.join(" or "));
+    }
+    if sent["photos"] == true {
+        words += ", with photos";
     }
     if !share.withheld.is_empty() {
         words += &format!(", without {}", share.withheld.join(" "));
@@ -371,8 +409,11 @@ async fn check(
         return Ok(());
     }
     let mut table = Table::new(["RECORDS", "SHARED", "AGREEMENT"]);
-    for Grant { record_type, reason, agreement, share } in answer.value.grants {
-        let records = share.as_ref().map_or(record_type, in_words);
+    for (at, Grant { record_type, reason, agreement, share }) in
+        answer.value.grants.into_iter().enumerate()
+    {
+        let records =
+            share.map_or(record_type, |it| in_words(&it, &answer.json["grants"][at]["share"]));
         let given = if reason == "granted" { "yes".into() } else { format!("no: {reason}") };
         table.row([records, given, agreement.unwrap_or_else(|| "-".into())]);
     }

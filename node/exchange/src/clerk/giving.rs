@@ -5,7 +5,7 @@ use std::time::Duration;
 use precinto_protocol::{
     agreements::{Grant, Share},
     cbor,
-    commitment::{Record, Secret},
+    commitment::{Field, Record, Secret, Value},
     host::is_code,
     identity::{MemberId, NodeId},
 };
@@ -24,6 +24,10 @@ pub(super) const ANSWER_BYTES: usize = 512 * 1024;
 
 /// The largest record that stands in an answer, in bytes; a larger one is given in chunks.
 const MAX_ANSWERED_BYTES: usize = 1400 * 1024;
+
+/// The field of a control result that only one partner receives, and the field in it that names this partner.
+const LINK: &str = "/prompted_by/";
+const LINKED_MEMBER: &str = "/prompted_by/member";
 
 /// When a node was last known to have executed all that was committed. Times are those of a clock that never jumps.
 #[derive(Clone, Copy, Default, Debug)]
@@ -81,7 +85,7 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
                 continue;
             }
             let (given, grant) = match self.choose(member, &record)? {
-                Ok(grant) => match self.content(&record, grant.map(|it| it.share)) {
+                Ok(grant) => match self.content(member, &record, grant.map(|it| it.share)) {
                     Ok(given) => (given, grant),
                     // The others must not wait for it, and another node of the member may have it.
                     Err(error) => {
@@ -157,20 +161,36 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
         Ok(self.deliverable(self.member, member, wanted)?.map(|(_, grant)| grant))
     }
 
-    /// What of a record is given under a share, however large it is; all, if there is none.
+    /// Returns the part of a record that `receiver` gets under a share, however large it is; all, if there is no share.
     ///
     /// # Errors
     /// Those of the store.
-    pub fn content(&self, wanted: &Wanted, share: Option<&Share>) -> Result<Given, VaultError> {
+    pub fn content(
+        &self,
+        receiver: &str,
+        wanted: &Wanted,
+        share: Option<&Share>,
+    ) -> Result<Given, VaultError> {
         let not_held = || Ok(Given::Nothing(NOT_HELD.into()));
         let Some(entry) = self.store.get(&wanted.commitment)? else { return not_held() };
         let Opening::Secret(secret) = entry.opening else { return not_held() };
-        let Some(share) = share.filter(|share| !share.withheld.is_empty()) else {
+        // Most documents need not be parsed. JSON has no other way to spell a letter than `\u`.
+        let may_have_link =
+            entry.text.contains(LINK.trim_matches('/')) || entry.text.contains("\\u");
+        let Some(share) = share.filter(|share| may_have_link || !share.withheld.is_empty()) else {
             return Ok(Given::Whole { text: entry.text, secret });
         };
         let record = Record::read(wanted.record_type, entry.schema, &entry.text)
             .map_err(|_| VaultError::Damaged(wanted.commitment))?;
-        let shown = record.show(&Secret::new(secret), |it| !share.withholds(&it.pointer));
+        let names_another =
+            |it: &Field| it.pointer == LINKED_MEMBER && it.value != Value::Text(receiver.into());
+        let hides_link = record.fields().iter().any(names_another);
+        if !hides_link && share.withheld.is_empty() {
+            return Ok(Given::Whole { text: entry.text, secret });
+        }
+        // The link is not listed as withheld: no agreement would make the receiver's request for it succeed.
+        let is_hidden = |it: &str| share.withholds(it) || (hides_link && it.starts_with(LINK));
+        let shown = record.show(&Secret::new(secret), |it| !is_hidden(&it.pointer));
         if shown.fields.is_empty() {
             return not_held();
         }

@@ -1,6 +1,7 @@
 //! The receiver's rules: which records are missing, and whether a delivered record is accepted.
 
 use precinto_protocol::{
+    agreements::Share,
     commitment::{Disclosure, Record, RecordType, Secret},
     hash::Hash,
     identity::MemberId,
@@ -123,10 +124,12 @@ impl<L: Ledger, S: Store> Clerk<'_, L, S> {
             return Ok(None);
         };
         // Its owner may have gone by another agreement than is in force here by now.
-        let withheld = match &given {
+        let mut withheld = match &given {
             Given::Part { withheld, .. } => withheld.clone(),
             _ => Vec::new(),
         };
+        // An owner with a release before 0.6 takes the choice of photos for a field.
+        withheld.retain(|it| it != Share::WITH_PHOTOS);
         let kept_ms = grant.and_then(|grant| grant.agreement.terms.kept_ms());
         let proven = match prove(wanted, &version.schema, given) {
             None => return Ok(None),

@@ -24,7 +24,8 @@ pub(crate) async fn call(
     let http = reqwest::Client::builder().no_proxy().build().unwrap();
     let url = format!("{}/v1/{path}", node.url().trim_end_matches('/'));
     let request = if body.is_null() { http.get(url) } else { http.post(url).json(&body) };
-    request.bearer_auth(token.trim()).send().await.unwrap().json().await.unwrap()
+    let response = request.bearer_auth(token.trim()).send().await.unwrap();
+    if response.status() == 204 { Value::Null } else { response.json().await.unwrap() }
 }
 
 pub(crate) async fn get(network: &Network, node: u64, path: &str) -> Value {

@@ -37,7 +37,7 @@ pub(crate) struct IdentifierForm {
 }
 
 impl IdentifierForm {
-    pub(super) fn read(&self, node: &dyn NodePort) -> Result<Operator, Wrong> {
+    pub(in crate::routes) fn read(&self, node: &dyn NodePort) -> Result<Operator, Wrong> {
         Operator::read(node, &self.scheme, &self.identifier)
     }
 }

@@ -16,10 +16,10 @@ use crate::{
 
 /// An identifier as a person writes it, with its lookup tag.
 #[derive(Debug)]
-pub(super) struct Operator {
-    pub(super) scheme: Scheme,
+pub(in crate::routes) struct Operator {
+    pub(in crate::routes) scheme: Scheme,
     /// Normalized.
-    pub(super) identifier: String,
+    pub(in crate::routes) identifier: String,
     pub(super) tag: Hash,
 }
 

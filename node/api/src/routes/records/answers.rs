@@ -78,6 +78,14 @@ pub(crate) struct RecordAnswer {
     /// Present and true if the document has only the fields that its owner shares.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     partial: bool,
+    /// The fields that an agreement withholds of the document, as JSON pointers. The document may never have had them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    withheld: Vec<String>,
+    /// Without a document: the number of the last version that this node holds of a partner's corrected record. That
+    /// version no longer holds, and `reference` is taken from it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    replaces_held: Option<u32>,
     /// Present and true if the owner has lost the document, and no partner could return it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     lost: bool,
@@ -209,7 +217,8 @@ impl RecordAnswer {
         }
         let outline = kept.document.take().and_then(|it| serde_json::from_str(&it).ok());
         let Outline { reference, happened } = outline.unwrap_or_default();
-        Ok(RecordAnswer { reference, happened, ..kept.try_into()? })
+        let answer = RecordAnswer::try_from(kept)?;
+        Ok(RecordAnswer { reference: reference.or(answer.reference.clone()), happened, ..answer })
     }
 }
 
@@ -245,7 +254,9 @@ impl TryFrom<KeptRecord> for RecordAnswer {
             },
             delay: delay.map(DelayAnswer::from),
             record,
-            reference: None,
+            replaces_held: kept.earlier.as_ref().map(|it| it.version),
+            reference: kept.earlier.and_then(|it| it.reference),
+            withheld: kept.withheld,
             happened: None,
             subject: None,
             partial: kept.partial,

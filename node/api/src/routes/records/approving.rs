@@ -60,6 +60,9 @@ struct WaitingProposal {
     /// `replaced-versions` proposes to erase the replaced versions, of which `record` is the last; the record stays.
     #[serde(skip_serializing_if = "Option::is_none")]
     withdrawal: Option<&'static str>,
+    /// Number of the version that the proposal corrects or withdraws; absent for a new record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    changes_version: Option<u32>,
     /// Pseudonym of the proposer.
     proposed_by: String,
     /// Role in which the proposer acted.
@@ -75,13 +78,15 @@ struct WaitingProposal {
 
 impl From<Pending> for WaitingProposal {
     fn from(pending: Pending) -> WaitingProposal {
-        let Pending { proposed, withdrawal, erases_replaced, by, proposed_ms, document } = pending;
+        let Pending { proposed, withdrawal, erases_replaced, newest, by, proposed_ms, document } =
+            pending;
         WaitingProposal {
             id: proposed.id.to_string(),
             proposal: proposed.commitment.to_hex(),
             withdrawal: withdrawal
                 .map(|reason| reason.name())
                 .or(erases_replaced.then_some("replaced-versions")),
+            changes_version: newest,
             proposed_by: hex::encode(by.pseudonym),
             role: by.role.to_string(),
             proposed_ms,

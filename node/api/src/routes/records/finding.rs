@@ -1,8 +1,6 @@
 //! Searching records (`GET /v1/records/{type}`) and reading one record.
 //!
-//! `FindParams` becomes a `RecordQuestion` (`ports::records`) for `RecordsPort::find`. A new search term (see
-//! `node/records/src/terms.rs`) goes into `coded_terms` if the audit trail may hold its value, and otherwise into
-//! `add_texts`. `check_fields` lists its record types, and `discloses` decides whether a match counts as a read.
+//! `FindParams` (`filter`) becomes a `RecordQuestion` (`ports::records`) for `RecordsPort::find`.
 
 use std::{
     collections::BTreeSet,
@@ -18,14 +16,19 @@ use futures::TryFutureExt;
 use precinto_protocol::{
     aeo::{Date, Scheme},
     agreements::{RecordRef, reading::Content},
-    records::{Category, ConsignmentScheme, Finding},
+    records::ConsignmentScheme,
 };
-use precinto_records::{CodeList, RecordType, Terms, contract};
+use precinto_records::{RecordType, Terms, contract};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{answers::RecordAnswer, check_reader, note_reads, read_id, read_type, unknown_record};
+use super::{
+    answers::RecordAnswer,
+    check_reader,
+    filter::{FindParams, MAX_OUTLINES},
+    note_reads, read_id, read_type, unknown_record,
+};
 use crate::{
     access::{auth::Caller, reading::Reading},
     error::{ApiError, Cause},
@@ -37,82 +40,13 @@ use crate::{
         records::{ChangedSince, KeptRecord, RecordQuestion, RecordsPort},
     },
     routes::{
-        common::fields::{Wrong, read_limit},
-        filters::{check_known, check_member, check_range, check_words},
+        common::fields::Wrong,
+        filters::{check_member, check_range},
         read_time,
         register::firms,
     },
     state::AppState,
 };
-
-/// Which records, and which page of them. All that is given must fit.
-#[derive(Default, Deserialize, IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-pub(crate) struct FindParams {
-    /// Only records that this member owns. Default: all records at this node, including those received
-    /// under agreements.
-    member: Option<String>,
-    /// The administration's own reference.
-    reference: Option<String>,
-    /// A scheme followed by an identifier. The identifier belongs to a consignment
-    /// (`container CSQU3054383`, `mrn ...`, `ucr ...`, `parcel ...`) or, in control results and operator
-    /// details, to an operator (`uy-rut ...`). Several operators, separated by commas, match the records
-    /// that name any of them. An operator matches with its equivalent TIN or tax number, its head office and its
-    /// branches; in control results also with the aliases and other identifiers that the node knows.
-    identifier: Option<String>,
-    /// Commodity code: 2, 4 or 6 digits.
-    hs: Option<String>,
-    /// Only records with this finding: `conforming`, `minor`, `discrepancy` or `not-verified`.
-    finding: Option<String>,
-    /// Code of a type of irregularity, such as `drugs`.
-    irregularity: Option<String>,
-    /// Category of irregularities, such as `narcotics`.
-    category: Option<String>,
-    /// Words to search for in descriptions and remarks.
-    text: Option<String>,
-    /// Earliest time of the control or image, not of its recording: a date (UTC), an RFC 3339 time or
-    /// Unix time in milliseconds.
-    from: Option<String>,
-    /// Latest time of the control or image, in the same formats as `from`. A date means the end of that
-    /// day.
-    until: Option<String>,
-    /// Only own records, and partners' records that an agreement in force shares for this purpose, such
-    /// as `risk-model-training`. Fields that this agreement withholds are removed.
-    purpose: Option<String>,
-    /// Only records that were filed, corrected, withdrawn or received since this point: the `resume`
-    /// value of an earlier response, a date or a time. Records come in no particular order. A record
-    /// without a document was erased, or no longer matches or is no longer shared after a correction: drop
-    /// your copy. Only `member` filters erased records.
-    changed_since: Option<String>,
-    /// Pagination cursor: `next` from the previous page. Omit for the first page.
-    cursor: Option<String>,
-    /// `true`: omit the documents except for `reference` and `happened`, for example to show a list. No
-    /// read is reported to the owners, unless the search is for an operator or for words. The outline of a
-    /// control result has `subject` if the result is an own one, or if the read is reported.
-    #[serde(default)]
-    outline: bool,
-    /// With `outline`: `true` adds `subject` to partners' control results too, and reports the reads.
-    #[serde(default)]
-    subjects: bool,
-    /// Whether to list withdrawn records, which have the field `withdrawn`. Default: `false` with `finding`,
-    /// `irregularity`, `category` or `purpose`, and otherwise `true`. `changed_since` always lists withdrawals.
-    withdrawn: Option<bool>,
-    /// `true`: list the oldest record first. Repeat this parameter with `cursor`.
-    #[serde(default)]
-    oldest_first: bool,
-    /// `true`: add `total`. The node reads up to 10,000 matching records for this, so request it once for a list.
-    #[serde(default)]
-    total: bool,
-    /// For models: `true` also lists external models. A search by `reference` always finds them.
-    #[serde(default)]
-    external: bool,
-    /// Maximum page size: up to 100, default 50. With `outline`, up to 1000.
-    limit: Option<u32>,
-}
-
-/// Records of a page without documents.
-const MAX_OUTLINES: u32 = 1000;
 
 /// Pages of [`MAX_OUTLINES`] records that a count reads.
 const MAX_COUNTED_PAGES: usize = 10;
@@ -194,15 +128,19 @@ pub(crate) async fn find(
     check_member(&*node, "member", params.member.as_deref()).await?;
     let mut terms = params.coded_terms()?;
     let mut asked = json!({ "type": record_type.name(), "terms": terms.clone().into_sorted() });
-    params.add_texts(&mut terms)?;
+    if let Some(country) = params.country()? {
+        asked["country"] = country.into();
+    }
+    params.add_texts(record_type, &mut terms)?;
     let operators = read_identifiers(params.identifier.as_deref(), &mut terms)?;
     params.check_fields(record_type, !operators.is_empty())?;
     let tags = operators.iter().map(|(scheme, it)| node.lookup_tag(*scheme, it).to_string());
     asked["operator"] = tags.reduce(|all, next| format!("{all},{next}")).into();
     // A match discloses the private field that was searched.
     let discloses = !operators.is_empty() || params.text.as_ref().is_some_and(|it| !it.is_empty());
-    let is_of_findings = [&params.finding, &params.irregularity, &params.category, &params.purpose];
-    let withdrawn = params.withdrawn.unwrap_or(is_of_findings.iter().all(|it| it.is_none()));
+    let is_read =
+        discloses || params.result_filter().is_some() || params.subjects || !params.outline;
+    let withdrawn = params.withdrawn.unwrap_or(!params.is_for_findings());
     if withdrawn && params.purpose.is_some() {
         return Err(ApiError::parameter(
             "withdrawn",
@@ -273,7 +211,6 @@ pub(crate) async fn find(
         asked["records"] = found.records.iter().map(|it| it.version.id.to_string()).collect();
     }
     reading.record(asked, None, found.records.len())?;
-    let is_read = discloses || params.subjects || !params.outline;
     note(if is_read { &found.records } else { &[] });
     let read = read.into_inner().unwrap_or_else(PoisonError::into_inner);
     keeper.note_reads(reader, Content::Document, read.into_iter().collect()).await?;
@@ -323,92 +260,6 @@ pub(in crate::routes) fn first_ms(text: &str) -> Result<u64, ApiError> {
 
 pub(in crate::routes) fn last_ms(name: &str, text: &str) -> Result<u64, ApiError> {
     read_time(text).map_err(|rule| ApiError::parameter(name, rule).because(Cause::BadTime))
-}
-
-impl FindParams {
-    fn limit(&self) -> Result<u32, ApiError> {
-        match self.limit {
-            Some(limit @ 1..=MAX_OUTLINES) if self.outline => Ok(limit),
-            limit => read_limit(limit),
-        }
-    }
-
-    /// Refuses a filter on a field that records of this type do not have.
-    fn check_fields(&self, of: RecordType, by_operator: bool) -> Result<(), ApiError> {
-        use RecordType::{Aeo, ControlResult, Document, ReferenceData};
-        let has_operators = matches!(of, ControlResult | Aeo);
-        let has_irregularities = matches!(of, ControlResult | ReferenceData);
-        let has_goods = has_irregularities || of == Document;
-        let identifiers = match by_operator {
-            true => (has_operators, "operator identifiers"),
-            false => (has_goods, "consignment identifiers"),
-        };
-        for (name, value, (has_field, field)) in [
-            ("identifier", &self.identifier, identifiers),
-            ("hs", &self.hs, (has_goods, "commodity codes")),
-            ("finding", &self.finding, (of == ControlResult, "finding")),
-            ("irregularity", &self.irregularity, (has_irregularities, "irregularities")),
-            ("category", &self.category, (has_irregularities, "irregularities")),
-            ("from", &self.from, (of != Aeo, "date")),
-            ("until", &self.until, (of != Aeo, "date")),
-        ] {
-            if value.is_some() && !has_field {
-                return Err(ApiError::parameter(name, format!("{of} records have no {field}")));
-            }
-        }
-        Ok(())
-    }
-
-    /// Adds the reference and the words, which may name a person.
-    fn add_texts(&self, terms: &mut Terms) -> Result<(), ApiError> {
-        if let Some(reference) = &self.reference {
-            if reference.is_empty() {
-                return Err(ApiError::parameter("reference", "must not be empty"));
-            }
-            terms.reference(reference);
-        }
-        let text = self.text.as_deref().unwrap_or_default();
-        check_words(text)?;
-        terms.words(text);
-        Ok(())
-    }
-
-    /// Returns the filters whose values come from fixed lists. The audit trail records only these.
-    fn coded_terms(&self) -> Result<Terms, ApiError> {
-        let mut terms = Terms::default();
-        if let Some(member) = &self.member {
-            terms.member(member);
-        }
-        if let Some(code) = &self.hs {
-            if ![2, 4, 6].contains(&code.len()) || !code.bytes().all(|it| it.is_ascii_digit()) {
-                let rule = "must be 2, 4 or 6 digits, without dots";
-                return Err(ApiError::parameter("hs", rule).because(Cause::BadHsCode));
-            }
-            if !CodeList::named("hs-chapters").codes.iter().any(|it| code.starts_with(&it.code)) {
-                let cause = format!("the Harmonized System has no chapter {}", &code[..2]);
-                return Err(ApiError::parameter("hs", cause).because(Cause::UnknownValue));
-            }
-            terms.hs(code);
-        }
-        if let Some(finding) = &self.finding {
-            terms.finding(read::<Finding>("finding", finding)?);
-        }
-        if let Some(category) = &self.category {
-            terms.category(read::<Category>("category", category)?);
-        }
-        if let Some(code) = &self.irregularity {
-            let mut list = CodeList::named("irregularity-types").codes;
-            list.retain(|it| self.category.is_none() || it.category == self.category);
-            let codes: Vec<_> = list.into_iter().map(|it| it.code).collect();
-            let what = match &self.category {
-                Some(category) => format!("an irregularity of the category {category}"),
-                None => "in the code list irregularity-types".into(),
-            };
-            check_known("irregularity", code, &what, &codes)?;
-            terms.irregularity(code);
-        }
-        Ok(terms)
-    }
 }
 
 /// Reads `identifier`. Adds a consignment to the terms, and returns the operators.

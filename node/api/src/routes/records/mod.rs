@@ -9,12 +9,13 @@ pub(crate) mod comparison;
 pub(crate) mod coverage;
 pub(crate) mod erasing;
 pub(crate) mod filing;
+mod filter;
 pub(crate) mod finding;
 pub(crate) mod history;
 pub(crate) mod mentions;
 pub(crate) mod opening;
 pub(crate) mod proving;
-mod subject;
+pub(crate) mod subject;
 pub(crate) mod summary;
 
 use precinto_protocol::{

@@ -1,10 +1,11 @@
-//! The operators and the goods of a control result, as a list shows them.
+//! The operators, the goods, the route and the irregularities of a control result, as a list shows them.
 
+use precinto_wire::results::ResultOutline;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
-/// The operators and the goods of a control result. Withheld fields are left out.
+/// The operators, the goods, the route and the irregularities of a control result. Withheld fields are left out.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ControlSubject {
     /// The operators, as the document has them.
@@ -16,6 +17,8 @@ pub(crate) struct ControlSubject {
     /// The description of the goods of the first line.
     #[serde(skip_serializing_if = "Option::is_none")]
     description: Option<String>,
+    #[serde(flatten)]
+    outline: ResultOutline,
 }
 
 /// An operator that a control result names.
@@ -31,7 +34,7 @@ struct ControlledOperator {
 
 impl ControlSubject {
     /// Reads the part of a document that the caller may read.
-    pub(super) fn of(document: &Value) -> ControlSubject {
+    pub(crate) fn of(document: &Value) -> ControlSubject {
         let entries = |list: &str| document[list].as_array().into_iter().flatten();
         let distinct = |field: &str| {
             let mut seen = std::collections::BTreeSet::new();
@@ -46,6 +49,7 @@ impl ControlSubject {
             hs: distinct("hs"),
             origins: distinct("origin"),
             description,
+            outline: ResultOutline::of(document),
         }
     }
 }

@@ -1,21 +1,22 @@
 //! Counts of control results.
 
 use axum::{Json, extract::State};
+use precinto_protocol::records::Month;
 use precinto_records::RecordType;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::check_reader;
+use super::{check_reader, finding::read};
 use crate::{
     access::{auth::Caller, reading::Reading},
     error::ApiError,
     http::extract::ApiQuery,
     ports::{
         loading::{LoadProgress, progress},
-        search::ControlSummary,
+        search::{ControlSummary, SummaryScope},
     },
-    routes::filters::check_member,
+    routes::filters::{check_member, check_range},
     state::AppState,
 };
 
@@ -26,6 +27,10 @@ use crate::{
 pub(crate) struct SummaryParams {
     /// Only results that this member owns. Default: all members.
     member: Option<String>,
+    /// First month of the controls, `YYYY-MM`, in the local time of each control.
+    from: Option<String>,
+    /// Last month of the controls, `YYYY-MM`.
+    until: Option<String>,
     /// `false`: leave `hit_rates` empty, so that the node need not load the rates for scoring. Default: `true`.
     hit_rates: Option<bool>,
 }
@@ -56,12 +61,17 @@ pub(crate) async fn summary(
 ) -> Result<Json<SummaryAnswer>, ApiError> {
     check_reader(&caller, RecordType::ControlResult)?;
     check_member(&*state.node, "member", params.member.as_deref()).await?;
+    let first = params.from.as_deref().map_or(Ok(Month(0)), |it| read("from", it))?;
+    let last = params.until.as_deref().map_or(Ok(Month(u32::MAX)), |it| read("until", it))?;
+    check_range(("from", first.0.into()), ("until", last.0.into()))?;
+    let scope = SummaryScope { member: params.member.clone(), months: first..=last };
     let asked = json!({ "member": params.member });
-    let (hit_rates, is_counted) = match params.hit_rates {
+    let (mut hit_rates, is_counted) = match params.hit_rates {
         Some(false) => (Vec::new(), true),
         _ => state.analytics.hit_rates(params.member.clone()).await?,
     };
-    let summary = state.search.control_summary(params.member).await?;
+    hit_rates.retain(|it| it.month.parse().is_ok_and(|month| scope.has(&it.member, month)));
+    let summary = state.search.control_summary(scope).await?;
     let summary =
         ControlSummary { hit_rates, indexing: summary.indexing || !is_counted, ..summary };
     reading.record(asked, None, None)?;

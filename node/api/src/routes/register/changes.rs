@@ -1,11 +1,13 @@
-//! Announcements of what authorizations lost or gained, and of findings on their holders, until the caller dismisses them.
+//! Announcements of what authorizations lost or gained, of partners' results and of agreements, until the caller dismisses them.
+
+use std::collections::BTreeSet;
 
 use axum::{Json, extract::State};
 use precinto_protocol::aeo::{
     DAY_MS, Standing, StandingAuthorization,
     verdict::{Inquiry, Verdict},
 };
-use precinto_register::{ArrangementChange, Cause, Change, Named, PastLoss, View};
+use precinto_register::{ArrangementChange, Cause, Change, Holder, Named, PastLoss, View};
 use precinto_wire::withholdings::WithholdingRow;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -13,7 +15,11 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     Reader, Unnamed,
-    notices::{open_arrangements, open_changes, open_findings, open_losses, open_withholdings},
+    notices::{
+        AgreementNotice, open_agreements, open_arrangements, open_changes, open_losses,
+        open_withholdings,
+    },
+    results::{NamedHolder, OpenResults, ResultNotice, open_results, show},
     rows::{AuthorizationRow, DecisionAnswer, Rows},
     watch,
     withheld::Case,
@@ -39,7 +45,7 @@ const FIRST_LOOK_MS: u64 = 30 * DAY_MS;
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ChangesParams {
-    /// Maximum number of changes, of withholdings and of findings: up to 1000, default 50. With 0, the response has only the counts, and reads no name.
+    /// Maximum number of changes, of withholdings, of results and of findings: up to 1000, default 50. With 0, the response has only the counts, and reads no name.
     limit: Option<u32>,
 }
 
@@ -61,7 +67,21 @@ pub(crate) struct ChangesAnswer {
     /// Number of those, including the ones beyond `limit`.
     #[schema(required = false)]
     total_withholdings: usize,
-    /// Partners' findings of the last 90 days on own AEOs and watched operators: serious ones first, then the newest.
+    /// Partners' suspensions of the member's sharing agreements and departures from them, of the last 90 days.
+    #[schema(required = false)]
+    agreements: Vec<AgreementNotice>,
+    /// Partners' results of the last 90 days that are serious, answer an own result, or name an own AEO or a watched firm, and
+    /// the corrections and withdrawals of such results. Those with `concerns` come first, then corrections and withdrawals.
+    #[schema(required = false)]
+    results: Vec<ResultNotice>,
+    /// Number of results, including those beyond `limit`; absent while the node cannot list them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    total_results: Option<usize>,
+    /// A value that changes whenever the whole list of results does. With `limit=0`, it shows news without a read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    results_digest: Option<String>,
+    /// The part of `results` that holds now and names an own AEO or a watched authorization: serious ones first, then the
+    /// newest. This list does not say when a finding ends, so use `results` instead.
     #[schema(required = false)]
     findings: Vec<FindingNotice>,
     /// Number of findings, including those beyond `limit`; absent while the node cannot list them.
@@ -180,21 +200,7 @@ struct FindingNotice {
     operators: Vec<NamedHolder>,
 }
 
-/// An authorization whose holder a finding names.
-#[derive(Serialize, ToSchema)]
-struct NamedHolder {
-    /// The holder's role in the consignment.
-    role: String,
-    /// The authorization with its present status.
-    authorization: AuthorizationRow,
-    /// The present eligibility at this node's member, with its reason.
-    #[schema(required = false)]
-    decision: DecisionAnswer,
-    /// Whether the operator is on the caller's watch list.
-    watched: bool,
-}
-
-/// Lists the changes of status and eligibility, and the findings, that the caller has not dismissed.
+/// Lists the changes of status and eligibility, and partners' results, that the caller has not dismissed.
 ///
 /// The list has the authorizations of all partners, and the member's own ones that the caller watches. Each change counts
 /// from the time at which it takes effect, and a scheduled loss also from its recording. The start or the end of an
@@ -214,8 +220,13 @@ pub(crate) async fn list(
     if limit > MAX_BATCH {
         return Err(ApiError::parameter("limit", format!("must be between 0 and {MAX_BATCH}")));
     }
-    let findings = open_findings(&state, &caller, &state.watching.read(caller.name())?).await;
-    let total_findings = findings.as_ref().map(Vec::len);
+    let results = open_results(&state, &caller, &state.watching.read(caller.name())?, limit).await;
+    let total_results = results.as_ref().map(|it| it.all.len());
+    let results_digest = results.as_ref().map(OpenResults::digest);
+    let total_findings = results.as_ref().map(|it| it.on_authorizations.len());
+    let OpenResults { first: results, on_authorizations: findings, .. } =
+        results.unwrap_or_default();
+    let signed = state.search.agreements().await?;
     let unnamed = if limit == 0 { Unnamed::Always } else { Unnamed::Continue };
     let reader = Reader::new(&state, &caller, unnamed).await?;
     let ((height, time_ms), own) = (reader.register.state(), state.node.member());
@@ -229,6 +240,7 @@ pub(crate) async fn list(
     let view = View { register, removals: &reader.removals, party: &own, now };
     let (open, changes_ms) = (open_changes(&view, &watch), register.next_turn_ms());
     let arrangements = open_arrangements(&view, &watch).into_iter().map(Into::into).collect();
+    let agreements = open_agreements(&signed, &view, &watch);
     let (total, watched) =
         (open.len(), open.iter().filter(|it| is_watched(it.authorization)).count());
     let verdict = |of: &StandingAuthorization| {
@@ -252,24 +264,36 @@ pub(crate) async fn list(
         Some((verdict(authorization)?, instead, lost, (changed_ms, past), cause))
     };
     let open: Vec<_> = open.into_iter().take(limit).filter_map(decide).collect();
-    let standing = |it: Named| {
-        Some((verdict(&register.authorization(&it.member, &it.number, now)?)?, it.role))
+    let standing = |it: Holder| {
+        Some((verdict(&register.authorization(&it.named.member, &it.named.number, now)?)?, it))
     };
-    let findings = findings.into_iter().flatten().take(limit);
-    let findings: Vec<(_, Vec<_>)> =
-        findings.map(|it| (it.0, it.1.into_iter().filter_map(standing).collect())).collect();
+    let named =
+        |all: Vec<Named>| Vec::from_iter(all.into_iter().map(Holder::from).filter_map(standing));
+    let findings = Vec::from_iter(findings.into_iter().take(limit).map(|it| (it.0, named(it.1))));
+    let holders =
+        results.iter().map(|it| it.holders.iter().cloned().filter_map(standing).collect());
+    let holders: Vec<Vec<_>> = holders.collect();
 
     let lacks_names = reader.names.is_none() && super::reads_names(&caller);
     let indexing = limit > 0 && (lacks_names || total_findings.is_none());
     let shown = open.iter().flat_map(|it| it.1.iter().chain([&it.0.authorization]));
     let shown = shown.chain(cases.iter().flat_map(Case::shown));
-    let (names, removals) = reader
-        .finish(shown.chain(findings.iter().flat_map(|it| &it.1).map(|it| &it.0.authorization)));
-    let asked =
-        json!({ "findings": Vec::from_iter(findings.iter().map(|it| it.0.key.1.to_string())) });
-    reading.record(names.audited(asked), height, open.len() + cases.len() + findings.len())?;
-    let read = findings.iter().map(|it| it.0.clone()).collect();
-    state.feed.findings.report(caller.roles().iter().copied().collect(), read).await?;
+    let named = findings.iter().map(|it| &it.1).chain(&holders).flatten();
+    let (names, removals) = reader.finish(shown.chain(named.map(|it| &it.0.authorization)));
+    let mut read = Vec::from_iter(results.iter().flat_map(|it| it.read()));
+    let documents = if read.is_empty() {
+        Vec::new()
+    } else {
+        state.search.alert_documents(read.clone()).await?
+    };
+    read.extend(findings.iter().map(|it| it.0.clone()));
+    let ids = BTreeSet::from_iter(read.iter().map(|it| it.key.1.to_string()));
+    reading.record(
+        names.audited(json!({ "findings": ids })),
+        height,
+        open.len() + cases.len() + ids.len(),
+    )?;
+    show(&state, &caller, read).await?;
     let has_findings = total_findings.is_some() && limit > 0;
     let unpermitted = state.feed.findings.unpermitted(has_findings).await?;
     let rows = Rows { names: names.reported(&state, &caller).await, removals, as_of: now };
@@ -294,11 +318,15 @@ pub(crate) async fn list(
             valid_instead,
         }
     });
-    let operator = |(verdict, role): (Verdict, _)| {
-        let (watched, (authorization, decision)) =
-            (is_watched(&verdict.authorization), rows.verdict(verdict));
-        NamedHolder { role, authorization, decision, watched }
+    let operator = |(verdict, holder): (Verdict, Holder)| {
+        let watched = is_watched(&verdict.authorization);
+        NamedHolder::new(&rows, verdict, holder, watched)
     };
+    let mut documents = documents.into_iter();
+    let results = results.iter().zip(holders);
+    let results = results.map(|(it, holders)| {
+        it.answer(holders.into_iter().map(operator).collect(), &mut documents)
+    });
     let findings = findings.into_iter().map(|(finding, named)| FindingNotice {
         result: (&*finding).into(),
         operators: named.into_iter().map(operator).collect(),
@@ -310,6 +338,10 @@ pub(crate) async fn list(
         arrangements,
         withholdings: cases.iter().map(|it| it.row(&rows)).collect(),
         total_withholdings,
+        agreements,
+        results: results.collect(),
+        total_results,
+        results_digest,
         findings: findings.collect(),
         total_findings,
         unpermitted,

@@ -161,7 +161,7 @@ pub(crate) async fn check(
     }
     reading.record(asked, height, declared.len() - refused)?;
     if !matched.is_empty() {
-        state.feed.findings.report(caller.roles().iter().copied().collect(), matched).await?;
+        super::results::show(&state, &caller, matched).await?;
     }
     let as_of = aeo::AsOf { effective_ms: time_ms, recorded_ms: time_ms };
     let mut rows = Rows { names: names.report(&state, &caller).await?, removals, as_of };

@@ -2,12 +2,13 @@
 
 use axum::{extract::State, http::StatusCode};
 use precinto_protocol::aeo;
-use precinto_register::Cause;
+use precinto_register::{ANNOUNCED_MS, Cause, Notice};
 use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::{
-    notices::{FINDINGS_MS, cause_key, finding_key, key, mra_key, open_findings},
+    notices::{agreement_key, cause_key, key, mra_key},
+    results::{finding_key, open_results},
     withheld,
 };
 use crate::{
@@ -31,13 +32,19 @@ pub(crate) struct DismissForm {
     /// Single changes of arrangements.
     #[serde(default)]
     arrangements: Vec<DismissedArrangement>,
-    /// Single findings.
+    /// Single entries of `results` or `findings`.
     findings: Option<Vec<DismissedFinding>>,
+    /// With `until_ms`: dismiss every entry of `results` that was recorded by then.
+    #[serde(default)]
+    all_results: bool,
+    /// Partners' changes of agreements. `until_ms` never dismisses them.
+    #[serde(default)]
+    agreements: Vec<DismissedAgreement>,
     /// Partners' withholdings and liftings. `until_ms` never dismisses them.
     #[serde(default)]
     withholdings: Vec<DismissedWithholding>,
     /// Dismiss every change up to this ledger time: `time_ms` of the response that the caller has seen. Without `findings`,
-    /// also every finding that was recorded by then.
+    /// also every entry of the response's `findings` that was recorded by then.
     until_ms: Option<u64>,
 }
 
@@ -77,6 +84,21 @@ struct DismissedFinding {
     id: String,
     /// Time at which the ledger recorded the version, Unix time in milliseconds.
     recorded_ms: u64,
+    /// Whether the document was awaited. The result is then announced again when the document arrives.
+    #[serde(default)]
+    awaited: bool,
+}
+
+/// A partner's change of an agreement, as `/v1/aeo/changes` returned it.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct DismissedAgreement {
+    /// Id of the agreement.
+    agreement: String,
+    /// Id of the partner.
+    partner: String,
+    /// Time of the change, Unix time in milliseconds.
+    changed_ms: u64,
 }
 
 /// A partner's decision, as `/v1/aeo/changes` returned it. The partner's next decision is announced again.
@@ -109,15 +131,37 @@ pub(crate) async fn dismiss(
     };
     let until_ms = form.until_ms.map(|it| past("until_ms", it, newest.time_ms)).transpose()?;
     let mut seen = Vec::new();
-    for DismissedFinding { member, id, recorded_ms } in form.findings.iter().flatten() {
+    for DismissedFinding { member, id, recorded_ms, awaited } in form.findings.iter().flatten() {
         let key = key(fields::bounded("member", member)?, fields::bounded("id", id)?);
-        seen.push((key, past("recorded_ms", *recorded_ms, newest.time_ms)?));
+        seen.push((
+            key,
+            Notice::stamp(past("recorded_ms", *recorded_ms, newest.time_ms)?, *awaited),
+        ));
     }
-    if let Some(until_ms) = until_ms.filter(|_| form.findings.is_none()) {
+    for DismissedAgreement { agreement, partner, changed_ms } in &form.agreements {
+        let key = agreement_key(
+            fields::bounded("agreement", agreement)?,
+            fields::bounded("partner", partner)?,
+        );
+        seen.push((key, past("changed_ms", *changed_ms, newest.time_ms)?));
+    }
+    if form.all_results && until_ms.is_none() {
+        return Err(ApiError::field("all_results", "requires until_ms"));
+    }
+    if let Some(until_ms) = until_ms.filter(|_| form.findings.is_none() || form.all_results) {
         // Findings that the node cannot list were not shown either.
-        let open = open_findings(&state, &caller, &state.watching.read(caller.name())?).await;
-        let shown = open.into_iter().flatten().filter(|it| it.0.recorded_ms <= until_ms);
-        seen.extend(shown.map(|it| (finding_key(&it.0), it.0.recorded_ms)));
+        let open = open_results(&state, &caller, &state.watching.read(caller.name())?, 0).await;
+        let open = open.unwrap_or_default();
+        let shown = match form.all_results {
+            true => open.all,
+            false => open.on_authorizations.into_iter().map(|it| (it.0, false)).collect(),
+        };
+        let shown = shown.into_iter().filter(|it| it.0.recorded_ms <= until_ms);
+        seen.extend(
+            shown.map(|(it, is_awaited)| {
+                (finding_key(&it), Notice::stamp(it.recorded_ms, is_awaited))
+            }),
+        );
     }
     let withholdings = state.node.withholdings().await?;
     state.watching.change(caller.name(), |watch: &mut Watch| {
@@ -153,12 +197,13 @@ pub(crate) async fn dismiss(
             let seen_ms = watch.findings.entry(key).or_default();
             *seen_ms = recorded_ms.max(*seen_ms);
         }
-        watch.findings.retain(|_, it| *it + FINDINGS_MS >= newest.time_ms);
+        watch.findings.retain(|_, it| *it + ANNOUNCED_MS >= newest.time_ms);
         watch.seen_ms = watch.seen_ms.max(until_ms);
         let seen_ms = watch.seen_ms;
         watch.dismissed.retain(|_, it| Some(*it) > seen_ms);
-        let has_too_many =
-            form.findings.iter().any(|it| !it.is_empty()) && watch.findings.len() > MAX_WATCHED;
+        let has_single =
+            form.findings.iter().any(|it| !it.is_empty()) || !form.agreements.is_empty();
+        let has_too_many = has_single && watch.findings.len() > MAX_WATCHED;
         if watch.dismissed.len() > MAX_WATCHED || has_too_many {
             let detail = format!("an account can dismiss up to {MAX_WATCHED} single changes");
             return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)

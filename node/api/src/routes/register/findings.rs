@@ -69,6 +69,6 @@ pub(crate) async fn list(
     found.truncate(MAX_LISTED);
     reading.record(json!({ "operator": params.operator }), height, found.len())?;
     let findings = found.iter().map(|it| (&**it).into()).collect();
-    linker.report(caller.roles().iter().copied().collect(), found).await?;
+    super::results::show(&state, &caller, found).await?;
     Ok(Json(FindingsAnswer { findings, total, unpermitted: linker.unpermitted(true).await? }))
 }

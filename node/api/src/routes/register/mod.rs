@@ -9,6 +9,7 @@ pub(super) mod firms;
 pub(super) mod list;
 pub(super) mod missing;
 pub(super) mod notices;
+pub(super) mod results;
 pub(crate) mod rows;
 pub(super) mod spellings;
 pub(super) mod watch;

@@ -1,21 +1,17 @@
 //! The notifications that an account sees until it dismisses them.
 
-use std::{cmp::Reverse, sync::Arc, time::Duration};
+use std::cmp::Reverse;
 
-use precinto_protocol::aeo::{DAY_MS, Standing, withholding::RecordedWithholding};
-use precinto_records::RecordType;
-use precinto_register::{ArrangementChange, Cause, Change, Finding, Named, PastLoss, View};
+use precinto_protocol::{
+    aeo::withholding::RecordedWithholding,
+    agreements::{Agreement, Party},
+};
+use precinto_register::{ANNOUNCED_MS, ArrangementChange, Cause, Change, PastLoss, View};
+use serde::Serialize;
+use utoipa::ToSchema;
 
 use super::{watch, withheld};
-use crate::{
-    access::auth::Caller, routes::records::check_reader, state::AppState, watching::Watch,
-};
-
-/// How long after its recording a finding, or the lifting of a withholding, is announced.
-pub(super) const FINDINGS_MS: u64 = 90 * DAY_MS;
-
-/// Longest wait for the findings, before a response says that they are missing.
-const FINDINGS_WAIT: Duration = Duration::from_secs(1);
+use crate::watching::Watch;
 
 pub(super) fn key(member: &str, name: &str) -> String {
     format!("{member}/{name}")
@@ -30,8 +26,8 @@ pub(super) fn mra_key(mra: &str, partner: &str) -> String {
     format!("mra:{mra}/{partner}")
 }
 
-pub(super) fn finding_key(finding: &Finding) -> String {
-    key(&finding.key.0, &finding.key.1.to_string())
+pub(super) fn agreement_key(agreement: &str, partner: &str) -> String {
+    format!("agreement:{agreement}/{partner}")
 }
 
 /// Returns the time up to which an account has dismissed an authorization's changes of any of some causes.
@@ -88,7 +84,8 @@ pub(super) fn open_withholdings<'a>(
     let is_open = |last: &RecordedWithholding| {
         let held = || view.register.of_operator(&last.decision.operator, view.now);
         last.decision.party != view.party
-            && (last.decision.is_withheld || last.recorded_ms + FINDINGS_MS >= view.now.recorded_ms)
+            && (last.decision.is_withheld
+                || last.recorded_ms + ANNOUNCED_MS >= view.now.recorded_ms)
             && watch.withholdings.get(&withheld::key(last)).is_none_or(|ms| *ms < last.recorded_ms)
             && held().iter().any(|it| it.authorization.member == view.party)
     };
@@ -98,43 +95,52 @@ pub(super) fn open_withholdings<'a>(
     open
 }
 
-/// Returns the findings on own AEOs and watched operators: serious ones first, then the newest. Returns `None` while the
-/// node cannot list them.
-pub(super) async fn open_findings(
-    state: &AppState,
-    caller: &Caller,
+/// A partner's suspension of a sharing agreement, or its departure from one.
+#[derive(Serialize, ToSchema)]
+pub(super) struct AgreementNotice {
+    /// Id of the agreement.
+    agreement: String,
+    /// Id of the partner.
+    partner: String,
+    /// `suspended` or `left`.
+    change: &'static str,
+    /// Time of the change, Unix time in milliseconds.
+    changed_ms: u64,
+}
+
+/// Returns the partners' recent suspensions of the member's agreements and departures from them, the newest first.
+pub(super) fn open_agreements(
+    signed: &[Agreement],
+    view: &View<'_>,
     watch: &Watch,
-) -> Option<Vec<(Arc<Finding>, Vec<Named>)>> {
-    if check_reader(caller, RecordType::ControlResult).is_err() {
-        return Some(Vec::new());
+) -> Vec<AgreementNotice> {
+    let notice = |of: &Agreement, partner: &Party| {
+        let left = partner.left_ms.map(|it| ("left", it));
+        let (change, changed_ms) = left.or(partner.suspended_ms.map(|it| ("suspended", it)))?;
+        let began_ms = |it: &Agreement| {
+            Some(it.party(&partner.member)?.signed_ms?.max(it.terms.valid_from.start_ms()))
+        };
+        let successors = signed.iter().filter(|it| it.terms.replaces.as_ref() == Some(&of.id));
+        let ends = [of.party(view.party)?.left_ms, of.terms.valid_until.map(|it| it.end_ms())];
+        let had_ended =
+            ends.into_iter().chain(successors.map(began_ms)).flatten().any(|it| it <= changed_ms);
+        let is_open = changed_ms + ANNOUNCED_MS >= view.now.recorded_ms
+            && watch
+                .findings
+                .get(&agreement_key(&of.id, &partner.member))
+                .is_none_or(|it| *it < changed_ms);
+        (is_open && !had_ended && partner.signed_ms.is_some()).then(|| AgreementNotice {
+            agreement: of.id.clone(),
+            partner: partner.member.clone(),
+            change,
+            changed_ms,
+        })
+    };
+    let mut open = Vec::new();
+    for agreement in signed {
+        let partners = agreement.parties.iter().filter(|it| it.member != view.party);
+        open.extend(partners.filter_map(|it| notice(agreement, it)));
     }
-    state.search.is_ready().await.then_some(())?;
-    let watched = watch::operators(watch);
-    let read = state.feed.findings.read(FINDINGS_WAIT, |it| {
-        let is_open = |finding: &Finding| {
-            finding.recorded_ms + FINDINGS_MS >= it.now.recorded_ms
-                && watch
-                    .findings
-                    .get(&finding_key(finding))
-                    .is_none_or(|ms| *ms < finding.recorded_ms)
-        };
-        // A former holder is no longer the issuer's to monitor.
-        let is_held = |named: &Named| {
-            let found = it.checker.register.authorization(&named.member, &named.number, it.now);
-            found.is_some_and(|it| {
-                matches!(it.standing, Standing::Valid | Standing::Suspended | Standing::NotYetValid)
-            })
-        };
-        let all = it.links.after(0).filter_map(|it| it.2).filter(|it| is_open(&it.finding));
-        let open = all.filter_map(|linked| {
-            let mut named = it.concerned(linked, &watched);
-            named.retain(|it| watched.contains(&it.operator) || is_held(it));
-            named.sort_by_key(|it| !is_held(it));
-            (!named.is_empty()).then(|| (linked.finding.clone(), named))
-        });
-        Vec::from_iter(open)
-    });
-    let mut open = read.await.ok()?;
-    open.sort_by_key(|it| Reverse((it.0.is_serious, it.0.recorded_ms)));
-    Some(open)
+    open.sort_by_key(|it| Reverse(it.changed_ms));
+    open
 }

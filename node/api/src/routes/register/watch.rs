@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use axum::{Json, extract::State};
-use precinto_protocol::hash::Hash;
+use precinto_protocol::{hash::Hash, records::RecordId};
+use precinto_records::firm::canonical;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -12,10 +13,13 @@ use crate::{
     codes,
     error::ApiError,
     http::{extract::ApiJson, limits::MAX_WATCHED},
-    routes::common::fields,
+    routes::{aeo::aliases::IdentifierForm, common::fields},
     state::AppState,
     watching::Watch,
 };
+
+/// Firms that one account can watch by their identifier.
+const MAX_FIRMS: usize = 1000;
 
 /// A change of a watch list.
 #[derive(Deserialize, ToSchema)]
@@ -27,6 +31,12 @@ pub(crate) struct WatchForm {
     /// Lookup tags of operators to watch no longer.
     #[serde(default)]
     remove: Vec<String>,
+    /// Identifiers of firms to watch. These firms need no authorization.
+    #[serde(default)]
+    add_firms: Vec<IdentifierForm>,
+    /// Identifiers of firms to watch no longer.
+    #[serde(default)]
+    remove_firms: Vec<IdentifierForm>,
 }
 
 /// A watch list.
@@ -34,6 +44,20 @@ pub(crate) struct WatchForm {
 pub(crate) struct WatchAnswer {
     /// Lookup tags of the watched operators. `/v1/aeo/register?watched=true` lists their authorizations.
     operators: Vec<String>,
+    /// The operators that were added by their identifier.
+    #[schema(required = false)]
+    firms: Vec<WatchedFirm>,
+}
+
+/// A firm that is watched by its identifier.
+#[derive(Serialize, ToSchema)]
+struct WatchedFirm {
+    /// Lookup tag of the firm.
+    operator: String,
+    /// The scheme and the identifier, such as `duns 804700300`. A branch is watched as its head office. Absent if this node
+    /// lacks the key with which it was stored.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    identifier: Option<String>,
 }
 
 /// Returns the operators that the caller watches.
@@ -45,12 +69,12 @@ pub(crate) async fn show(
     State(state): State<AppState>,
     caller: Caller,
 ) -> Result<Json<WatchAnswer>, ApiError> {
-    Ok(Json(state.watching.read(caller.name())?.into()))
+    answer(&state, state.watching.read(caller.name())?).await
 }
 
 /// Adds operators to the caller's watch list, and removes others.
 ///
-/// The list has up to 20,000 operators, and covers their later authorizations too. Only this node stores the list.
+/// The list has up to 20,000 operators, 1,000 of them by identifier, and covers their later authorizations too. Only this node stores the list.
 #[utoipa::path(
     post, path = "/v1/aeo/watch", operation_id = "change_watch_list", tag = "aeo", request_body = WatchForm,
     responses((status = 200, description = "The changed watch list", body = WatchAnswer)),
@@ -63,7 +87,19 @@ pub(crate) async fn change(
     let tags = |name, texts: &[String]| {
         texts.iter().map(|it| fields::hash(name, it)).collect::<Result<Vec<_>, _>>()
     };
-    let (add, remove) = (tags("add", &form.add)?, tags("remove", &form.remove)?);
+    let (add, mut remove) = (tags("add", &form.add)?, tags("remove", &form.remove)?);
+    check_firms(form.add_firms.len().max(form.remove_firms.len()))?;
+    for firm in &form.remove_firms {
+        remove.push(read_firm(&state, firm)?.0);
+    }
+    let mut firms = Vec::new();
+    for firm in &form.add_firms {
+        let (tag, identifier) = read_firm(&state, firm)?;
+        firms.push((
+            tag.to_hex(),
+            hex::encode(state.records.encrypt_note(note_id(&tag), identifier).await?),
+        ));
+    }
     let register = state.search.register().await?;
     if let Some(unknown) = add.iter().find(|it| !register.has_operator(it)) {
         return Err(ApiError::field(
@@ -75,7 +111,11 @@ pub(crate) async fn change(
     let watch = state.watching.change(caller.name(), |watch| {
         for tag in remove {
             watch.operators.remove(&tag.to_hex());
+            watch.firms.remove(&tag.to_hex());
         }
+        watch.operators.extend(firms.iter().map(|it| it.0.clone()));
+        watch.firms.extend(firms);
+        check_firms(watch.firms.len())?;
         watch.operators.extend(add.iter().map(Hash::to_hex));
         if watch.operators.len() > MAX_WATCHED {
             let detail = format!(
@@ -87,16 +127,44 @@ pub(crate) async fn change(
         }
         Ok(())
     })?;
-    Ok(Json(watch.into()))
+    answer(&state, watch).await
+}
+
+fn check_firms(count: usize) -> Result<(), ApiError> {
+    if count > MAX_FIRMS {
+        let detail = format!("a watch list can have up to {MAX_FIRMS} firms by their identifier");
+        return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)
+            .with_hint("Remove firms from the list first."));
+    }
+    Ok(())
+}
+
+/// Returns the tag that every spelling of a firm's identifier leads to, and that identifier as text.
+fn read_firm(state: &AppState, firm: &IdentifierForm) -> Result<(Hash, String), ApiError> {
+    let typed = firm.read(&*state.node)?;
+    let (scheme, identifier) = canonical(typed.scheme, &typed.identifier);
+    Ok((state.node.lookup_tag(scheme, &identifier), format!("{scheme} {identifier}")))
+}
+
+/// Returns the id to which the encrypted identifier of a firm is bound.
+fn note_id(tag: &Hash) -> RecordId {
+    RecordId(std::array::from_fn(|at| tag.0[at]))
+}
+
+async fn answer(state: &AppState, watch: Watch) -> Result<Json<WatchAnswer>, ApiError> {
+    let mut firms = Vec::new();
+    for (operator, note) in watch.firms {
+        let identifier = match (operator.parse(), hex::decode(note)) {
+            (Ok(tag), Ok(note)) => state.records.decrypt_note(note_id(&tag), note).await?,
+            _ => None,
+        };
+        firms.push(WatchedFirm { operator, identifier });
+    }
+    firms.sort_by(|one, other| one.identifier.cmp(&other.identifier));
+    Ok(Json(WatchAnswer { operators: watch.operators.into_iter().collect(), firms }))
 }
 
 /// Returns the lookup tags on a watch list.
 pub(in crate::routes) fn operators(watch: &Watch) -> BTreeSet<Hash> {
     watch.operators.iter().filter_map(|it| it.parse().ok()).collect()
-}
-
-impl From<Watch> for WatchAnswer {
-    fn from(watch: Watch) -> WatchAnswer {
-        WatchAnswer { operators: watch.operators.into_iter().collect() }
-    }
 }

@@ -1,16 +1,22 @@
 //! `aeo changes`: the changes and findings that an account has not dismissed.
 
+use std::collections::BTreeMap;
+
 use clap::Args;
 use precinto_client::{
     Client, Request,
-    types::{FindingNotice, PartnerFinding, StatusChange, StatusChanges},
+    types::{PartnerFinding, StatusChange, StatusChanges},
 };
 
 use precinto_wire::withholdings::WithholdingRow;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{check::yes_or_no, withholding};
+use super::{
+    check::yes_or_no,
+    results::{self, ResultNotice},
+    withholding,
+};
 use crate::{
     commands::network::print_as_of,
     output::{self, Table, loading::OPERATORS, received::Receive},
@@ -19,7 +25,7 @@ use crate::{
 /// `aeo changes`.
 #[derive(Debug, Args)]
 pub struct Changes {
-    /// Maximum number of changes, of withholdings and of findings to list; losses come first, then the changes of watched operators
+    /// Maximum number of changes, of withholdings and of partners' results to list; losses come first, then the changes of watched operators
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1000))]
     limit: u32,
     /// Dismiss what is listed, so that it is not listed for your account again
@@ -34,6 +40,17 @@ struct Further {
     changes: Vec<Backdating>,
     withholdings: Vec<WithholdingRow>,
     total_withholdings: usize,
+    agreements: Vec<AgreementNotice>,
+    results: Vec<ResultNotice>,
+    total_results: Option<usize>,
+}
+
+#[derive(Deserialize)]
+struct AgreementNotice {
+    agreement: String,
+    partner: String,
+    change: String,
+    changed_ms: u64,
 }
 
 #[derive(Deserialize)]
@@ -54,7 +71,7 @@ impl Changes {
     /// Lists the changes, and dismisses them if requested.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let request = || client.aeo_changes(self.limit).received();
-        let open = OPERATORS.when_complete(client, request, |it| it.indexing).await?;
+        let mut open = OPERATORS.when_complete(client, request, |it| it.indexing).await?;
         let further = Further::deserialize(&open.json)?;
         if json {
             output::json(&open)
@@ -62,31 +79,48 @@ impl Changes {
             print_changes(&open, &further)
         }
         warn_of_unpermitted(&open.json);
-        if open.total_findings.is_none() {
+        if further.total_results.is_none() {
             output::notice(format_args!("warning: the node did not list partners' findings"));
         }
         if self.dismiss {
+            if !json {
+                // The text shows only `results`, whose first rows may be others.
+                open.value.findings.clear();
+            }
             client.aeo_dismiss_listed(&open).await?;
-            dismiss_withholdings(client, &further.withholdings).await?;
-            let changes = open.changes.len() + open.arrangements.len() + further.withholdings.len();
+            dismiss_further(client, &further).await?;
+            let changes = open.changes.len()
+                + open.arrangements.len()
+                + further.withholdings.len()
+                + further.agreements.len();
             output::notice(format_args!(
                 "Dismissed {}{}",
                 output::counted(changes, "change"),
-                and_findings(open.findings.len())
+                and_results(further.results.len())
             ));
         }
         Ok(())
     }
 }
 
-async fn dismiss_withholdings(client: &Client, rows: &[WithholdingRow]) -> anyhow::Result<()> {
-    if rows.is_empty() {
-        return Ok(());
-    }
-    let seen = rows.iter().map(|it| &it.last).map(
+/// Dismisses the notices that the Rust client does not know.
+async fn dismiss_further(client: &Client, further: &Further) -> anyhow::Result<()> {
+    let withholdings = further.withholdings.iter().map(|it| &it.last);
+    let withholdings = withholdings.map(
         |it| json!({ "party": it.party, "operator": it.operator, "recorded_ms": it.recorded_ms }),
     );
-    let form = json!({ "withholdings": Vec::from_iter(seen) });
+    let agreements = further.agreements.iter();
+    let agreements = agreements.map(|it| json!({ "agreement": it.agreement, "partner": it.partner, "changed_ms": it.changed_ms }));
+    let lists = [
+        ("withholdings", Vec::from_iter(withholdings)),
+        ("agreements", agreements.collect()),
+        ("findings", further.results.iter().map(ResultNotice::dismissal).collect()),
+    ];
+    // An earlier node refuses the name of a list that it never sends.
+    let form = BTreeMap::from_iter(lists.into_iter().filter(|it| !it.1.is_empty()));
+    if form.is_empty() {
+        return Ok(());
+    }
     Ok(client.call(Request::Post(&form), &["v1", "aeo", "changes", "dismiss"], &()).await?)
 }
 
@@ -99,15 +133,19 @@ pub(super) fn unpermitted(response: &Value) -> Option<String> {
 pub(super) fn warn_of_unpermitted(response: &Value) {
     if let Some(partners) = unpermitted(response) {
         output::notice(format_args!(
-            "warning: no agreement permits alerts from the results of {partners}, so the findings leave them out. Alerts \
+            "warning: findings of {partners} may be missing, or may not name their firms. Alerts \
              need an agreement in force for mutual-recognition or joint-operation that shares /operators. Of several \
              agreements, the one that withholds the fewest fields must share /operators too"
         ));
     }
 }
 
-fn and_findings(count: usize) -> String {
-    if count == 0 { String::new() } else { format!("; {}", output::counted(count, "finding")) }
+fn and_results(count: usize) -> String {
+    if count == 0 {
+        String::new()
+    } else {
+        format!("; {}", output::counted(count, "partner result"))
+    }
 }
 
 /// Says what an authorization lost or gained, and why.
@@ -141,34 +179,6 @@ pub(super) fn finding_cells(it: &PartnerFinding) -> [String; 4] {
     let found =
         format!("{}{}", it.categories.join("+"), if it.serious { " (serious)" } else { "" });
     [it.controlled_on.clone(), found, it.member.clone(), it.id.clone()]
-}
-
-fn print_findings(findings: &[FindingNotice]) {
-    let mut table = Table::new([
-        "CONTROLLED",
-        "FINDING",
-        "FOUND BY",
-        "RESULT",
-        "ROLE",
-        "ISSUED BY",
-        "AUTHORIZATION NO.",
-        "STATUS",
-        "NAME",
-    ]);
-    for (finding, named) in
-        findings.iter().flat_map(|it| it.operators.iter().map(move |of| (it, of)))
-    {
-        let it = named.authorization.clone();
-        let name = output::plain(it.name.as_deref().unwrap_or("-"));
-        let operator = [output::plain(&named.role), it.member, it.number, it.standing, name];
-        table.row(finding_cells(&finding.result).into_iter().chain(operator));
-    }
-    if !table.is_empty() {
-        output::table(&table);
-        output::line(format_args!(
-            "To read a result, run: precinto record show control-result RESULT --member FOUND_BY"
-        ));
-    }
 }
 
 fn print_changes(open: &StatusChanges, further: &Further) {
@@ -219,11 +229,17 @@ fn print_changes(open: &StatusChanges, further: &Further) {
         ));
     }
     withholding::print(&further.withholdings, false);
-    print_findings(&open.findings);
-    let findings = open.total_findings.unwrap_or(0);
+    for AgreementNotice { agreement, partner, change, changed_ms } in &further.agreements {
+        output::line(format_args!(
+            "{partner} {change} the sharing agreement {agreement} at {} UTC: no records are exchanged with {partner} under it",
+            output::time(*changed_ms)
+        ));
+    }
+    results::print(&further.results);
+    let results = further.total_results.unwrap_or(0);
     let rest = if open.changes.len() < open.total
         || further.withholdings.len() < further.total_withholdings
-        || open.findings.len() < findings
+        || further.results.len() < results
     {
         "; more are available: use --limit or --dismiss"
     } else {
@@ -232,11 +248,14 @@ fn print_changes(open: &StatusChanges, further: &Further) {
     output::line(format_args!(
         "{}, {} of them of watched operators{}{rest}",
         output::counted(
-            open.total + open.arrangements.len() + further.total_withholdings,
+            open.total
+                + open.arrangements.len()
+                + further.total_withholdings
+                + further.agreements.len(),
             "change"
         ),
         open.watched,
-        and_findings(findings)
+        and_results(results)
     ));
     if open.indexing {
         output::notice(format_args!("The node is still indexing names, so they are missing"));

@@ -94,7 +94,7 @@ impl List {
             (query.effective, query.known) = (filter.asked.effective, filter.asked.known);
             (query.ends_within_days, query.sort, query.descending) =
                 (filter.ends_within_days, self.sort, self.descending);
-            return print_register(client, query, limit, json).await;
+            return print_register(client, query, limit, json.then(|| serde_json::json!({}))).await;
         }
         let (mut found, mut cursor) = (Received::list(), None::<String>);
         let (mut more, mut as_of) = (true, None);
@@ -126,12 +126,12 @@ impl List {
     }
 }
 
-/// Prints up to `limit` rows of the register, with their total.
+/// Prints up to `limit` rows of the register, with their total. With `json`, the output is that object with the rows added.
 pub(super) async fn print_register(
     client: &Client,
     mut query: RegisterQuery,
     limit: usize,
-    json: bool,
+    json: Option<serde_json::Value>,
 ) -> anyhow::Result<()> {
     let mut found = Received::list();
     let last = loop {
@@ -152,8 +152,11 @@ pub(super) async fn print_register(
             "The node is still indexing names: names are missing, and do not affect the order"
         ));
     }
-    if json {
-        let list = serde_json::json!({ "authorizations": found, "total": total, "complete": complete, "as_of": last.as_of });
+    if let Some(mut list) = json {
+        list["authorizations"] = serde_json::to_value(&found)?;
+        list["total"] = total.into();
+        list["complete"] = complete.into();
+        list["as_of"] = serde_json::to_value(last.as_of)?;
         output::json(&list);
         return Ok(());
     }

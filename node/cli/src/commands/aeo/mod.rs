@@ -11,6 +11,7 @@ pub mod find;
 pub mod import;
 pub mod list;
 pub mod mra;
+mod results;
 pub mod scheduled;
 pub mod show;
 pub mod watch;
@@ -37,9 +38,10 @@ pub enum AeoCommand {
     /// Manage confirmed spellings: similar or ambiguous names that list checks take for one operator
     #[command(subcommand)]
     Spelling(check::SpellingCommand),
-    /// List the losses and gains of status and eligibility, and partners' findings and withholdings on your AEOs, until you dismiss them
+    /// List the losses and gains of status and eligibility, partners' seizures and other findings with their corrections, and
+    /// partners' withholdings and changes of agreements, until you dismiss them
     Changes(changes::Changes),
-    /// Manage your watch list: the operators whose changes come first
+    /// Manage your watch list: the firms whose changes and findings come first
     #[command(subcommand)]
     Watch(watch::WatchCommand),
     /// Show the history of an operator: which member recorded each change, and when

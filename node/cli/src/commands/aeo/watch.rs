@@ -2,14 +2,20 @@
 
 use clap::{Args, Subcommand};
 use precinto_client::{
-    Client,
-    types::{CheckedRow, ListCheck, RegisterQuery},
+    Client, Request,
+    types::{CheckedRow, ListCheck, RegisterQuery, WatchList},
 };
+use precinto_protocol::aeo::Scheme;
+use serde_json::{Value, json};
 
 use super::{check::note, list::print_register};
 use crate::{
     exit::Failure,
-    output::{self, loading::OPERATORS, received::Receive},
+    output::{
+        self,
+        loading::OPERATORS,
+        received::{Receive, Received},
+    },
 };
 
 /// What to do with the watch list.
@@ -19,58 +25,97 @@ pub enum WatchCommand {
     Add(Operators),
     /// Remove operators from your watch list
     Remove(Operators),
-    /// List the authorizations of the operators that you watch
+    /// List the authorizations and the other firms that you watch
     List,
 }
 
 /// The operators to add or remove.
 #[derive(Debug, Args)]
 pub struct Operators {
-    /// An identifier, an authorization number or a legal name in quotes, for each operator
+    /// An identifier, an authorization number or a legal name in quotes, for each operator. A firm without an authorization
+    /// needs the scheme and the identifier, such as "duns 804700300"
     #[arg(required = true, value_name = "ENTRY")]
     entries: Vec<String>,
 }
 
+/// The operators of a change, as the request names them.
+#[derive(Default)]
+struct Named {
+    tags: Vec<String>,
+    /// The identifiers of firms without an authorization.
+    firms: Vec<Value>,
+}
+
+/// Reads an entry that is a scheme followed by an identifier.
+fn identifier(entry: &str) -> Option<Value> {
+    let (scheme, identifier) = entry.trim().split_once([' ', ':'])?;
+    let scheme: Scheme = scheme.to_ascii_lowercase().parse().ok()?;
+    Some(json!({ "scheme": scheme.name(), "identifier": identifier }))
+}
+
 impl Operators {
-    /// Returns the lookup tags, or fails if an entry names no single operator.
-    async fn tags(self, client: &Client) -> anyhow::Result<Vec<String>> {
-        let tag = |CheckedRow { entry, result, .. }: CheckedRow| match &result.authorization {
-            Some(found) => Ok(found.operator.clone()),
-            None => {
+    /// Returns the operators, or fails if an entry is neither a single authorized operator nor a full identifier.
+    async fn read(self, client: &Client) -> anyhow::Result<Named> {
+        let checked =
+            OPERATORS.shown(client, client.aeo_check(&ListCheck::new(self.entries))).await?;
+        let mut named = Named::default();
+        for CheckedRow { entry, result, .. } in checked.rows {
+            if let Some(found) = &result.authorization {
+                named.tags.push(found.operator.clone());
+            } else if let Some(firm) = identifier(&entry) {
+                named.firms.push(firm);
+            } else {
                 let message =
                     format!("{entry:?} names no single operator ({})", result.decision.reason);
                 let hint = Some(output::plain(&note(&result))).filter(|it| !it.is_empty());
-                let hint =
-                    hint.unwrap_or_else(|| "look for the operator with `precinto aeo find`".into());
-                Err(anyhow::Error::from(Failure::failed("unknown-operator", message, hint)))
+                let hint = hint.unwrap_or_else(|| {
+                    "look for the operator with `precinto aeo find`. For a firm without an authorization, give the scheme and \
+                     the identifier, such as \"duns 804700300\""
+                        .into()
+                });
+                return Err(Failure::failed("unknown-operator", message, hint).into());
             }
-        };
-        OPERATORS
-            .shown(client, client.aeo_check(&ListCheck::new(self.entries)))
-            .await?
-            .rows
-            .into_iter()
-            .map(tag)
-            .collect()
+        }
+        Ok(named)
     }
 }
 
 /// Changes or prints the watch list.
 pub async fn run(command: WatchCommand, client: &Client, json: bool) -> anyhow::Result<()> {
-    let (add, remove) = match command {
-        WatchCommand::Add(operators) => (operators.tags(client).await?, Vec::new()),
-        WatchCommand::Remove(operators) => (Vec::new(), operators.tags(client).await?),
-        WatchCommand::List => {
-            let mut query = RegisterQuery::default();
-            query.watched = true;
-            return print_register(client, query, usize::MAX, json).await;
+    let mut form = match command {
+        WatchCommand::Add(operators) => {
+            let Named { tags, firms } = operators.read(client).await?;
+            json!({ "add": tags, "add_firms": firms })
         }
+        WatchCommand::Remove(operators) => {
+            // A firm that was added by its identifier may have an authorization by now.
+            let firms = Vec::from_iter(operators.entries.iter().filter_map(|it| identifier(it)));
+            json!({ "remove": operators.read(client).await?.tags, "remove_firms": firms })
+        }
+        WatchCommand::List => return list(client, json).await,
     };
-    let list = client.aeo_watch(&add, &remove).received().await?;
+    // An earlier node refuses the names of the lists of firms.
+    if let Some(lists) = form.as_object_mut() {
+        lists.retain(|_, list| *list != json!([]));
+    }
+    let list: Received<WatchList> =
+        client.call(Request::Post(&form), &["v1", "aeo", "watch"], &()).received().await?;
     output::result(
         json,
         &list,
-        format_args!("Your watch list has {} operators", list.operators.len()),
+        format_args!("Your watch list has {}", output::counted(list.operators.len(), "operator")),
     );
+    Ok(())
+}
+
+async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
+    let firms = client.aeo_watch_list().received().await?.json["firms"].take();
+    let mut query = RegisterQuery::default();
+    query.watched = true;
+    print_register(client, query, usize::MAX, json.then(|| json!({ "firms": firms }))).await?;
+    for firm in firms.as_array().into_iter().flatten().filter(|_| !json) {
+        let name = firm["identifier"].as_str().or(firm["operator"].as_str()).unwrap_or_default();
+        output::line(format_args!("Watched by its identifier: {name}"));
+    }
     Ok(())
 }

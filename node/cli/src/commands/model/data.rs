@@ -87,11 +87,13 @@ pub(super) async fn read_with(
 ) -> anyhow::Result<Vec<Input>> {
     let total = expected.map(|it| it.sources.iter().map(|source| source.held as usize).sum());
     let mut inputs = Vec::new();
+    let mut left_out = BTreeSet::new();
     each(client, query, Progress::new("Reading", total, !json), |result| {
         let text = result.record.as_ref().map_or("null", |it| it.get());
         let document: Value = serde_json::from_str(text)?;
         let mut read = ControlResult::read(&document, &result.member, result.recorded_ms);
         amend(&result.member, &document, &mut read);
+        left_out.extend(result.findings_only.then(|| result.member.clone()));
         inputs.push(Input {
             record: record(&result)?,
             result: read.pack(),
@@ -101,6 +103,12 @@ pub(super) async fn read_with(
         Ok(())
     })
     .await?;
+    if !left_out.is_empty() {
+        let partners = Vec::from_iter(left_out).join(", ");
+        output::notice(format_args!(
+            "note: results of {partners} are left out, because an agreement selects them by their findings"
+        ));
+    }
     date_imported(inputs.iter_mut().filter(|it| !it.findings_only).map(|it| &mut it.result));
     Ok(inputs)
 }

@@ -4,7 +4,7 @@ use clap::Args;
 use futures::{StreamExt, TryStreamExt, stream};
 use precinto_client::{
     Client,
-    types::{Delay, KeptRecord, RecordScope},
+    types::{Delay, KeptRecord},
 };
 use serde::Serialize;
 
@@ -30,16 +30,14 @@ struct Step {
 impl Delays {
     /// Tells how late the records were in their first versions: a correction is no late finding.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let (kind, filter) = self.filter.read();
+        let query = self.filter.read();
         let (mut delays, mut count, mut cursor) = (Vec::new(), 0, None::<String>);
         let mut progress = Progress::new("Reading", None, !json);
         loop {
-            let query = (&filter, &RecordScope::default());
-            let page =
-                client.find_records_with(kind, query, None, cursor.as_deref(), Some(PAGE)).await?;
+            let page = query.clone().page(client, cursor, PAGE).await?;
             count += page.records.len();
             progress.add(page.records.len());
-            let first = page.records.into_iter().map(|it| first_delay(client, kind, it));
+            let first = page.records.into_iter().map(|it| first_delay(client, query.kind, it));
             let first: Vec<_> = stream::iter(first).buffered(AT_ONCE).try_collect().await?;
             delays.extend(first.into_iter().flatten());
             cursor = page.next;

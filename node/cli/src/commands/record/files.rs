@@ -99,6 +99,8 @@ struct Listed {
     images: Vec<ListedFile>,
     #[serde(default)]
     spectra: Vec<ListedFile>,
+    #[serde(default)]
+    photos: Vec<ListedFile>,
     file: Option<ListedFile>,
 }
 
@@ -131,10 +133,11 @@ pub(super) async fn fetch(
     let record = client.record(record_type.name(), id, member).received().await?;
     let is_lost = client.is_lost(record_type.name(), &record).await?;
     documents::note_terms(&record);
-    let Listed { images, spectra, file } = serde_json::from_str(documents::of(&record, is_lost)?)?;
+    let Listed { images, spectra, photos, file } =
+        serde_json::from_str(documents::of(&record, is_lost)?)?;
     fs::create_dir_all(to).with_context(|| format!("cannot create {}", to.display()))?;
     let mut files = Vec::new();
-    for file in images.iter().chain(&spectra).chain(&file) {
+    for file in images.iter().chain(&spectra).chain(&photos).chain(&file) {
         let target = to.join(&file.sha256).with_extension(file.extension());
         if !target.exists() {
             let of = (record_type.name(), id, record.member.as_str());

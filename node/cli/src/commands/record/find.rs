@@ -1,12 +1,12 @@
 //! `record find`, and the display of a record. `record delays` shares the options in `Filter`.
 
-use std::{path::PathBuf, sync::Arc};
+use std::{collections::BTreeMap, path::PathBuf};
 
 use clap::Args;
 use futures::{StreamExt, TryStreamExt, stream};
 use precinto_client::{
-    Client,
-    types::{Delay, KeptRecord, RecordFilter, RecordScope},
+    Client, ClientError, Request,
+    types::{Delay, KeptRecord, RecordsAnswer},
 };
 use precinto_protocol::{
     agreements::Purpose,
@@ -14,10 +14,11 @@ use precinto_protocol::{
     records::{Category, Finding},
 };
 use precinto_records::FILED;
+use precinto_wire::results::ResultOutline;
 use serde::Serialize;
 use serde_json::{Value, value::RawValue};
 
-use super::table::RecordTable;
+use super::{outline, table::RecordTable};
 use crate::{
     coverage::Needed,
     cut_off,
@@ -37,7 +38,8 @@ pub(super) struct Filter {
     /// Type of the records
     #[arg(value_parser = Named(&FILED, RecordType::name))]
     record_type: RecordType,
-    /// Words to search for in descriptions and remarks
+    /// Words to search for in descriptions and remarks. In control results, the names of countries, drugs, irregularities,
+    /// methods of concealment and modes of transport match too, in English, Spanish, French or Portuguese
     text: Vec<String>,
     /// Only records of the member with this id; default: all records at your node, including those received from
     /// partners
@@ -62,6 +64,33 @@ pub(super) struct Filter {
     /// Category of irregularity
     #[arg(long, value_parser = Named(Category::ALL, Category::name))]
     category: Option<Category>,
+    /// A country anywhere on the route of a control result: a code such as PY, or a name
+    #[arg(long)]
+    country: Option<String>,
+    /// Country of dispatch
+    #[arg(long, value_name = "COUNTRY")]
+    departure: Option<String>,
+    /// Country of destination
+    #[arg(long, value_name = "COUNTRY")]
+    destination: Option<String>,
+    /// A declared country of origin
+    #[arg(long, value_name = "COUNTRY")]
+    origin: Option<String>,
+    /// Place of the control (UN/LOCODE), such as UYMVD
+    #[arg(long, value_name = "CODE")]
+    place: Option<String>,
+    /// Mode of transport: a code of `record codes transport-modes`, or a name such as sea
+    #[arg(long, value_name = "MODE")]
+    transport_mode: Option<String>,
+    /// A drug that was found: a code of `record codes drug-types`, or a name
+    #[arg(long)]
+    drug: Option<String>,
+    /// A method of concealment: a code of `record codes concealment-methods`, or a name
+    #[arg(long, value_name = "METHOD")]
+    concealment: Option<String>,
+    /// Id of the result that prompted the control
+    #[arg(long, value_name = "ID")]
+    prompted_by: Option<String>,
     /// Earliest date (UTC) or time of the control or image (not the time at which it was recorded)
     #[arg(long, value_name = "TIME")]
     from: Option<String>,
@@ -91,7 +120,7 @@ pub struct Find {
     /// Only your own records, and partners' records that an agreement in force shares for this purpose
     #[arg(long, value_parser = Named(Purpose::ALL, Purpose::name))]
     purpose: Option<Purpose>,
-    /// Also list withdrawn records, which --finding, --irregularity and --category omit by default
+    /// Also list withdrawn records, which --finding, --irregularity, --category, --drug and --concealment omit by default
     #[arg(long, conflicts_with = "purpose")]
     withdrawn: bool,
     /// Deprecated: use the feed. Only records that changed since this date, time or resume point
@@ -102,22 +131,56 @@ pub struct Find {
     incomplete: bool,
 }
 
+/// A search. The Rust client's `RecordFilter` is frozen, so the CLI sends the parameters itself.
+#[derive(Clone)]
+pub(super) struct Query {
+    pub(super) kind: &'static str,
+    parameters: BTreeMap<&'static str, String>,
+}
+
+impl Query {
+    fn set(&mut self, name: &'static str, value: Option<impl ToString>) {
+        self.parameters.extend(value.map(|it| (name, it.to_string())));
+    }
+
+    /// Returns the page at a cursor.
+    pub(super) async fn page(
+        mut self,
+        client: &Client,
+        cursor: Option<String>,
+        limit: u32,
+    ) -> Result<RecordsAnswer, ClientError> {
+        self.set("cursor", cursor);
+        self.set("limit", Some(limit));
+        client.call(Request::<()>::Get, &["v1", "records", self.kind], &self.parameters).await
+    }
+}
+
 impl Filter {
-    /// The type of the records, and what they must have.
-    pub(super) fn read(self) -> (&'static str, RecordFilter) {
-        let filter = RecordFilter {
-            member: self.member,
-            reference: self.reference,
-            identifier: self.identifier,
-            hs: self.hs,
-            finding: self.finding.map(|it| it.to_string()),
-            irregularity: self.irregularity,
-            category: self.category.map(|it| it.to_string()),
-            text: Some(self.text.join(" ")).filter(|text| !text.is_empty()),
-            from: self.from,
-            until: self.until,
-        };
-        (self.record_type.name(), filter)
+    pub(super) fn read(self) -> Query {
+        let texts = [
+            ("member", self.member),
+            ("reference", self.reference),
+            ("identifier", self.identifier),
+            ("hs", self.hs),
+            ("finding", self.finding.map(|it| it.to_string())),
+            ("irregularity", self.irregularity),
+            ("category", self.category.map(|it| it.to_string())),
+            ("country", self.country),
+            ("departure", self.departure),
+            ("destination", self.destination),
+            ("origin", self.origin),
+            ("place", self.place),
+            ("transport_mode", self.transport_mode),
+            ("drug", self.drug),
+            ("concealment", self.concealment),
+            ("prompted_by", self.prompted_by),
+            ("text", Some(self.text.join(" ")).filter(|text| !text.is_empty())),
+            ("from", self.from),
+            ("until", self.until),
+        ];
+        let parameters = texts.into_iter().filter_map(|(name, text)| Some((name, text?))).collect();
+        Query { kind: self.record_type.name(), parameters }
     }
 }
 
@@ -126,16 +189,17 @@ impl Find {
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let create = |file| RecordTable::create(file, self.filter.record_type);
         let mut exported = self.output.map(create).transpose()?;
-        let (kind, mut filter) = self.filter.read();
+        let mut query = self.filter.read();
+        let kind = query.kind;
         if exported.is_some() {
             // An import would file a partner's record as the member's own.
-            filter.member = Some(client.status().await?.member);
+            query.set("member", Some(client.status().await?.member));
         }
         let limit = if self.export { usize::MAX } else { self.limit };
         let (mut found, mut is_complete) = (Received::list(), false);
         let (mut count, mut excluded, mut resume) = (0, 0, None);
         if self.export {
-            let member = filter.member.as_deref();
+            let member = query.parameters.get("member").map(String::as_str);
             let needed = Needed { record_type: kind, purpose: self.purpose, member };
             needed.wait(client, self.incomplete).await?;
         }
@@ -146,23 +210,14 @@ impl Find {
                  follow the feed (docs/integrating/FEED.md). [changes-only]"
             ));
         }
-        let purpose = self.purpose.map(|it| it.to_string());
-        let scope = RecordScope { purpose, changed_since: self.changed_since };
-        let (query, withdrawn) = (Arc::new((filter, scope)), self.withdrawn.then_some(true));
+        query.set("purpose", self.purpose);
+        query.set("changed_since", self.changed_since);
+        query.set("withdrawn", self.withdrawn.then_some(true));
         let request = |cursor: Option<String>, room: usize| {
             let (client, query) = (client.clone(), query.clone());
-            let wanted = Some(PAGE.min(u32::try_from(room).unwrap_or(PAGE)));
+            let wanted = PAGE.min(u32::try_from(room).unwrap_or(PAGE));
             tokio::spawn(cut_off::observed(async move {
-                client
-                    .find_records_with(
-                        kind,
-                        (&query.0, &query.1),
-                        withdrawn,
-                        cursor.as_deref(),
-                        wanted,
-                    )
-                    .received()
-                    .await
+                query.page(&client, cursor, wanted).received().await
             }))
         };
         let mut has_warned = false;
@@ -210,7 +265,7 @@ impl Find {
         } else if json {
             output::json(&serde_json::json!({ "records": found, "complete": is_complete }));
         } else {
-            output::table(&table(&found));
+            output::table(&table(&found, kind == RecordType::ControlResult.name()));
             let rest = if is_complete { "" } else { "; increase --limit to see more" };
             let noun = if count == 1 { "record" } else { "records" };
             output::line(format_args!("{count} {noun}{rest}"));
@@ -242,33 +297,37 @@ async fn row(client: &Client, record: &KeptRecord, with_receipt: bool) -> anyhow
     Ok(serde_json::to_string(&Row { record, receipt, node_cut_off_since: cut_off::since() })?)
 }
 
-fn table(found: &[KeptRecord]) -> Table {
-    let mut table = Table::new([
-        "MEMBER",
-        "RECORD",
-        "REFERENCE",
-        "VERSION",
-        "SUMMARY",
-        "RECORDED AT (UTC)",
-        "REPORTING DELAY",
-    ]);
-    for record in found {
+fn table(found: &Received<Vec<KeptRecord>>, are_results: bool) -> Table {
+    let mut headings = vec!["MEMBER", "RECORD", "REFERENCE", "VERSION", "SUMMARY"];
+    headings.extend(["FOUND", "ROUTE"].into_iter().filter(|_| are_results));
+    headings.extend(["RECORDED AT (UTC)", "REPORTING DELAY"]);
+    let mut table = Table::new(headings);
+    for (at, record) in found.iter().enumerate() {
+        let sent = &found.json[at];
         let is_uncovered = record.sharing.as_ref().is_some_and(|it| it.agreements.is_empty());
-        table.row([
+        let withdrawn = record.withdrawn.as_ref().map(|it| format!("WITHDRAWN ({it}), was: "));
+        let corrected =
+            sent["replaces_held"].as_u64().map(|it| format!("CORRECTED since version {it}, now: "));
+        let mut cells = vec![
             record.member.clone(),
             record.id.clone(),
-            reference(record.record.as_deref()),
+            sent["reference"]
+                .as_str()
+                .map_or_else(|| reference(record.record.as_deref()), output::plain),
             record.version.to_string(),
-            record
-                .withdrawn
-                .as_ref()
-                .map(|it| format!("WITHDRAWN ({it}), was: "))
-                .unwrap_or_default()
+            withdrawn.or(corrected).unwrap_or_default()
                 + &facts(&record.public.facts)
                 + if is_uncovered { " (no agreement in force)" } else { "" },
-            output::time(record.recorded_ms),
+        ];
+        if are_results {
+            let result = ResultOutline::of(&sent["record"]);
+            cells.extend([outline::found(&result), outline::route(&result)]);
+        }
+        cells.push(output::time(record.recorded_ms));
+        cells.push(
             record.delay.map_or_else(String::new, |it| output::span(it.entry_ms + it.recording_ms)),
-        ]);
+        );
+        table.row(cells);
     }
     table
 }
@@ -326,7 +385,20 @@ pub(super) fn print(record: &Received<KeptRecord>) {
         Some(document) => output::line(format_args!("\n{}", document.get())),
         None => output::line(format_args!("\nThis node does not have the document.")),
     }
-    if record.partial {
+    if let Some(version) = record.json["replaces_held"].as_u64() {
+        output::line(format_args!(
+            "It holds version {version}, which the owner has corrected. To read that version, add --version {version}."
+        ));
+    }
+    let withheld = Vec::from_iter(
+        record.json["withheld"].as_array().into_iter().flatten().filter_map(Value::as_str),
+    );
+    if !withheld.is_empty() {
+        output::line(format_args!(
+            "\nThe record's owner does not share these fields: {}",
+            output::plain(&withheld.join(" "))
+        ));
+    } else if record.partial {
         output::line(format_args!("\nThe record's owner does not share the other fields."));
     }
 }

@@ -13,6 +13,7 @@ mod history;
 mod holders;
 mod import;
 mod mentions;
+pub(super) mod outline;
 mod table;
 mod uploads;
 

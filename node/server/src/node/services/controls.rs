@@ -1,4 +1,4 @@
-//! The two projections of control results, which read each document once for both.
+//! The three projections of control results, which read each document once for all.
 
 use precinto_api::NodeError;
 use precinto_protocol::records::Version;
@@ -9,12 +9,13 @@ use super::{
     exchange::{Agreed, Exchange},
     follower::{Schedule, Tracker},
     projection::{Projected, Projection, Reading, each_document},
-    search::Counters,
+    search::{Counters, Seizures},
 };
 
 #[derive(Default)]
 pub(in crate::node) struct Controls {
     pub(in crate::node) counters: Projected<Counters>,
+    pub(in crate::node) seizures: Projected<Seizures>,
     pub(in crate::node) rates: Projected<Rates>,
     /// Whether the rates are built. They take far more memory than the counters, and only scoring needs them.
     pub(in crate::node) has_rates: bool,
@@ -33,6 +34,7 @@ impl Tracker for Controls {
     ) -> Result<Schedule, NodeError> {
         let mut schedule = Schedule::new();
         let counted = self.counters.review(exchange, agreed, versions, &mut schedule)?;
+        let seized = self.seizures.review(exchange, agreed, versions, &mut schedule)?;
         let rated = match self.has_rates {
             true => self.rates.review(exchange, agreed, versions, &mut schedule)?,
             false => vec![None; versions.len()],
@@ -40,15 +42,17 @@ impl Tracker for Controls {
         schedule.extend(each_document(
             exchange,
             versions,
-            |at| counted[at].is_some() || rated[at].is_some(),
+            |at| counted[at].is_some() || seized[at].is_some() || rated[at].is_some(),
             |at, copy| {
                 let counted = counted[at].map(|basis| Reading::new(basis, &versions[at], copy));
-                (counted, rated[at].map(|basis| Reading::new(basis, &versions[at], copy)))
+                let seized = seized[at].map(|basis| Reading::new(basis, &versions[at], copy));
+                (counted, seized, rated[at].map(|basis| Reading::new(basis, &versions[at], copy)))
             },
-            |at, (counted, rated)| {
+            |at, (counted, seized, rated)| {
+                let seized = seized.and_then(|it| self.seizures.add(&versions[at], it));
                 let counted = counted.and_then(|it| self.counters.add(&versions[at], it));
                 let rated = rated.and_then(|it| self.rates.add(&versions[at], it));
-                counted.into_iter().chain(rated).min()
+                counted.into_iter().chain(seized).chain(rated).min()
             },
         )?);
         Ok(schedule)

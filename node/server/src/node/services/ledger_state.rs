@@ -2,6 +2,7 @@
 
 mod erasures;
 mod grants;
+mod signed;
 
 pub(in crate::node) use grants::{is_for_recognition, is_limited_by_authorization};
 
@@ -31,11 +32,15 @@ use precinto_protocol::{
 use precinto_records::{Facts, RecordType, contract, decode_version};
 use precinto_storage::LedgerView;
 
+pub(in crate::node) use self::signed::{Signed, can_have_photos, shares_photos};
 use super::cursor::{RecordKey, bad_cursor};
 use crate::node::port::internal;
 
 /// Entries of one read of the state.
 const PAGE: usize = 1000;
+
+/// Versions of one record that a search through its history reads.
+const MAX_EARLIER: usize = 1000;
 
 /// A version on the ledger, and the transaction that put it there.
 pub(in crate::node) type Standing = (Version<Facts>, TransactionId);
@@ -104,6 +109,17 @@ impl Notarized {
             number @ 1.. if number <= size => self.entry(it.record_type, &key, number - 1),
             _ => Ok(None),
         }
+    }
+
+    /// Returns the versions before `newest`, the latest first, up to [`MAX_EARLIER`].
+    pub(in crate::node) fn earlier(
+        &self,
+        record_type: RecordType,
+        newest: &Version<Facts>,
+    ) -> impl Iterator<Item = Result<Version<Facts>, NodeError>> + use<'_> {
+        let record = RecordKey::of(newest).with(record_type);
+        let numbers = (1..newest.number).rev().take(MAX_EARLIER);
+        numbers.filter_map(move |it| self.numbered(&record, it).transpose()).map(|it| Ok(it?.0))
     }
 
     /// Hands the newest versions of all of a member's records of a type to `see`. None, if the network does not have
@@ -256,8 +272,10 @@ impl Notarized {
 
     /// The agreements that a member has signed: no others give it anything, or take anything from it, however many somebody
     /// proposes. None, if the network does not have their contract. A removed member has left them at its removal.
-    pub(in crate::node) fn agreements(&self, member: &str) -> Result<Vec<Agreement>, NodeError> {
-        let Some(contract) = self.contract_id(agreements::CONTRACT)? else { return Ok(Vec::new()) };
+    pub(in crate::node) fn agreements(&self, member: &str) -> Result<Signed, NodeError> {
+        let Some(contract) = self.contract_id(agreements::CONTRACT)? else {
+            return Ok(Signed::default());
+        };
         let former = read(Registry::new(&self.state).former_members())?;
         let mut signed = Vec::new();
         self.walk(&key(contract, &[AGREEMENT]), |bytes| {
@@ -267,7 +285,7 @@ impl Notarized {
             }
             Ok(true)
         })?;
-        Ok(signed)
+        Ok(Signed::new(signed))
     }
 
     /// The authorization that a member gave this number.
@@ -505,7 +523,7 @@ mod tests {
             agreement("c", [("br", Some(1)), ("pe", Some(1))]),
         ]);
         let of = |member| -> Vec<String> {
-            ledger.agreements(member).unwrap().into_iter().map(|it| it.id).collect()
+            ledger.agreements(member).unwrap().iter().map(|it| it.id.clone()).collect()
         };
         assert_eq!((of("uy"), of("br").len()), (vec!["a".to_owned()], 3));
     }

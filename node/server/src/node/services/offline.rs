@@ -11,7 +11,7 @@ use precinto_storage::LedgerView;
 
 use super::{
     exchange::{Agreed, Subject},
-    ledger_state::Notarized,
+    ledger_state::{Notarized, Signed},
 };
 
 /// One state of a ledger. Every method fails if the ledger cannot be read.
@@ -20,7 +20,7 @@ pub struct OfflineLedger(Agreed);
 impl OfflineLedger {
     /// Reads the state of `view`.
     pub fn new(view: LedgerView) -> anyhow::Result<OfflineLedger> {
-        Ok(OfflineLedger(Agreed { ledger: Notarized::of(view)?, agreements: Vec::new() }))
+        Ok(OfflineLedger(Agreed { ledger: Notarized::of(view)?, agreements: Signed::default() }))
     }
 
     /// Returns the view.

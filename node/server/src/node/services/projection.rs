@@ -50,8 +50,8 @@ pub(in crate::node) trait Projection: Default + Send + Sync + 'static {
         exchange.basis(agreed, (Self::TYPE, version), None)
     }
 
-    /// Reads a document, on any thread. The document lacks the fields that the agreement withholds.
-    fn read(version: &Version<Facts>, document: &Value) -> Self::Read;
+    /// Reads a document, on any thread. The document lacks the fields that `basis` withholds.
+    fn read(version: &Version<Facts>, document: &Value, basis: Basis<'_>) -> Self::Read;
 
     /// Adds a record.
     fn include(&mut self, version: &Version<Facts>, read: Self::Read) -> Self::Item;
@@ -86,7 +86,7 @@ impl<P: Projection> Reading<P> {
     ) -> Self {
         let counted = Counted {
             content: content(version, &entry.withheld, basis),
-            item: P::read(version, &basis.visible(document, &entry.withheld)),
+            item: P::read(version, &basis.visible(document, &entry.withheld), basis),
             keep_until_ms: entry.keep_until_ms.unwrap_or(u64::MAX),
         };
         Reading { ends_ms: counted.ends_ms(version, basis), counted }
@@ -101,11 +101,11 @@ impl<T> Counted<T> {
     }
 }
 
-/// Returns a digest of the commitment, the fields that the copy lacks, and those that the agreement withholds.
+/// Returns a digest of the commitment, the fields that the copy lacks, and what the basis decides.
 /// The digest is short, so its key is secret.
 fn content(version: &Version<Facts>, lacking: &[String], basis: Basis<'_>) -> u64 {
     static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
-    KEY.hash_one((version.commitment, lacking, basis.withheld()))
+    KEY.hash_one((version.commitment, lacking, basis.withheld(), basis.findings_only()))
 }
 
 /// A projection with the records that it includes.

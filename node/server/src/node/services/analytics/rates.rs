@@ -37,7 +37,7 @@ impl Projection for Rates {
         Ok(training_basis(exchange, agreed, version)?.filter(|it| !it.findings_only()))
     }
 
-    fn read(version: &Version<Facts>, document: &Value) -> Self::Read {
+    fn read(version: &Version<Facts>, document: &Value, _: Basis<'_>) -> Self::Read {
         ControlResult::read(document, &version.member, version.recorded_ms).pack()
     }
 

@@ -21,7 +21,7 @@ pub(super) fn training_basis<'a>(
     agreed: &'a Agreed,
     version: &Version<Facts>,
 ) -> Result<Option<Basis<'a>>, NodeError> {
-    exchange.basis(agreed, (RecordType::ControlResult, version), Some(Purpose::RiskModels))
+    exchange.rate_basis(agreed, version, Some(Purpose::RiskModels))
 }
 
 pub(super) fn page(exchange: &Exchange, query: &ResultsQuery) -> Result<ResultsPage, NodeError> {

@@ -16,7 +16,10 @@ use precinto_protocol::{
 use precinto_records::{Facts, RecordType};
 
 use super::{Agreed, Basis, Exchange, Subject, alerts::ALERT_PURPOSES, state::Held, vault_error};
-use crate::node::health::clock::wall_clock_ms;
+use crate::node::{
+    health::clock::wall_clock_ms,
+    services::ledger_state::{can_have_photos, shares_photos},
+};
 
 /// The terms of one read of a partner's copy.
 struct Terms<'a> {
@@ -52,9 +55,10 @@ impl Exchange {
         lacking: &[String],
         purpose: Option<Purpose>,
     ) -> Result<Option<Terms<'a>>, NodeError> {
+        let agreements = agreed.agreements.of(version);
         // An earlier version that is out of an agreement's scope must not show what the agreement withholds of the newest.
         if grants.is_empty() && version.number != newest.number {
-            grants = agreed.ledger.grants(&agreed.agreements, &self.member, record_type, newest)?;
+            grants = agreed.ledger.grants(agreements, &self.member, record_type, newest)?;
         }
         let basis = Basis::among(&grants, purpose);
         if purpose.is_some() && basis.is_none() {
@@ -62,9 +66,9 @@ impl Exchange {
         }
         // Either party can suspend or leave an agreement, which must not undo a narrowing.
         let basis = basis.or_else(|| {
-            let agreement = agreed
-                .signed_with(&version.member, record_type)
-                .filter(|it| it.terms.replaces.is_some())?;
+            let last = agreed.signed_with(&version.member, record_type)?;
+            let agreement =
+                agreements.iter().find(|it| it.id == last.id && it.terms.replaces.is_some())?;
             let share = agreement.terms.shares.iter().find(|it| it.record_type == record_type)?;
             Basis::among(&[Grant { agreement, share }], None)
         });
@@ -83,7 +87,7 @@ impl Exchange {
         mut entry: Entry,
         purpose: Option<Purpose>,
     ) -> Result<Option<Access>, NodeError> {
-        let Held { state, grants, mut ends_ms } =
+        let Held { state, mut grants, mut ends_ms } =
             agreed.held(&self.member, subject, Some(&entry))?;
         let is_allowed = if purpose.is_some() { state.is_usable() } else { state.is_readable() };
         // Any member can notarize the commitment of another member's record.
@@ -94,6 +98,10 @@ impl Exchange {
             return Ok(Some(Access { entry, sharing: None, state }));
         }
         self.check_owner(&version.member)?;
+        if purpose.is_none() && can_have_photos(version) {
+            let together = agreed.together(&self.member, version)?;
+            grants = agreed.ledger.grants(together, &self.member, record_type, version)?;
+        }
         let Some(terms) = self.terms(agreed, subject, grants, &entry.withheld, purpose)? else {
             return Ok(None);
         };
@@ -131,18 +139,23 @@ impl Exchange {
         // The ledger and the vault are read faster in the order of their keys.
         records.sort_unstable();
         let (agreed, mut read) = (Agreed::newest(&self.ledger, &self.member)?, Vec::new());
-        let withholds = agreed
-            .agreements
-            .iter()
-            .flat_map(|it| &it.terms.shares)
-            .any(|it| !it.withheld.is_empty());
         for record in records {
             let (mut purposes, mut roles) = (Vec::new(), reader.roles.clone());
-            if let Some(version) = agreed.version(&record)? {
+            if let Some(mut version) = agreed.version(&record)? {
+                if reader.alerts {
+                    version = self.last_for_alerts(&agreed, version)?;
+                }
                 let of = (record.record_type, &version);
+                let agreements = match content {
+                    Content::Document => agreed.together(&self.member, &version)?,
+                    Content::Attachment => agreed.agreements.of(&version),
+                };
+                let mut shares = agreements.iter().flat_map(|it| &it.terms.shares);
+                let withholds = shares.any(|it| !it.withheld.is_empty());
                 let lacking = withholds.then(|| self.vault.withheld(&version.commitment));
                 let lacking = lacking.transpose().map_err(vault_error)?.unwrap_or_default();
-                let grants = agreed.ledger.grants(&agreed.agreements, &self.member, of.0, of.1)?;
+                let mut grants = agreed.ledger.grants(agreements, &self.member, of.0, of.1)?;
+                grants.retain(|it| content == Content::Document || shares_photos(it));
                 let terms =
                     |purpose| self.terms(&agreed, of.into(), grants.clone(), &lacking, purpose);
                 if let (Content::Attachment, Some(purpose)) = (content, reader.purpose)

@@ -12,13 +12,16 @@ use precinto_records::{Facts, RecordType};
 
 use crate::node::{
     port::internal,
-    services::ledger_state::{Notarized, is_for_recognition, is_limited_by_authorization},
+    services::ledger_state::{
+        Notarized, Signed, can_have_photos, is_for_recognition, is_limited_by_authorization,
+        shares_photos,
+    },
 };
 
 /// Records and a member's agreements in one state.
 pub(in crate::node) struct Agreed {
     pub ledger: Notarized,
-    pub agreements: Vec<Agreement>,
+    pub agreements: Signed,
 }
 
 impl Agreed {
@@ -37,6 +40,18 @@ impl Agreed {
             Err(error) if error.code == UNKNOWN_CONTRACT => Ok(None),
             version => version,
         }
+    }
+
+    /// Returns the agreements as they apply together to a version: for its delivery, and for a read without a purpose.
+    pub(super) fn together(
+        &self,
+        receiver: &str,
+        version: &Version<Facts>,
+    ) -> Result<&[Agreement], NodeError> {
+        let each = self.agreements.of(version);
+        let grants = || self.ledger.grants(each, receiver, RecordType::ControlResult, version);
+        let has_photos = can_have_photos(version) && grants()?.iter().any(shares_photos);
+        Ok(if has_photos { self.agreements.with_photos() } else { each })
     }
 
     /// Returns the agreement for a type that `partner` signed last, whether or not it is still in force.
@@ -95,7 +110,7 @@ impl Ledger for Agreed {
         record_type: RecordType,
         version: &Version<Facts>,
     ) -> anyhow::Result<Result<Grant<'_>, Obstacle>> {
-        Ok(self.ledger.grant(&self.agreements, receiver, record_type, version)?)
+        Ok(self.ledger.grant(self.together(receiver, version)?, receiver, record_type, version)?)
     }
 
     fn state(

@@ -72,7 +72,7 @@ impl Exchange {
         let share = grant.map(|grant| grant.share);
         let given = match &asked.file {
             None => {
-                let content = clerk.content(&asked.record, share).map_err(vault_error)?;
+                let content = clerk.content(member, &asked.record, share).map_err(vault_error)?;
                 record_chunk(&content, asked.index)
             }
             Some(file) => self.file_chunk(&asked.record, share, (file, asked.index))?,

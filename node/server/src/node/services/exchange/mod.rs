@@ -32,6 +32,7 @@ mod indexing;
 mod inventory;
 mod opened;
 mod quota;
+mod rating;
 mod reading;
 mod recovery;
 mod references;

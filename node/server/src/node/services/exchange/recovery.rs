@@ -337,8 +337,12 @@ impl Exchange {
             Some(filed) if filed.record == record => Some(Release { answer, ..filed }),
             Some(_) if !is_newest => None,
             _ => {
-                let grant =
-                    agreed.ledger.grant(&agreed.agreements, member, record_type, version)?;
+                let grant = agreed.ledger.grant(
+                    agreed.together(member, version)?,
+                    member,
+                    record_type,
+                    version,
+                )?;
                 let agreement =
                     grant.ok().map(|it| it.agreement).or(agreed.signed_with(member, record_type));
                 let agreement = agreement.map(|it| it.id.clone()).unwrap_or_default();

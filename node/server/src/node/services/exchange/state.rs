@@ -55,7 +55,7 @@ impl Agreed {
             facts.is_covered = true;
             return Ok(Held { state: facts.state(), grants: Vec::new(), ends_ms: None });
         }
-        let grants = ledger.grants(&self.agreements, holder, record_type, version)?;
+        let grants = ledger.grants(self.agreements.of(version), holder, record_type, version)?;
         facts.is_covered = !grants.is_empty();
         facts.is_barred |= self.has_given_up(holder, record_type, version)?
             || match copy {

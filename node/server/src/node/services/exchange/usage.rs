@@ -22,40 +22,54 @@ use crate::node::{
 /// Commitments of one source that are looked up together: 1 MiB.
 const COUNTED_AT_ONCE: usize = 32_768;
 
-/// The ground on which a record may be used: ownership (`None`), or an agreement in force; and the end of the retention
-/// period under all agreements.
-#[derive(Clone, Copy)]
-pub(in crate::node) struct Basis<'a>(Option<Grant<'a>>, Option<u64>);
+/// The ground on which a record may be used. The default is ownership.
+#[derive(Clone, Copy, Default)]
+pub(in crate::node) struct Basis<'a> {
+    /// The agreement in force; `None` for an own record.
+    pub(super) grant: Option<Grant<'a>>,
+    /// The end of the retention period under all agreements.
+    pub(super) ends_ms: Option<u64>,
+    /// See [`Basis::findings_only`].
+    pub(super) findings_only: bool,
+}
 
 impl<'a> Basis<'a> {
+    pub(super) fn under(grant: Grant<'a>) -> Basis<'a> {
+        Basis {
+            grant: Some(grant),
+            ends_ms: None,
+            findings_only: !grant.share.categories.is_empty(),
+        }
+    }
+
     /// Selects the agreement that withholds least. For a purpose, one that shares clean results too goes first.
     pub(super) fn among(grants: &[Grant<'a>], purpose: Option<Purpose>) -> Option<Basis<'a>> {
         let serves = |it: &&Grant<'a>| {
             purpose.is_none_or(|wanted| it.agreement.terms.purposes.contains(&wanted))
         };
-        let bases = grants.iter().filter(serves).map(|grant| Basis(Some(*grant), None));
+        let bases = grants.iter().filter(serves).map(|grant| Basis::under(*grant));
         bases.min_by_key(|it| (purpose.is_some() && it.findings_only(), it.withheld().len()))
     }
 
     /// Returns the id of the agreement; `None` for an own record.
     pub(in crate::node) fn agreement(self) -> Option<String> {
-        self.0.map(|grant| grant.agreement.id.clone())
+        self.grant.map(|grant| grant.agreement.id.clone())
     }
 
-    /// Whether the agreement shares only records with an irregularity.
+    /// Whether the record's finding decides that it is here, or which of its fields are. Such a record enters no rate.
     pub(in crate::node) fn findings_only(self) -> bool {
-        self.0.is_some_and(|grant| !grant.share.categories.is_empty())
+        self.findings_only
     }
 
     /// Returns the fields that the agreement withholds.
     pub(in crate::node) fn withheld(self) -> &'a [String] {
-        self.0.map_or(&[], |grant| &grant.share.withheld)
+        self.grant.map_or(&[], |grant| &grant.share.withheld)
     }
 
     /// Returns the end of the agreement's retention period for a version.
     pub(in crate::node) fn keep_until_ms(self, version: &Version<Facts>) -> Option<u64> {
-        let own_ms = self.0?.agreement.terms.kept_ms().map(|it| version.recorded_ms + it);
-        own_ms.into_iter().chain(self.1).min()
+        let own_ms = self.grant?.agreement.terms.kept_ms().map(|it| version.recorded_ms + it);
+        own_ms.into_iter().chain(self.ends_ms).min()
     }
 
     /// Returns a copy's document without the withheld fields. The copy lacks the fields `lacking` already.
@@ -151,11 +165,21 @@ impl Exchange {
         (record_type, version): (RecordType, &Version<Facts>),
         purpose: Option<Purpose>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
+        self.basis_by(agreed, (record_type, version), |grants| Basis::among(grants, purpose))
+    }
+
+    /// Returns the basis for using a record's newest version now. `choose` selects among a partner's agreements.
+    pub(super) fn basis_by<'a>(
+        &self,
+        agreed: &'a Agreed,
+        (record_type, version): (RecordType, &Version<Facts>),
+        choose: impl FnOnce(&[Grant<'a>]) -> Option<Basis<'a>>,
+    ) -> Result<Option<Basis<'a>>, NodeError> {
         let held = agreed.held(&self.member, (record_type, version).into(), None)?;
         Ok(match held.state.is_usable() {
             false => None,
-            true if version.member == self.member => Some(Basis(None, None)),
-            true => Basis::among(&held.grants, purpose).map(|it| Basis(it.0, held.ends_ms)),
+            true if version.member == self.member => Some(Basis::default()),
+            true => choose(&held.grants).map(|it| Basis { ends_ms: held.ends_ms, ..it }),
         })
     }
 

@@ -19,7 +19,7 @@ use tokio::{sync::Semaphore, time::sleep};
 
 use self::previews::{MAX_RENDERS, Thumbnails};
 use super::{
-    exchange::Exchange,
+    exchange::{Basis, Exchange},
     ledger_state::Notarized,
     projection::{Live, Projection},
 };
@@ -45,7 +45,7 @@ impl Projection for Scans {
     type Read = Value;
     type Item = Option<ScanKey>;
 
-    fn read(_: &Version<Facts>, document: &Value) -> Value {
+    fn read(_: &Version<Facts>, document: &Value, _: Basis<'_>) -> Value {
         document.clone()
     }
 

@@ -219,6 +219,7 @@ impl Parts {
                 proposed,
                 withdrawal,
                 erases_replaced: erases_before.is_some(),
+                newest: ledger.version(&own)?.map(|it| it.number),
                 by,
                 proposed_ms,
                 document,

@@ -14,7 +14,9 @@ use precinto_protocol::{
     statement::OnBehalf,
     transaction::TransactionId,
 };
-use precinto_records::{Checker, Facts, Fault, Problem, Record, RecordType, Schema, Stated};
+use precinto_records::{
+    Checker, Facts, Fault, Problem, Record, RecordType, Schema, Stated, prompted_by,
+};
 use serde_json::Value;
 
 use super::{Parts, comparing::earlier_version, contract_of, internal};
@@ -175,11 +177,30 @@ impl Parts {
             if schema.0 == RecordType::Aeo {
                 check_names(&it.document)?;
             }
+            self.check_prompt(&record)?;
             self.check_operator(&record).map(|()| record)
         };
         let mut checked: Vec<_> = documents.iter().map(check).collect();
         refuse_rivals(schema.0, documents, &mut checked);
         checked
+    }
+
+    /// Refuses a control result whose `prompted_by` names no partner's result: nobody would ever receive that answer.
+    fn check_prompt(&self, record: &Record) -> Result<(), Unfiled> {
+        let Some((owner, id)) = prompted_by(record.value()) else { return Ok(()) };
+        let prompting = RecordRef { owner, record_type: RecordType::ControlResult, id };
+        let hint = if prompting.owner == self.node.member() {
+            "must name a partner's result, not an own one".to_owned()
+        } else if self.ledger()?.version(&prompting)?.is_none() {
+            format!("the ledger has no control result {id} of {}", prompting.owner)
+        } else {
+            return Ok(());
+        };
+        Err(Unfiled::Invalid(vec![Problem {
+            pointer: "/prompted_by".into(),
+            code: Fault::Dangling,
+            hint,
+        }]))
     }
 
     /// Refuses an `aeo` record that lacks the identifier to which its authorization was granted. A record

@@ -2,19 +2,24 @@
 
 use std::{panic::resume_unwind, thread};
 
-use precinto_api::{ChangedSince, KeptRecord, NodeError, RecordQuestion, RecordsFound, codes};
+use precinto_api::{
+    ChangedSince, EarlierCopy, KeptRecord, NodeError, RecordQuestion, RecordsFound, codes,
+};
 use precinto_exchange::{Entry, MAX_FOUND, Opening, Place, Search};
 use precinto_protocol::{
     agreements::{CopyState, Purpose, RecordRef},
     records::Version,
 };
-use precinto_records::{Facts, RecordType, Terms};
+use precinto_records::{Facts, Record, RecordType, Terms};
 
 use super::Parts;
-use crate::node::services::{
-    cursor::{RecordKey, bad_cursor},
-    exchange::{Access, Agreed, Subject, terms_of, usable_entry, vault_error},
-    ledger_state::Standing,
+use crate::node::{
+    health::clock::wall_clock_ms,
+    services::{
+        cursor::{RecordKey, bad_cursor},
+        exchange::{Access, Agreed, Subject, terms_of, usable_entry, vault_error},
+        ledger_state::Standing,
+    },
 };
 
 /// Pages of the vault that one search goes through: most records of the vault are the newest version of
@@ -26,6 +31,9 @@ const MAX_EXAMINED: usize = 5_000;
 
 /// Number of records from which two threads read a page: a thread starts in the time that a few records take.
 const SPLIT_FROM: usize = 64;
+
+/// Time for which a shared correction is expected with its document, in milliseconds.
+const ARRIVES_WITHIN_MS: u64 = 30_000;
 
 /// A page that is being filled.
 struct Page<'a> {
@@ -60,7 +68,7 @@ impl Parts {
         } = question;
         if terms.index_format() > self.exchange.vault.indexed_format().map_err(vault_error)? {
             let message = "this node is still indexing the records that an earlier release stored, \
-                so a search by operator, commodity code or text would be incomplete";
+                so a search by operator, code, route or text would be incomplete";
             return Err(NodeError::new(codes::INDEX_INCOMPLETE, message).retryable());
         }
         // Read before anything else: whatever this listing misses comes after this point.
@@ -107,8 +115,15 @@ impl Parts {
         let (entry, sharing) = access.map(|it| (it.entry, it.sharing)).unzip();
         let is_part =
             |it: &Entry| matches!(it.opening, Opening::Part(_)) || !it.withheld.is_empty();
+        let is_unshared = entry.is_none()
+            && version.number == newest.number
+            && version.member != self.exchange.member;
+        let earlier =
+            if is_unshared { self.earlier_copy(agreed, (record_type, newest))? } else { None };
         Ok(KeptRecord {
             state,
+            earlier,
+            withheld: entry.as_ref().map(|it| it.withheld.clone()).unwrap_or_default(),
             sharing: sharing.flatten(),
             partial: entry.as_ref().is_some_and(is_part),
             lost: entry.is_none() && self.exchange.is_lost(record_type, &version),
@@ -116,6 +131,31 @@ impl Parts {
             version,
             transaction,
         })
+    }
+
+    /// Returns the last replaced version of a record that this node may read.
+    fn earlier_copy(
+        &self,
+        agreed: &Agreed,
+        (record_type, newest): (RecordType, &Version<Facts>),
+    ) -> Result<Option<EarlierCopy>, NodeError> {
+        for version in agreed.ledger.earlier(record_type, newest) {
+            let version = version?;
+            let Some(copy) = self.exchange.copy_of(&version)? else { continue };
+            let subject = Subject { record_type, version: &version, newest };
+            let Some(Access { entry, .. }) = self.exchange.access(agreed, subject, copy, None)?
+            else {
+                continue;
+            };
+            let record = Record::stored(entry.schema, &entry.text);
+            let reference = record.as_ref().and_then(Record::reference).map(str::to_owned);
+            return Ok(Some(EarlierCopy {
+                version: version.number,
+                commitment: version.commitment,
+                reference,
+            }));
+        }
+        Ok(None)
     }
 }
 
@@ -129,7 +169,9 @@ impl Page<'_> {
             let (places, next) = vault.places_of_any(&search, &lookups).map_err(vault_error)?;
             let [first, second] = in_halves(&places, |half| self.newest_at(half));
             for (standing, entry) in first?.into_iter().chain(second?) {
-                if self.withdrawn || standing.0.withdrawn.is_none() {
+                if standing.0.commitment != entry.commitment {
+                    self.add_corrected(standing, &entry)?;
+                } else if self.withdrawn || standing.0.withdrawn.is_none() {
                     self.add(standing, Some(entry))?;
                 }
             }
@@ -142,7 +184,8 @@ impl Page<'_> {
         Ok(search.after.map(write_place))
     }
 
-    /// Reads the matching records at some places of the index, if the ledger has them as newest versions.
+    /// Reads the matching records at some places of the index, each with its newest version. A replaced document counts only in a
+    /// search by reference that lists results which no longer hold.
     fn newest_at(&self, places: &[Place]) -> Result<Vec<(Standing, Entry)>, NodeError> {
         let mut found = Vec::with_capacity(places.len());
         for entry in self.parts.exchange.vault.entries_at(places) {
@@ -150,12 +193,36 @@ impl Page<'_> {
             let Some(entry) = entry.filter(|it| self.fits(it)) else { continue };
             let record = RecordKey { owner: entry.member.clone(), id: entry.id };
             let newest = self.agreed.ledger.record(&record.with(self.record_type))?;
-            // Otherwise it was corrected, or never reached the ledger.
-            if let Some(standing) = newest.filter(|it| it.0.commitment == entry.commitment) {
+            let may_be_replaced = self.withdrawn && self.wanted.is_by_reference();
+            if let Some(standing) =
+                newest.filter(|it| may_be_replaced || it.0.commitment == entry.commitment)
+            {
                 found.push((standing, entry));
             }
         }
         Ok(found)
+    }
+
+    /// Adds a partner's record whose correction this node lacks, without a document. The reference of the last `copy` must
+    /// still lead to the record, so that a reader learns that the copy no longer holds.
+    fn add_corrected(&mut self, standing: Standing, copy: &Entry) -> Result<(), NodeError> {
+        let exchange = &self.parts.exchange;
+        let newest = (self.record_type, &standing.0.clone());
+        let is_arriving = wall_clock_ms() < newest.1.recorded_ms + ARRIVES_WITHIN_MS
+            && exchange.basis(&self.agreed, newest, None)?.is_some();
+        if is_arriving || exchange.copy_of(newest.1)?.is_some() {
+            return Ok(());
+        }
+        let kept = self.parts.kept(&self.agreed, newest, standing, None)?;
+        // An agreement may have withheld the reference since the copy arrived.
+        if kept
+            .earlier
+            .as_ref()
+            .is_some_and(|it| it.commitment == copy.commitment && it.reference.is_some())
+        {
+            self.records.push(kept);
+        }
+        Ok(())
     }
 
     /// Fills the page with changes: first the versions that the ledger recorded since, then older

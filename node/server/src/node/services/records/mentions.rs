@@ -124,7 +124,11 @@ impl Parts {
             let release = releases.iter().find(|it| it.node == holder.node);
             let delivered =
                 release.map(|it| last_with(&it.record.commitment)).transpose()?.flatten();
-            match fields.received(&agreed.agreements, &holder, delivered.map(|it| it.number)) {
+            match fields.received(
+                agreed.agreements.of(filing),
+                &holder,
+                delivered.map(|it| it.number),
+            ) {
                 Received::No => {}
                 received => recipients.push((holder, received == Received::Yes)),
             }

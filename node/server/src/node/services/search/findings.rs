@@ -1,16 +1,106 @@
 //! Control results with an irregularity, as a projection: own ones, and those that partners share for alerts. The public
-//! facts select them, so no other document is read.
+//! facts select them, so no other document is read. A partner's corrected or withdrawn result also has its replaced findings.
+
+use std::sync::Arc;
 
 use precinto_api::NodeError;
 use precinto_protocol::records::{RecordId, Version};
 use precinto_records::{Facts, RecordType};
-use precinto_register::{Finding, Findings};
+use precinto_register::{ANNOUNCED_MS, Finding, Findings, Revision};
 use serde_json::Value;
 
-use crate::node::services::{
-    exchange::{Agreed, Basis, Exchange},
-    projection::Projection,
+use crate::node::{
+    health::clock::wall_clock_ms,
+    services::{
+        cursor::RecordKey,
+        exchange::{Agreed, Basis, Exchange},
+        follower::{Again, Schedule, Tracker},
+        projection::{Projected, Projection},
+    },
 };
+
+/// The findings, and the revisions of partners' results.
+#[derive(Default)]
+pub(super) struct Alerts(pub(super) Projected<Findings>);
+
+impl Tracker for Alerts {
+    const NAME: &str = Findings::NAME;
+    const TYPES: &[RecordType] = &[Findings::TYPE];
+    const FOLLOWS_DELIVERIES: bool = false;
+
+    fn reconsider(
+        &mut self,
+        exchange: &Exchange,
+        agreed: &Agreed,
+        records @ (_, versions): (RecordType, &[Version<Facts>]),
+    ) -> Result<Schedule, NodeError> {
+        let mut schedule = self.0.reconsider(exchange, agreed, records)?;
+        for (at, newest) in versions.iter().enumerate() {
+            if newest.number > 1 && newest.member != exchange.member {
+                let (revision, ends_ms) = revision(exchange, agreed, newest)?.unzip();
+                self.0.revise((newest.member.clone(), newest.id), revision);
+                schedule.extend(ends_ms.flatten().map(|it| (at, Again::At(it))));
+            }
+        }
+        Ok(schedule)
+    }
+}
+
+pub(super) fn has_finding(version: &Version<Facts>) -> bool {
+    matches!(&version.facts, Facts::Control(it) if !it.categories.is_empty())
+        && version.withdrawn.is_none()
+}
+
+/// Returns the recently replaced findings of a partner's result, and the first end of their retention periods.
+fn revision(
+    exchange: &Exchange,
+    agreed: &Agreed,
+    newest: &Version<Facts>,
+) -> Result<Option<(Revision, Option<u64>)>, NodeError> {
+    let from_ms = wall_clock_ms().saturating_sub(ANNOUNCED_MS);
+    let mut earlier = Vec::new();
+    let mut ends = Vec::new();
+    let mut replaced_ms = newest.recorded_ms;
+    let mut versions = agreed.ledger.earlier(Findings::TYPE, newest);
+    while replaced_ms >= from_ms
+        && let Some(version) = versions.next().transpose()?
+    {
+        if has_finding(&version) {
+            let (document, ends_ms) =
+                exchange.alert_document(agreed, &version, newest)?.unwrap_or_default();
+            earlier
+                .extend(Finding::read(&version, &document).map(|it| (Arc::new(it), replaced_ms)));
+            ends.extend(ends_ms);
+        }
+        replaced_ms = version.recorded_ms;
+    }
+    let Some(facts) = Finding::read(newest, &Value::Null).filter(|_| !earlier.is_empty()) else {
+        return Ok(None);
+    };
+    earlier.reverse();
+    let first = agreed.ledger.numbered(&RecordKey::of(newest).with(Findings::TYPE), 1)?;
+    let revision = Revision {
+        newest: Arc::new(facts),
+        withdrawn: newest.withdrawn,
+        is_shared: Findings::basis(exchange, agreed, newest)?.is_some(),
+        first_ms: first.map_or(0, |it| it.0.recorded_ms),
+        earlier,
+    };
+    Ok(Some((revision, ends.into_iter().min())))
+}
+
+/// Returns the fields of one version of a partner's result that may appear in an alert; null if there are none.
+pub(super) fn document(
+    exchange: &Exchange,
+    agreed: &Agreed,
+    finding: &Finding,
+) -> Result<Value, NodeError> {
+    let (owner, id) = finding.key.clone();
+    let record = RecordKey { owner, id }.with(Findings::TYPE);
+    let versions = agreed.ledger.numbered(&record, finding.version)?.zip(agreed.version(&record)?);
+    let Some(((version, _), newest)) = versions else { return Ok(Value::Null) };
+    Ok(exchange.alert_document(agreed, &version, &newest)?.unwrap_or_default().0)
+}
 
 impl Projection for Findings {
     const NAME: &str = "findings";
@@ -24,15 +114,10 @@ impl Projection for Findings {
         agreed: &'a Agreed,
         version: &Version<Facts>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
-        match &version.facts {
-            Facts::Control(facts) if !facts.categories.is_empty() => {
-                exchange.alert_basis(agreed, version)
-            }
-            _ => Ok(None),
-        }
+        if has_finding(version) { exchange.alert_basis(agreed, version) } else { Ok(None) }
     }
 
-    fn read(version: &Version<Facts>, document: &Value) -> Option<Finding> {
+    fn read(version: &Version<Facts>, document: &Value, _: Basis<'_>) -> Option<Finding> {
         Finding::read(version, document)
     }
 

@@ -4,6 +4,7 @@ mod disclosing;
 mod findings;
 mod names;
 mod register;
+mod seizures;
 mod summary;
 mod transactions;
 
@@ -11,20 +12,27 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use precinto_api::{
     BoxFuture, ControlSummary, Held, LoadProgress, NameMatches, NodeError, PortFuture, SearchPort,
-    TransactionFilter, TransactionPage, codes, limits::INDEX_WAIT,
+    SummaryScope, TransactionFilter, TransactionPage, codes, limits::INDEX_WAIT,
 };
 use precinto_exchange::Search;
-use precinto_protocol::{commitment::Disclosure, identity::MemberId, records::RecordId};
+use precinto_protocol::{
+    agreements::Agreement, commitment::Disclosure, identity::MemberId, records::RecordId,
+};
 use precinto_records::{Facts, RecordType, Terms};
-use precinto_register::{Findings, Grade, NameIndex, NameQuery, OperatorDetails, Register};
+use precinto_register::{
+    Finding, Findings, Grade, NameIndex, NameQuery, OperatorDetails, Register,
+};
 use serde_json::Value;
 use tokio::{
     sync::OwnedRwLockReadGuard,
     time::{sleep, timeout},
 };
 
-use self::register::{LiveRegister, REGISTER};
-pub(in crate::node) use self::{summary::Counters, transactions::last_height};
+use self::{
+    findings::Alerts,
+    register::{LiveRegister, REGISTER},
+};
+pub(in crate::node) use self::{seizures::Seizures, summary::Counters, transactions::last_height};
 use super::{
     controls::Controls,
     cursor::RecordKey,
@@ -50,7 +58,7 @@ pub(in crate::node) struct Indexes {
     /// Built at the first request for the counters or the rates.
     controls: Arc<follower::Live<Controls>>,
     /// Built at the first request too.
-    findings: Live<Findings>,
+    findings: follower::Live<Alerts>,
     register: LiveRegister,
 }
 
@@ -60,7 +68,8 @@ impl Indexes {
         exchange: Arc<Exchange>,
         controls: Arc<follower::Live<Controls>>,
     ) -> Arc<Indexes> {
-        let (names, findings) = (Live::new(exchange.clone()), Live::new(exchange.clone()));
+        let (names, findings) =
+            (Live::new(exchange.clone()), follower::Live::new(exchange.clone()));
         let indexes = Arc::new(Indexes {
             exchange,
             names,
@@ -172,8 +181,21 @@ impl SearchPort for Indexes {
             self.exchange.check_caught_up().await?;
             let found = timeout(within, self.findings.current()).await;
             let found = found.map_err(|_| self.incomplete(Findings::NAME, "the findings"))??;
-            Ok(Box::new(OwnedRwLockReadGuard::map(found, |it| &**it)) as Held<Findings>)
+            Ok(Box::new(OwnedRwLockReadGuard::map(found, |it| &*it.0)) as Held<Findings>)
         })
+    }
+
+    fn alert_documents(&self, of: Vec<Arc<Finding>>) -> PortFuture<'_, Vec<Value>> {
+        Box::pin(self.read(move |exchange, agreed| {
+            of.iter().map(|it| findings::document(exchange, agreed, it)).collect()
+        }))
+    }
+
+    fn agreements(&self) -> PortFuture<'_, Vec<Agreement>> {
+        let exchange = self.exchange.clone();
+        Box::pin(owner::blocking(move || {
+            Ok(Agreed::newest(&exchange.ledger, &exchange.member)?.agreements.to_vec())
+        }))
     }
 
     fn without_alerts(&self) -> PortFuture<'_, Vec<MemberId>> {
@@ -212,14 +234,14 @@ impl SearchPort for Indexes {
         })
     }
 
-    fn control_summary(&self, member: Option<MemberId>) -> PortFuture<'_, ControlSummary> {
+    fn control_summary(&self, scope: SummaryScope) -> PortFuture<'_, ControlSummary> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
             let (controls, is_current) = self.controls.latest().await?;
-            Ok(ControlSummary {
-                indexing: !is_current,
-                ..controls.counters.summary(member.as_deref())
-            })
+            let mut summary =
+                ControlSummary { indexing: !is_current, ..controls.counters.summary(&scope) };
+            controls.seizures.add_to(&mut summary, &scope);
+            Ok(summary)
         })
     }
 

@@ -5,7 +5,7 @@ use precinto_records::{Facts, RecordType};
 use precinto_register::NameIndex;
 use serde_json::Value;
 
-use crate::node::services::projection::Projection;
+use crate::node::services::{exchange::Basis, projection::Projection};
 
 impl Projection for NameIndex {
     const NAME: &str = "names";
@@ -14,7 +14,7 @@ impl Projection for NameIndex {
     type Read = Value;
     type Item = Vec<u32>;
 
-    fn read(_: &Version<Facts>, document: &Value) -> Value {
+    fn read(_: &Version<Facts>, document: &Value, _: Basis<'_>) -> Value {
         document.clone()
     }
 

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use precinto_api::{
-    CategoryCount, ChapterCount, ControlSummary, DelayCount, OriginCount, SummaryRow,
+    CategoryCount, ChapterCount, ControlSummary, DelayCount, LeftOut, NodeError, OriginCount,
+    SummaryRow, SummaryScope,
 };
 use precinto_protocol::{
     aeo::DAY_MS,
@@ -13,7 +14,10 @@ use precinto_protocol::{
 use precinto_records::{Facts, RecordType, parse_time};
 use serde_json::Value;
 
-use crate::node::services::projection::Projection;
+use crate::node::services::{
+    exchange::{Agreed, Basis, Exchange},
+    projection::Projection,
+};
 
 /// Upper bounds of the ranges of delays, in whole days. The last range has no bound.
 const DELAYS: [Option<u8>; 5] = [Some(0), Some(1), Some(7), Some(30), None];
@@ -22,11 +26,13 @@ const DELAYS: [Option<u8>; 5] = [Some(0), Some(1), Some(7), Some(30), None];
 const FINDINGS: [Finding; 4] =
     [Finding::Conforming, Finding::Discrepancy, Finding::Minor, Finding::NotVerified];
 
-/// A counter of one member. Every result has a list of these, so the type is small.
+/// A counter of one member's month. Every result has a list of these, so the type is small. The first names the month.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::node) enum Key {
     /// Month, index into [`FINDINGS`], and whether the selection was random.
     Row(Month, u8, Option<bool>),
+    /// The month of a result that enters no rate. Such a result has no other key than its categories.
+    LeftOut(Month),
     Category(Category),
     Chapter(u8),
     Origin([u8; 2]),
@@ -39,7 +45,7 @@ type Tally = (u64, u64);
 
 /// The counters of all members.
 #[derive(Default)]
-pub(in crate::node) struct Counters(BTreeMap<MemberId, BTreeMap<Key, Tally>>);
+pub(in crate::node) struct Counters(BTreeMap<MemberId, BTreeMap<(Month, Key), Tally>>);
 
 impl Projection for Counters {
     const NAME: &str = "control-results";
@@ -50,16 +56,28 @@ impl Projection for Counters {
     /// The counters that include the result.
     type Item = Box<[Key]>;
 
-    fn read(version: &Version<Facts>, document: &Value) -> Self::Item {
+    fn basis<'a>(
+        exchange: &Exchange,
+        agreed: &'a Agreed,
+        version: &Version<Facts>,
+    ) -> Result<Option<Basis<'a>>, NodeError> {
+        exchange.rate_basis(agreed, version, None)
+    }
+
+    fn read(version: &Version<Facts>, document: &Value, basis: Basis<'_>) -> Self::Item {
         let Facts::Control(facts) = &version.facts else { return Box::default() };
+        if basis.findings_only() {
+            let categories = facts.categories.iter().copied().map(Key::Category);
+            return [Key::LeftOut(facts.month)].into_iter().chain(categories).collect();
+        }
         keys(facts, document).into_iter().collect()
     }
 
     fn include(&mut self, version: &Version<Facts>, keys: Self::Item) -> Self::Item {
         let is_irregular = is_irregular(&keys);
         let counters = self.0.entry(version.member.clone()).or_default();
-        for key in &keys {
-            let tally = counters.entry(*key).or_default();
+        for key in dated(&keys) {
+            let tally = counters.entry(key).or_default();
             *tally = (tally.0 + 1, tally.1 + u64::from(is_irregular));
         }
         keys
@@ -68,12 +86,20 @@ impl Projection for Counters {
     fn exclude(&mut self, owner: &str, keys: Self::Item) {
         let is_irregular = is_irregular(&keys);
         let counters = self.0.entry(owner.into()).or_default();
-        for key in keys {
+        for key in dated(&keys) {
             if let Some((count @ 2.., findings)) = counters.remove(&key) {
                 counters.insert(key, (count - 1, findings - u64::from(is_irregular)));
             }
         }
     }
+}
+
+fn dated(keys: &[Key]) -> impl Iterator<Item = (Month, Key)> {
+    let month = match keys.first() {
+        Some(Key::Row(month, ..) | Key::LeftOut(month)) => *month,
+        _ => Month::FIRST,
+    };
+    keys.iter().map(move |it| (month, *it))
 }
 
 fn is_irregular(keys: &[Key]) -> bool {
@@ -108,27 +134,35 @@ fn keys(facts: &ControlFacts, document: &Value) -> BTreeSet<Key> {
 }
 
 impl Counters {
-    /// Returns the counts of one member, or of all members.
-    pub(super) fn summary(&self, wanted: Option<&str>) -> ControlSummary {
+    /// Returns the counts of a scope.
+    pub(super) fn summary(&self, scope: &SummaryScope) -> ControlSummary {
         let delays = DELAYS.map(|days| DelayCount { days, count: 0 }).into();
         let mut summary = ControlSummary { delays, ..ControlSummary::default() };
         let mut totals: BTreeMap<Key, Tally> = BTreeMap::new();
-        for (member, counters) in self.0.iter().filter(|it| wanted.is_none_or(|id| id == it.0)) {
-            for (&key, &(count, findings)) in counters {
+        for (member, counters) in &self.0 {
+            let mut left_out = 0;
+            for (&(_, key), &(count, findings)) in
+                counters.iter().filter(|it| scope.has(member, it.0.0))
+            {
                 if let Key::Row(month, finding, random) = key {
                     let (month, member) = (month.to_string(), member.clone());
                     let finding = FINDINGS[usize::from(finding)].name();
                     summary.rows.push(SummaryRow { month, member, finding, random, count });
+                } else if let Key::LeftOut(_) = key {
+                    left_out += count;
                 } else {
                     let total = totals.entry(key).or_default();
                     *total = (total.0 + count, total.1 + findings);
                 }
             }
+            if left_out > 0 {
+                summary.left_out.push(LeftOut { member: member.clone(), count: left_out });
+            }
         }
         summary.rows.sort_by(|a, b| a.month.cmp(&b.month));
         for (key, (count, findings)) in totals {
             match key {
-                Key::Row(..) => {}
+                Key::Row(..) | Key::LeftOut(_) => {}
                 Key::Category(it) => {
                     summary.categories.push(CategoryCount { category: it.name(), count })
                 }

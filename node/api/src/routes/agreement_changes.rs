@@ -1,0 +1,154 @@
+//! What a successor adds to an agreement, and what it removes.
+
+use precinto_protocol::{
+    agreements::{Agreement, Share, Terms},
+    commitment::RecordType,
+};
+use precinto_wire::agreements::TermChange;
+
+/// Returns the differences between an agreement and a successor with these parties and terms.
+pub(super) fn changes(old: &Agreement, parties: &[String], new: &Terms) -> Vec<TermChange> {
+    let types = |terms: &Terms| Vec::from_iter(terms.shares.iter().map(|it| it.record_type));
+    let old_parties = Vec::from_iter(old.parties.iter().map(|it| it.member.clone()));
+    let old = &old.terms;
+    let mut all = [
+        of_list("parties", &old_parties, parties),
+        of_list("purposes", &old.purposes, &new.purposes),
+        of_list("records", &types(old), &types(new)),
+    ]
+    .concat();
+    for share in &new.shares {
+        let before = old.shares.iter().find(|it| it.record_type == share.record_type);
+        let record_type = Some(share.record_type.to_string());
+        let changes = before.map(|it| of_share(it, share)).unwrap_or_default();
+        all.extend(
+            changes.into_iter().map(|it| TermChange { record_type: record_type.clone(), ..it }),
+        );
+    }
+    for ((term, before), (_, after)) in values(old).into_iter().zip(values(new)) {
+        if before != after {
+            all.push(TermChange { before, after, ..change("changes", term, Vec::new()) });
+        }
+    }
+    all
+}
+
+/// Returns the terms that are single values. A successor has its own first day, so that is no difference.
+fn values(terms: &Terms) -> [(&'static str, Option<String>); 5] {
+    [
+        ("valid_until", terms.valid_until.map(|it| it.to_string())),
+        ("keep_days", terms.keep_days.map(|it| it.to_string())),
+        ("onward", terms.onward.map(|it| it.to_string())),
+        ("two_persons", terms.two_persons.map(|it| it.to_string())),
+        ("text", terms.text.map(|it| it.to_hex())),
+    ]
+}
+
+fn change(effect: &str, term: &str, values: Vec<String>) -> TermChange {
+    TermChange { effect: effect.into(), term: term.into(), values, ..TermChange::default() }
+}
+
+fn both(term: &str, added: Vec<String>, removed: Vec<String>) -> Vec<TermChange> {
+    let all = [change("adds", term, added), change("removes", term, removed)];
+    all.into_iter().filter(|it| !it.values.is_empty()).collect()
+}
+
+fn only_in<T: PartialEq + ToString>(list: &[T], other: &[T]) -> Vec<String> {
+    list.iter().filter(|it| !other.contains(it)).map(ToString::to_string).collect()
+}
+
+fn of_list<T: PartialEq + ToString>(term: &str, old: &[T], new: &[T]) -> Vec<TermChange> {
+    both(term, only_in(new, old), only_in(old, new))
+}
+
+/// Compares two limits, of which an empty one admits everything.
+fn of_limit<T: PartialEq + ToString>(term: &str, old: &[T], new: &[T]) -> Vec<TermChange> {
+    let (effect, limit) = match (old, new) {
+        ([], [_, ..]) => ("removes", new),
+        ([_, ..], []) => ("adds", old),
+        _ => return of_list(term, old, new),
+    };
+    vec![TermChange { except: true, ..change(effect, term, only_in(limit, &[])) }]
+}
+
+fn of_share(old: &Share, new: &Share) -> Vec<TermChange> {
+    let [old, new] = [old, new].map(with_photos_as_field);
+    let shared_by = |other: &Share, of: &Share| {
+        Vec::from_iter(of.withheld.iter().filter(|it| !other.withholds(it)).cloned())
+    };
+    let mut fields = both("fields", shared_by(&new, &old), shared_by(&old, &new));
+    // A field that becomes shared must not seem to include its parts that stay withheld.
+    if let Some(added) = fields.iter_mut().find(|it| it.effect == "adds") {
+        let wider = Share { withheld: added.values.clone(), ..new.clone() };
+        added.staying = new.withheld.iter().filter(|it| wider.withholds(it)).cloned().collect();
+    }
+    [
+        fields,
+        of_limit("chapters", &old.chapters, &new.chapters),
+        of_limit("categories", &old.categories, &new.categories),
+        of_limit("aeo_types", &old.aeo_types, &new.aeo_types),
+        of_limit("aeo_roles", &old.aeo_roles, &new.aeo_roles),
+    ]
+    .concat()
+}
+
+/// Returns a share that lists the photos as withheld unless the parties chose them.
+fn with_photos_as_field(share: &Share) -> Share {
+    let mut share = share.clone();
+    if !share.take_photos()
+        && share.record_type == RecordType::ControlResult
+        && !share.withholds(Share::PHOTOS)
+    {
+        share.withheld.push(Share::PHOTOS.into());
+    }
+    share
+}
+
+#[cfg(test)]
+mod tests {
+    use precinto_protocol::records::Category;
+
+    use super::*;
+
+    fn share(withheld: &[&str], categories: &[Category]) -> Share {
+        Share {
+            record_type: RecordType::ControlResult,
+            withheld: withheld.iter().map(|it| (*it).into()).collect(),
+            chapters: Vec::new(),
+            categories: categories.into(),
+            aeo_types: Vec::new(),
+            aeo_roles: Vec::new(),
+        }
+    }
+
+    fn described(old: &Share, new: &Share) -> Vec<String> {
+        let words = |it: TermChange| {
+            let except = if it.except { " except" } else { "" };
+            let staying = if it.staying.is_empty() {
+                String::new()
+            } else {
+                format!(" but not {}", it.staying.join(" "))
+            };
+            format!("{} {}{except} {}{staying}", it.effect, it.term, it.values.join(" "))
+        };
+        of_share(old, new).into_iter().map(words).collect()
+    }
+
+    #[test]
+    fn a_successor_adds_what_it_begins_to_share_and_removes_what_it_begins_to_withhold() {
+        let narrow = share(&["/author", "/place"], &[Category::Narcotics]);
+        let wide = share(&[Share::WITH_PHOTOS, "/author/remarks", "/place"], &[]);
+        assert_eq!(
+            described(&narrow, &wide),
+            [
+                "adds fields /author /photos but not /author/remarks",
+                "adds categories except narcotics"
+            ]
+        );
+        assert_eq!(
+            described(&wide, &narrow),
+            ["removes fields /author /photos", "removes categories except narcotics"]
+        );
+        assert_eq!(described(&narrow, &narrow), [""; 0]);
+    }
+}

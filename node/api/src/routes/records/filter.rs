@@ -1,0 +1,391 @@
+//! The parameters of a search for records, and the search terms that they become.
+//!
+//! A new search term (see `node/records/src/terms.rs`) goes into `coded_terms` if the audit trail may hold its value, and
+//! otherwise into `add_texts`. `check_fields` lists its record types.
+
+use precinto_import::{codes_named, country};
+use precinto_protocol::records::{Category, Finding, RecordId};
+use precinto_records::{CodeList, CodedField, RecordType, Terms};
+use serde::Deserialize;
+use utoipa::IntoParams;
+
+use super::finding::read;
+use crate::{
+    error::{ApiError, Cause},
+    routes::{
+        common::fields::read_limit,
+        filters::{check_known, check_words},
+    },
+};
+
+/// Records of a page without documents.
+pub(super) const MAX_OUTLINES: u32 = 1000;
+
+/// The code lists whose names a search understands, with their fields.
+const NAMED: [(&str, CodedField); 3] = [
+    ("transport-modes", CodedField::TransportMode),
+    ("drug-types", CodedField::Drug),
+    ("concealment-methods", CodedField::Concealment),
+];
+
+/// Words of the longest name of a code.
+const MAX_NAME_WORDS: usize = 8;
+
+/// Letters of the shortest name. Shorter ones are prepositions, such as `on` in "On or in the body".
+const MIN_NAME_CHARS: usize = 3;
+
+/// Which records, and which page of them. All that is given must fit.
+#[derive(Default, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct FindParams {
+    /// Only records that this member owns. Default: all records at this node, including those received
+    /// under agreements.
+    pub(super) member: Option<String>,
+    /// The administration's own reference.
+    pub(super) reference: Option<String>,
+    /// A scheme followed by an identifier. The identifier belongs to a consignment
+    /// (`container CSQU3054383`, `mrn ...`, `ucr ...`, `parcel ...`) or, in control results and operator
+    /// details, to an operator (`uy-rut ...`). Several operators, separated by commas, match the records
+    /// that name any of them. An operator matches with its equivalent TIN or tax number, its head office and its
+    /// branches; in control results also with the aliases and other identifiers that the node knows.
+    pub(super) identifier: Option<String>,
+    /// Commodity code: 2, 4 or 6 digits.
+    pub(super) hs: Option<String>,
+    /// Only records with this finding: `conforming`, `minor`, `discrepancy` or `not-verified`.
+    pub(super) finding: Option<String>,
+    /// Code of a type of irregularity, such as `drugs`.
+    pub(super) irregularity: Option<String>,
+    /// Category of irregularities, such as `narcotics`.
+    pub(super) category: Option<String>,
+    /// A country anywhere on the route of a control result. Give a code, or a name in English, Spanish, French or
+    /// Portuguese. The same applies to the other countries, `transport_mode`, `drug` and `concealment`.
+    country: Option<String>,
+    /// Country of dispatch.
+    departure: Option<String>,
+    /// Country of destination.
+    destination: Option<String>,
+    /// A declared country of origin.
+    origin: Option<String>,
+    /// Place of the control (UN/LOCODE), such as `UYMVD`.
+    place: Option<String>,
+    /// Mode of transport, such as `1` or `sea`.
+    transport_mode: Option<String>,
+    /// A drug that was found, such as `cocaine`.
+    drug: Option<String>,
+    /// A method of concealment, such as `reefer-unit`.
+    concealment: Option<String>,
+    /// Id of the result that prompted the control.
+    prompted_by: Option<String>,
+    /// Words to search for in descriptions and remarks. In control results, the name of a country, a mode of transport, an
+    /// irregularity, a drug or a method of concealment also matches that code, and so does the code of a country or a place.
+    pub(super) text: Option<String>,
+    /// Earliest time of the control or image, not of its recording: a date (UTC), an RFC 3339 time or
+    /// Unix time in milliseconds.
+    pub(super) from: Option<String>,
+    /// Latest time of the control or image, in the same formats as `from`. A date means the end of that
+    /// day.
+    pub(super) until: Option<String>,
+    /// Only own records, and partners' records that an agreement in force shares for this purpose, such
+    /// as `risk-model-training`. Fields that this agreement withholds are removed.
+    pub(super) purpose: Option<String>,
+    /// Only records that were filed, corrected, withdrawn or received since this point: the `resume`
+    /// value of an earlier response, a date or a time. Records come in no particular order. A record
+    /// without a document was erased, or no longer matches or is no longer shared after a correction: drop
+    /// your copy. Only `member` filters erased records.
+    pub(super) changed_since: Option<String>,
+    /// Pagination cursor: `next` from the previous page. Omit for the first page.
+    pub(super) cursor: Option<String>,
+    /// `true`: omit the documents except for `reference` and `happened`, for example to show a list. No
+    /// read is reported to the owners, unless the search is for an operator, for words, or by a filter from `country` to
+    /// `prompted_by`. The outline of a
+    /// control result has `subject` if the result is an own one, or if the read is reported.
+    #[serde(default)]
+    pub(super) outline: bool,
+    /// With `outline`: `true` adds `subject` to partners' control results too, and reports the reads.
+    #[serde(default)]
+    pub(super) subjects: bool,
+    /// Whether to list withdrawn records, which have the field `withdrawn`. Default: `false` with `finding`,
+    /// `irregularity`, `category`, `drug`, `concealment` or `purpose`, and otherwise `true`. `changed_since` always lists withdrawals.
+    pub(super) withdrawn: Option<bool>,
+    /// `true`: list the oldest record first. Repeat this parameter with `cursor`.
+    #[serde(default)]
+    pub(super) oldest_first: bool,
+    /// `true`: add `total`. The node reads up to 10,000 matching records for this, so request it once for a list.
+    #[serde(default)]
+    pub(super) total: bool,
+    /// For models: `true` also lists external models. A search by `reference` always finds them.
+    #[serde(default)]
+    pub(super) external: bool,
+    /// Maximum page size: up to 100, default 50. With `outline`, up to 1000.
+    pub(super) limit: Option<u32>,
+}
+
+impl FindParams {
+    pub(super) fn limit(&self) -> Result<u32, ApiError> {
+        match self.limit {
+            Some(limit @ 1..=MAX_OUTLINES) if self.outline => Ok(limit),
+            limit => read_limit(limit),
+        }
+    }
+
+    /// Refuses a filter on a field that records of this type do not have.
+    pub(super) fn check_fields(&self, of: RecordType, by_operator: bool) -> Result<(), ApiError> {
+        use RecordType::{Aeo, ControlResult, Document, ReferenceData};
+        let has_operators = matches!(of, ControlResult | Aeo);
+        let has_irregularities = matches!(of, ControlResult | ReferenceData);
+        let has_goods = has_irregularities || of == Document;
+        let identifiers = match by_operator {
+            true => (has_operators, "operator identifiers"),
+            false => (has_goods, "consignment identifiers"),
+        };
+        for (name, value, (has_field, field)) in [
+            ("identifier", &self.identifier, identifiers),
+            ("hs", &self.hs, (has_goods, "commodity codes")),
+            ("finding", &self.finding, (of == ControlResult, "finding")),
+            ("irregularity", &self.irregularity, (has_irregularities, "irregularities")),
+            ("category", &self.category, (has_irregularities, "irregularities")),
+            ("from", &self.from, (of != Aeo, "date")),
+            ("until", &self.until, (of != Aeo, "date")),
+        ] {
+            if value.is_some() && !has_field {
+                return Err(ApiError::parameter(name, format!("{of} records have no {field}")));
+            }
+        }
+        match self.result_filter() {
+            Some(name) if of != ControlResult => {
+                Err(ApiError::parameter(name, "applies only to control results"))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the name of a given filter on the route or another code that only control results have.
+    pub(super) fn result_filter(&self) -> Option<&'static str> {
+        let filters = [
+            ("country", &self.country),
+            ("departure", &self.departure),
+            ("destination", &self.destination),
+            ("origin", &self.origin),
+            ("place", &self.place),
+            ("transport_mode", &self.transport_mode),
+            ("drug", &self.drug),
+            ("concealment", &self.concealment),
+            ("prompted_by", &self.prompted_by),
+        ];
+        filters.into_iter().find(|it| it.1.is_some()).map(|it| it.0)
+    }
+
+    /// Whether the search is for findings that hold, and so omits withdrawn records by default.
+    pub(super) fn is_for_findings(&self) -> bool {
+        let filters = [
+            &self.finding,
+            &self.irregularity,
+            &self.category,
+            &self.drug,
+            &self.concealment,
+            &self.purpose,
+        ];
+        filters.iter().any(|it| it.is_some())
+    }
+
+    /// Returns the code of the country that the route must have anywhere.
+    pub(super) fn country(&self) -> Result<Option<&'static str>, ApiError> {
+        read_country("country", &self.country)
+    }
+
+    /// Adds the reference, the place and the words, which may name a person.
+    pub(super) fn add_texts(&self, of: RecordType, terms: &mut Terms) -> Result<(), ApiError> {
+        if let Some(reference) = &self.reference {
+            if reference.is_empty() {
+                return Err(ApiError::parameter("reference", "must not be empty"));
+            }
+            terms.reference(reference);
+        }
+        if let Some(place) = &self.place {
+            let rule = "must be a UN/LOCODE: two letters of a country and three letters or digits, such as UYMVD";
+            let code = read_place(&place.replace(' ', ""))
+                .ok_or_else(|| ApiError::parameter("place", rule))?;
+            terms.coded(CodedField::Place, &code);
+        }
+        let text = self.text.as_deref().unwrap_or_default();
+        check_words(text)?;
+        match of {
+            RecordType::ControlResult => add_words_and_names(text, terms),
+            _ => terms.words(text),
+        }
+        Ok(())
+    }
+
+    /// Returns the filters whose values come from fixed lists. The audit trail records only these.
+    pub(super) fn coded_terms(&self) -> Result<Terms, ApiError> {
+        let mut terms = Terms::default();
+        if let Some(member) = &self.member {
+            terms.member(member);
+        }
+        if let Some(code) = &self.hs {
+            if ![2, 4, 6].contains(&code.len()) || !code.bytes().all(|it| it.is_ascii_digit()) {
+                let rule = "must be 2, 4 or 6 digits, without dots";
+                return Err(ApiError::parameter("hs", rule).because(Cause::BadHsCode));
+            }
+            if !CodeList::named("hs-chapters").codes.iter().any(|it| code.starts_with(&it.code)) {
+                let cause = format!("the Harmonized System has no chapter {}", &code[..2]);
+                return Err(ApiError::parameter("hs", cause).because(Cause::UnknownValue));
+            }
+            terms.hs(code);
+        }
+        if let Some(finding) = &self.finding {
+            terms.finding(read::<Finding>("finding", finding)?);
+        }
+        if let Some(category) = &self.category {
+            terms.category(read::<Category>("category", category)?);
+        }
+        if let Some(code) = &self.irregularity {
+            let mut list = CodeList::named("irregularity-types").codes;
+            list.retain(|it| self.category.is_none() || it.category == self.category);
+            let codes: Vec<_> = list.into_iter().map(|it| it.code).collect();
+            let what = match &self.category {
+                Some(category) => format!("an irregularity of the category {category}"),
+                None => "in the code list irregularity-types".into(),
+            };
+            check_known("irregularity", code, &what, &codes)?;
+            terms.irregularity(code);
+        }
+        terms.route(
+            read_country("departure", &self.departure)?,
+            read_country("destination", &self.destination)?,
+        );
+        if let Some(country) = self.country()? {
+            terms.any_of(Terms::of_route_through(country));
+        }
+        if let Some(country) = read_country("origin", &self.origin)? {
+            terms.coded(CodedField::Origin, country);
+        }
+        let coded = [
+            ("transport_mode", &self.transport_mode),
+            ("drug", &self.drug),
+            ("concealment", &self.concealment),
+        ];
+        for ((name, text), (list, field)) in coded.into_iter().zip(NAMED) {
+            if let Some(text) = text {
+                terms.coded(field, &read_code(name, list, text)?);
+            }
+        }
+        if let Some(id) = &self.prompted_by {
+            terms.coded(CodedField::PromptedBy, &read::<RecordId>("prompted_by", id)?.to_string());
+        }
+        Ok(terms)
+    }
+}
+
+fn read_country(name: &str, text: &Option<String>) -> Result<Option<&'static str>, ApiError> {
+    let unknown = || {
+        let rule = "must be the ISO 3166-1 code or the name of a country, such as PY or Paraguay";
+        ApiError::parameter(name, rule).because(Cause::UnknownValue)
+    };
+    text.as_deref().map(|it| country(it.trim()).ok_or_else(unknown)).transpose()
+}
+
+/// Reads a code of a list, or the name of one.
+fn read_code(name: &str, list: &str, text: &str) -> Result<String, ApiError> {
+    let codes = Vec::from_iter(CodeList::named(list).codes.into_iter().map(|it| it.code));
+    match codes_named(list, text) {
+        [only] if !codes.iter().any(|it| it == text) => Ok((*only).into()),
+        _ => check_known(name, text, &format!("in the code list {list}"), &codes)
+            .map(|()| text.into()),
+    }
+}
+
+fn read_place(text: &str) -> Option<String> {
+    let is_code = text.len() == 5 && text.bytes().all(|it| it.is_ascii_alphanumeric());
+    (is_code && text.bytes().take(2).all(|it| it.is_ascii_alphabetic()))
+        .then(|| text.to_ascii_uppercase())
+}
+
+/// Adds the words of a text. The longest runs of words that name a code match either as words or as that code.
+fn add_words_and_names(text: &str, terms: &mut Terms) {
+    let all = Vec::from_iter(text.split_whitespace());
+    let mut rest = &all[..];
+    while !rest.is_empty() {
+        let runs = (1..=rest.len().min(MAX_NAME_WORDS)).rev();
+        let mut named = runs.map(|count| (count, meanings(&rest[..count].join(" "))));
+        let (count, mut queries) = named.find(|it| !it.1.is_empty()).unwrap_or((1, Vec::new()));
+        let phrase = rest[..count].join(" ");
+        if queries.is_empty() {
+            terms.words(&phrase);
+        } else {
+            queries.push(query(|it| it.words(&phrase)));
+            terms.any_of(queries);
+        }
+        rest = &rest[count..];
+    }
+}
+
+/// Returns a query for each code that a phrase can mean.
+fn meanings(phrase: &str) -> Vec<Terms> {
+    let mut queries = Vec::new();
+    // A short word, such as `de` or `and`, is the code of a country only in capitals.
+    let is_capitals = !phrase.contains(char::is_lowercase);
+    if let Some(code) =
+        country(phrase).filter(|_| is_capitals || phrase.chars().count() > MIN_NAME_CHARS)
+    {
+        queries.extend(Terms::of_route_through(code));
+        queries.push(query(|it| it.coded(CodedField::Origin, code)));
+    }
+    if let Some(code) = read_place(phrase).filter(|it| country(&it[..2]).is_some()) {
+        queries.push(query(|it| it.coded(CodedField::Place, &code)));
+    }
+    if phrase.chars().count() >= MIN_NAME_CHARS {
+        for (list, field) in NAMED {
+            queries.extend(
+                codes_named(list, phrase).iter().map(|code| query(|it| it.coded(field, code))),
+            );
+        }
+        let irregularities = codes_named("irregularity-types", phrase).iter();
+        queries.extend(irregularities.map(|code| query(|it| it.irregularity(code))));
+    }
+    queries
+}
+
+fn query(add: impl FnOnce(&mut Terms)) -> Terms {
+    let mut terms = Terms::default();
+    add(&mut terms);
+    terms
+}
+
+#[cfg(test)]
+mod tests {
+    use precinto_records::{Record, Schema};
+
+    use super::*;
+
+    #[test]
+    fn words_find_a_seizure_by_the_names_of_its_codes_in_every_language() {
+        let seizure = r#"{"place": "UYMVD", "transport_mode": "1", "route": {"departure": "PY", "via": ["CR"]},
+            "irregularities": [{"type": "drugs", "goods": "Pressed bricks", "drug": {"type": "cocaine"}, "concealment": "reefer-unit"}]}"#;
+        let record = Record::stored(Schema::newest(RecordType::ControlResult).hash(), seizure)
+            .unwrap()
+            .terms();
+        let finds = |text: &str| query(|it| add_words_and_names(text, it)).matches(&record);
+        for text in [
+            "cocaína",
+            "cocaine",
+            "Cocaïne",
+            "Paraguay",
+            "paraguai",
+            "PY",
+            "UYMVD",
+            "Costa Rica",
+            "marítimo",
+            "drogas",
+            "En el equipo de frío",
+            "groupe frigorifique",
+            "bricks cocaína Paraguay",
+        ] {
+            assert!(finds(text), "{text}");
+        }
+        for text in ["heroína", "Brasil", "py", "BRSSZ", "aéreo", "equipaje", "cocaína rice"] {
+            assert!(!finds(text), "{text}");
+        }
+    }
+}

@@ -1,0 +1,283 @@
+//! The notices of partners' control results: new findings, and their corrections and withdrawals.
+
+use std::{
+    cmp::Reverse,
+    hash::{DefaultHasher, Hash, Hasher},
+    sync::Arc,
+    time::Duration,
+};
+
+use precinto_protocol::{
+    aeo::verdict::Verdict,
+    records::{RecordId, WithdrawalReason},
+};
+use precinto_records::RecordType;
+use precinto_register::{
+    Audience, Concern, Finding, FindingKey, Holder, Named, Notice, ResultChange, View,
+};
+use serde::Serialize;
+use serde_json::Value;
+use utoipa::ToSchema;
+
+use super::{
+    notices::key,
+    rows::{AuthorizationRow, DecisionAnswer, Rows},
+    watch,
+};
+use crate::{
+    access::auth::Caller,
+    error::ApiError,
+    feed::findings::{FindingAnswer, Measures},
+    http::limits::MAX_WATCHED,
+    routes::records::{check_reader, subject::ControlSubject},
+    state::AppState,
+    watching::Watch,
+};
+
+/// Longest wait for the findings, before a response says that they are missing.
+const FINDINGS_WAIT: Duration = Duration::from_secs(1);
+
+/// A partner's result that is new, corrected or withdrawn since the account last dismissed it.
+#[derive(Serialize, ToSchema)]
+pub(super) struct ResultNotice {
+    /// Id of the member that owns the result.
+    member: String,
+    /// Id of the record of type `control-result`.
+    id: String,
+    /// Number of its newest version.
+    version: u32,
+    /// Time at which the ledger recorded that version, Unix time in milliseconds.
+    recorded_ms: u64,
+    /// `new`; `corrected`; `moved`, if a correction names other firms; `cleared`, if a correction has no irregularity;
+    /// `withdrawn`.
+    #[schema(example = "new")]
+    change: &'static str,
+    /// The reason for a withdrawal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    withdrawn: Option<&'static str>,
+    /// Whether the document of a correction is shared, and has not arrived yet.
+    awaited: bool,
+    /// Why the result comes first. `route`: the route names this member's country. `own-aeo` and `watched`: the result names
+    /// such a firm. `answer`: an own result prompted the control. `measure`: the member has suspended or withheld a firm of
+    /// the replaced finding.
+    concerns: Vec<&'static str>,
+    /// The finding that holds now; absent if the result is cleared or withdrawn.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    finding: Option<NoticedFinding>,
+    /// The finding that no longer holds; absent for a new one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    before: Option<NoticedFinding>,
+    /// The authorizations whose holders the result names or named.
+    operators: Vec<NamedHolder>,
+}
+
+/// One version of a result with an irregularity.
+#[derive(Serialize, ToSchema)]
+struct NoticedFinding {
+    #[serde(flatten)]
+    result: FindingAnswer,
+    /// The owner's reference, unless it is withheld.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reference: Option<String>,
+    /// The content of the version. If it is absent, the node may not read the document, and does not know whether the finding
+    /// is serious.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    subject: Option<ControlSubject>,
+    /// Id of this member's result that prompted the control.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    prompted_by: Option<String>,
+}
+
+/// An authorization whose holder a finding names.
+#[derive(Serialize, ToSchema)]
+pub(super) struct NamedHolder {
+    /// The holder's role in the consignment.
+    role: String,
+    /// The authorization with its present status.
+    authorization: AuthorizationRow,
+    /// The present eligibility at this node's member, with its reason.
+    #[schema(required = false)]
+    decision: DecisionAnswer,
+    /// Whether the operator is on the caller's watch list.
+    watched: bool,
+    #[serde(flatten)]
+    measures: Measures,
+}
+
+impl NamedHolder {
+    pub(super) fn new(rows: &Rows, verdict: Verdict, holder: Holder, watched: bool) -> NamedHolder {
+        let (authorization, decision) = rows.verdict(verdict);
+        let measures = Measures::from(&holder);
+        NamedHolder { role: holder.named.role, authorization, decision, watched, measures }
+    }
+}
+
+/// A [`Notice`] that does not borrow the index.
+pub(super) struct OpenResult {
+    newest: Arc<Finding>,
+    before: Option<Arc<Finding>>,
+    change: ResultChange,
+    withdrawn: Option<WithdrawalReason>,
+    is_awaited: bool,
+    concerns: Vec<Concern>,
+    pub(super) holders: Vec<Holder>,
+}
+
+impl OpenResult {
+    fn new(notice: &Notice<'_>, view: &View<'_>, audience: &Audience) -> OpenResult {
+        OpenResult {
+            newest: notice.newest.clone(),
+            before: notice.before().cloned(),
+            change: notice.change(),
+            withdrawn: notice.revision.and_then(|it| it.withdrawn),
+            is_awaited: notice.is_awaited(),
+            concerns: notice.concerns(view, audience).collect(),
+            holders: notice.holders(view),
+        }
+    }
+
+    /// Returns the finding that holds now, and the one before it.
+    fn findings(&self) -> [Option<&Arc<Finding>>; 2] {
+        let holds = !matches!(self.change, ResultChange::Cleared | ResultChange::Withdrawn);
+        [holds.then_some(&self.newest), self.before.as_ref()]
+    }
+
+    /// Returns the versions whose documents the notice shows.
+    pub(super) fn read(&self) -> impl Iterator<Item = Arc<Finding>> {
+        self.findings().into_iter().flatten().filter(|it| it.is_read).cloned()
+    }
+
+    /// Returns the response. `documents` continues with those of [`OpenResult::read`].
+    pub(super) fn answer(
+        &self,
+        operators: Vec<NamedHolder>,
+        documents: &mut impl Iterator<Item = Value>,
+    ) -> ResultNotice {
+        let [finding, before] = self.findings().map(|it| {
+            let it = it?;
+            let document =
+                if it.is_read { documents.next().unwrap_or_default() } else { Value::Null };
+            Some(NoticedFinding {
+                result: (&**it).into(),
+                reference: document["reference"].as_str().map(str::to_owned),
+                subject: (!document.is_null()).then(|| ControlSubject::of(&document)),
+                prompted_by: it.prompted_by.as_ref().map(|it| it.1.to_string()),
+            })
+        });
+        ResultNotice {
+            member: self.newest.key.0.clone(),
+            id: self.newest.key.1.to_string(),
+            version: self.newest.version,
+            recorded_ms: self.newest.recorded_ms,
+            change: self.change.name(),
+            withdrawn: self.withdrawn.map(|it| it.name()),
+            awaited: self.is_awaited,
+            concerns: self.concerns.iter().map(|it| it.name()).collect(),
+            finding,
+            before,
+            operators,
+        }
+    }
+}
+
+/// The results that an account has not dismissed.
+#[derive(Default)]
+pub(super) struct OpenResults {
+    /// The first ones.
+    pub(super) first: Vec<OpenResult>,
+    /// The newest version of every one, and whether its document is awaited.
+    pub(super) all: Vec<(Arc<Finding>, bool)>,
+    /// The findings among them that name an own AEO or a watched authorization: serious ones first, then the newest.
+    pub(super) on_authorizations: Vec<(Arc<Finding>, Vec<Named>)>,
+}
+
+impl OpenResults {
+    /// Returns a short digest of the versions in the list.
+    pub(super) fn digest(&self) -> String {
+        let mut hasher = DefaultHasher::new();
+        for (finding, is_awaited) in &self.all {
+            (finding.key.1.0, finding.version, is_awaited).hash(&mut hasher);
+        }
+        format!("{:016x}", hasher.finish())
+    }
+}
+
+pub(super) fn finding_key(finding: &Finding) -> String {
+    key(&finding.key.0, &finding.key.1.to_string())
+}
+
+fn read_key(key: &str) -> Option<FindingKey> {
+    let (member, id) = key.split_once('/')?;
+    Some((member.into(), id.parse::<RecordId>().ok()?))
+}
+
+/// Returns an account's open results, the first `limit` of them in detail. Returns `None` while the node cannot list them.
+pub(super) async fn open_results(
+    state: &AppState,
+    caller: &Caller,
+    watch: &Watch,
+    limit: usize,
+) -> Option<OpenResults> {
+    if check_reader(caller, RecordType::ControlResult).is_err() {
+        return Some(OpenResults::default());
+    }
+    state.search.is_ready().await.then_some(())?;
+    let own = state.node.members().await.ok()?.into_iter().find(|it| it.id == state.node.member());
+    let audience = Audience {
+        country: own.map(|it| it.country).unwrap_or_default(),
+        watched: watch::operators(watch),
+        dismissed: watch
+            .findings
+            .iter()
+            .filter_map(|(key, ms)| Some((read_key(key)?, *ms)))
+            .collect(),
+        told: watch.told.keys().filter_map(|it| read_key(it)).collect(),
+    };
+    let read = state.feed.findings.read(FINDINGS_WAIT, |it| {
+        let view = it.view();
+        let notices = it.links.notices(&view, &audience);
+        let mut on_authorizations = Vec::new();
+        for linked in notices.iter().filter_map(|it| it.standing).filter(|it| !it.named.is_empty())
+        {
+            let mut named = it.concerned(linked, &audience.watched);
+            named.retain(|it| audience.watched.contains(&it.operator) || view.monitors(it));
+            named.sort_by_key(|it| !view.monitors(it));
+            on_authorizations.extend((!named.is_empty()).then(|| (linked.finding.clone(), named)));
+        }
+        on_authorizations.sort_by_key(|it| Reverse((it.0.is_serious, it.0.recorded_ms)));
+        OpenResults {
+            first: notices
+                .iter()
+                .take(limit)
+                .map(|it| OpenResult::new(it, &view, &audience))
+                .collect(),
+            all: notices.iter().map(|it| (it.newest.clone(), it.is_awaited())).collect(),
+            on_authorizations,
+        }
+    });
+    read.await.ok()
+}
+
+/// Reports findings that an account is shown as reads, and notes them, so that the account is told of their end.
+pub(super) async fn show(
+    state: &AppState,
+    caller: &Caller,
+    findings: Vec<Arc<Finding>>,
+) -> Result<(), ApiError> {
+    let own = state.node.member();
+    let of_partners = Vec::from_iter(findings.iter().filter(|it| it.key.0 != own));
+    if !of_partners.is_empty() {
+        state.watching.change(caller.name(), |watch| {
+            for finding in of_partners {
+                watch.told.entry(finding_key(finding)).or_insert(finding.recorded_ms);
+            }
+            if watch.told.len() > MAX_WATCHED {
+                let mut newest = Vec::from_iter(std::mem::take(&mut watch.told));
+                newest.sort_unstable_by_key(|it| Reverse(it.1));
+                watch.told = newest.into_iter().take(MAX_WATCHED).collect();
+            }
+            Ok(())
+        })?;
+    }
+    state.feed.findings.report(caller.roles().iter().copied().collect(), findings).await
+}

@@ -1,0 +1,54 @@
+//! The irregularities and the route of a control result, in the words of one table cell each.
+
+use precinto_wire::results::{FoundIrregularity, ResultOutline};
+
+use crate::output;
+
+/// Returns what was found, such as `251 KGM cocaine (serious, reefer-unit)`.
+pub(in crate::commands) fn found(outline: &ResultOutline) -> String {
+    let mut all = Vec::from_iter(outline.found.iter().map(irregularity));
+    let others = outline.irregularities.saturating_sub(all.len());
+    all.extend((others > 0).then(|| format!("{others} more")));
+    output::plain(&all.join("; "))
+}
+
+fn irregularity(it: &FoundIrregularity) -> String {
+    let goods = it.drug.as_deref().or(it.irregularity.as_deref()).unwrap_or("irregularity");
+    let words = [it.amount.as_deref(), it.unit.as_deref(), Some(goods)];
+    let words = Vec::from_iter(words.into_iter().flatten()).join(" ");
+    let details =
+        Vec::from_iter([it.severity.as_deref(), it.concealment.as_deref()].into_iter().flatten());
+    if details.is_empty() { words } else { format!("{words} ({})", details.join(", ")) }
+}
+
+/// Returns the route with the place of the control, such as `PY > BR at UYMVD`.
+pub(in crate::commands) fn route(outline: &ResultOutline) -> String {
+    let ResultOutline { place, departure, via, destination, .. } = outline;
+    let [first, last] = [departure, destination].map(|it| it.as_deref().unwrap_or("?"));
+    let countries =
+        Vec::from_iter([first].into_iter().chain(via.iter().map(String::as_str)).chain([last]));
+    let route = (countries != ["?", "?"]).then(|| countries.join(" > "));
+    let parts = route.into_iter().chain(place.iter().map(|it| format!("at {it}")));
+    output::plain(&Vec::from_iter(parts).join(" "))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_most_severe_irregularity_comes_first_and_an_unknown_end_of_a_route_is_marked() {
+        let outline = ResultOutline::of(&json!({
+            "place": "UYMVD", "route": { "via": ["AR"], "destination": "BR" },
+            "irregularities": [
+                { "type": "wrong-weight", "severity": "minor" },
+                { "type": "drugs", "severity": "serious", "drug": { "type": "cocaine" }, "quantity": { "amount": "251", "unit": "KGM" } },
+            ],
+        }));
+        assert_eq!(found(&outline), "251 KGM cocaine (serious); wrong-weight (minor)");
+        assert_eq!(route(&outline), "? > AR > BR at UYMVD");
+        assert_eq!(route(&ResultOutline::default()), "");
+    }
+}

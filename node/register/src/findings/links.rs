@@ -1,0 +1,260 @@
+//! The firms and containers that findings name.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use precinto_protocol::{
+    aeo::{AsOf, DAY_MS},
+    hash::Hash,
+    identity::MemberId,
+    records::RecordId,
+};
+
+use super::{Finding, FindingKey, Findings, Revision, Shipment};
+use crate::{Checker, Firm, Journal, fingerprint};
+
+/// Age up to which a serious finding matches a declaration of the same firm.
+const FIRM_WINDOW_MS: u64 = 90 * DAY_MS;
+
+/// Age up to which it matches one in the same container, which soon carries the goods of others.
+const CONTAINER_WINDOW_MS: u64 = 30 * DAY_MS;
+
+/// The roles in which a firm answers for the goods.
+const TRADERS: [&str; 2] = ["exporter", "importer"];
+
+/// An authorization whose holder a finding names.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct Named {
+    /// The issuer.
+    pub member: MemberId,
+    /// The authorization number.
+    pub number: String,
+    /// Lookup tag of the holder.
+    pub operator: Hash,
+    /// The holder's role in the consignment.
+    pub role: String,
+}
+
+/// A finding with the operators that it names.
+#[derive(Debug)]
+pub struct Linked {
+    /// The finding.
+    pub finding: Arc<Finding>,
+    /// The authorizations of its operators.
+    pub named: BTreeSet<Named>,
+    /// The tags of each operator's firm, in the order of the operators.
+    pub(super) firms: Vec<Vec<Hash>>,
+}
+
+impl Linked {
+    /// Returns the tags of all firms that the finding names.
+    pub(super) fn tags(&self) -> impl Iterator<Item = &Hash> {
+        self.firms.iter().flatten()
+    }
+
+    /// Whether the finding names a firm with one of the tags.
+    pub fn names_any(&self, tags: &BTreeSet<Hash>) -> bool {
+        self.tags().any(|it| tags.contains(it))
+    }
+
+    /// Whether the finding is serious, and its exporter or importer has one of the tags.
+    fn accuses(&self, tags: &BTreeSet<Hash>) -> bool {
+        let operators = self.finding.shipment.operators.iter().zip(&self.firms);
+        let mut traders = operators.filter(|(it, _)| TRADERS.contains(&it.0.as_str()));
+        self.finding.is_serious && traders.any(|(_, firm)| firm.iter().any(|it| tags.contains(it)))
+    }
+
+    /// Whether the finding answers a result of `party`.
+    pub(super) fn answers(&self, party: &str) -> bool {
+        self.finding.prompted_by.as_ref().is_some_and(|it| it.0 == party)
+    }
+
+    /// Whether `party` may be told of the finding although no account watches its firms.
+    pub(super) fn is_general(&self, party: &str) -> bool {
+        self.finding.is_serious
+            || self.answers(party)
+            || self.named.iter().any(|it| it.member == party)
+    }
+}
+
+/// A revision with the operators that its earlier findings name.
+#[derive(Debug)]
+pub(super) struct Revised {
+    pub(super) revision: Arc<Revision>,
+    pub(super) earlier: Vec<Linked>,
+}
+
+/// A finding that matches a declaration.
+pub struct Matching {
+    /// The finding.
+    pub finding: Arc<Finding>,
+    /// What the declaration has in common with it: `exporter`, `importer`, `container` and `subheading`.
+    pub matched: BTreeSet<&'static str>,
+}
+
+/// The findings by firm and container, which follow the findings, the register and the names.
+#[derive(Default)]
+pub struct FindingLinks {
+    pub(super) all: BTreeMap<FindingKey, Linked>,
+    pub(super) revised: BTreeMap<FindingKey, Revised>,
+    /// The partners' [general](Linked::is_general) findings, by the time of their recording.
+    pub(super) general: BTreeSet<(u64, FindingKey)>,
+    pub(super) by_firm: BTreeSet<(Hash, FindingKey)>,
+    by_container: BTreeSet<(String, FindingKey)>,
+    /// The changes of the partners' findings and revisions.
+    journal: Journal<FindingKey>,
+    /// The last change of [`Findings`] that is linked.
+    followed: u64,
+    /// The revisions of the register and the names with which all are linked.
+    identities: (u64, u64),
+}
+
+impl FindingLinks {
+    /// Links the findings that changed, or all of them if identifiers may lead to other operators than before.
+    pub fn follow(&mut self, findings: &Findings, checker: &Checker<'_>, party: &str) {
+        let identities =
+            (checker.register.identities(), checker.names.map_or(0, |it| it.revision()));
+        let is_same = std::mem::replace(&mut self.identities, identities) == identities;
+        for (_, key) in findings.journal.after(if is_same { self.followed } else { 0 }) {
+            self.remove(key);
+            let linked = findings.all.get(key).map(|it| link(it, checker, party));
+            let revised = findings.revisions.get(key).map(|revision| {
+                let earlier =
+                    revision.earlier.iter().map(|it| link(&it.0, checker, party)).collect();
+                Revised { revision: revision.clone(), earlier }
+            });
+            let is_listed = key.0 != party && (linked.is_some() || revised.is_some());
+            self.journal.set(key.clone(), is_listed.then(|| fingerprint(&(&linked, &revised))));
+            self.revised.extend(revised.map(|it| (key.clone(), it)));
+            linked.into_iter().for_each(|it| self.insert(it, party));
+        }
+        self.followed = findings.journal.newest();
+    }
+
+    fn insert(&mut self, linked: Linked, party: &str) {
+        let Finding { key, recorded_ms, is_serious, shipment, .. } = &*linked.finding;
+        self.by_firm.extend(linked.tags().map(|it| (*it, key.clone())));
+        let containers = shipment.containers.iter().filter(|_| *is_serious);
+        self.by_container.extend(containers.map(|it| (it.clone(), key.clone())));
+        if key.0 != party && linked.is_general(party) {
+            self.general.insert((*recorded_ms, key.clone()));
+        }
+        self.all.insert(key.clone(), linked);
+    }
+
+    fn remove(&mut self, key: &FindingKey) {
+        self.revised.remove(key);
+        let Some(linked) = self.all.remove(key) else { return };
+        self.general.remove(&(linked.finding.recorded_ms, key.clone()));
+        for tag in linked.tags() {
+            self.by_firm.remove(&(*tag, key.clone()));
+        }
+        for container in &linked.finding.shipment.containers {
+            self.by_container.remove(&(container.clone(), key.clone()));
+        }
+    }
+
+    /// Returns the number of the last change.
+    pub fn newest(&self) -> u64 {
+        self.journal.newest()
+    }
+
+    /// Whether a result has changed only once since the node started.
+    pub fn is_new(&self, key: &FindingKey) -> bool {
+        self.journal.is_new(key)
+    }
+
+    /// Returns the partners' results that changed after a number, each with its finding if it has one now.
+    pub fn after(&self, number: u64) -> impl Iterator<Item = (u64, &FindingKey, Option<&Linked>)> {
+        self.journal.after(number).map(|(number, key)| (number, key, self.all.get(key)))
+    }
+
+    /// Returns the recent serious findings whose exporter or importer has one of the tags.
+    pub fn of_firm(&self, tags: &BTreeSet<Hash>, now_ms: u64) -> Vec<&Arc<Finding>> {
+        let keys = tags.iter().flat_map(|it| under(&self.by_firm, it));
+        let keys: BTreeSet<_> = keys.filter(|it| self.all[*it].accuses(tags)).collect();
+        self.since(keys, now_ms.saturating_sub(FIRM_WINDOW_MS))
+    }
+
+    /// Adds the identifiers with which findings name a firm. These may be the only source of an unpublished one.
+    pub fn complete(&self, firm: &mut Firm, checker: &Checker<'_>) {
+        let names = |it: &&Linked| it.named.iter().any(|it| firm.tags.contains(&it.operator));
+        let operators =
+            self.all.values().filter(names).flat_map(|it| &it.finding.shipment.operators);
+        let own = operators.filter(|it| firm.has(it.1, &it.2, checker.tag));
+        let identifiers: BTreeSet<_> = own.map(|it| (it.1, it.2.clone())).collect();
+        identifiers.iter().for_each(|it| firm.add(it, checker.tag));
+    }
+
+    fn since<'a>(
+        &self,
+        keys: impl IntoIterator<Item = &'a FindingKey>,
+        from_ms: u64,
+    ) -> Vec<&Arc<Finding>> {
+        let findings = keys.into_iter().map(|it| &self.all[it].finding);
+        findings.filter(|it| it.controlled_ms >= from_ms).collect()
+    }
+
+    /// Returns the recent serious findings on a declaration's firms or containers: first those of the same goods, then
+    /// the newest.
+    pub fn matching(
+        &self,
+        declared: &Shipment,
+        checker: &Checker<'_>,
+        party: &str,
+        now: AsOf,
+    ) -> Vec<Matching> {
+        let mut found = BTreeMap::<&FindingKey, Matching>::new();
+        let traders = declared.operators.iter().filter_map(|(role, scheme, identifier)| {
+            let role = TRADERS.into_iter().find(|it| it == role)?;
+            Some((
+                role,
+                self.of_firm(&checker.firm(*scheme, identifier, party).tags, now.effective_ms),
+            ))
+        });
+        let from_ms = now.effective_ms.saturating_sub(CONTAINER_WINDOW_MS);
+        let containers = declared.containers.iter();
+        let containers =
+            containers.map(|it| ("container", self.since(under(&self.by_container, it), from_ms)));
+        for (part, findings) in traders.chain(containers) {
+            for finding in findings {
+                let new = || Matching { finding: finding.clone(), matched: BTreeSet::new() };
+                let matched = &mut found.entry(&finding.key).or_insert_with(new).matched;
+                let has_goods = !finding.shipment.subheadings.is_disjoint(&declared.subheadings);
+                matched.extend([part].into_iter().chain(has_goods.then_some("subheading")));
+            }
+        }
+        let mut found = Vec::from_iter(found.into_values());
+        found.sort_by_key(|it| {
+            std::cmp::Reverse((it.matched.contains("subheading"), it.finding.controlled_ms))
+        });
+        found
+    }
+}
+
+/// Returns the findings that an index has under a value.
+pub(super) fn under<'a, T: Ord + Clone>(
+    index: &'a BTreeSet<(T, FindingKey)>,
+    value: &T,
+) -> impl Iterator<Item = &'a FindingKey> + use<'a, T> {
+    let (first, value) = ((value.clone(), (String::new(), RecordId([0; 16]))), value.clone());
+    index.range(first..).take_while(move |it| it.0 == value).map(|it| &it.1)
+}
+
+fn link(finding: &Arc<Finding>, checker: &Checker<'_>, party: &str) -> Linked {
+    let mut named = BTreeSet::new();
+    let mut firms = Vec::new();
+    for (role, scheme, identifier) in &finding.shipment.operators {
+        let tags = checker.firm(*scheme, identifier, party).tags;
+        named.extend(tags.iter().flat_map(|tag| checker.register.held_by(tag)).map(|it| Named {
+            member: it.member.clone(),
+            number: it.number.clone(),
+            operator: it.operator,
+            role: role.clone(),
+        }));
+        firms.push(Vec::from_iter(tags));
+    }
+    Linked { finding: finding.clone(), named, firms }
+}

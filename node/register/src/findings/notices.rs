@@ -1,0 +1,280 @@
+//! What one account is told of partners' results: new findings, and their corrections and withdrawals.
+//!
+//! A finding is announced if it is serious, answers an own result, or names an own AEO or a watched firm. Its end is
+//! announced to the same accounts, whether or not they have looked, and to every account that was shown the finding.
+
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use precinto_protocol::{
+    aeo::{AeoStatus, Standing},
+    hash::Hash,
+    records::RecordId,
+};
+
+use super::{
+    ANNOUNCED_MS, Finding, FindingKey, FindingLinks, Linked, Named, Revision, links::under,
+};
+use crate::View;
+
+/// What an account watches and has seen.
+#[derive(Default)]
+pub struct Audience {
+    /// The country of the account's member.
+    pub country: String,
+    /// The tags of the watched firms.
+    pub watched: BTreeSet<Hash>,
+    /// The results that the account has dismissed, each with the [`Notice::stamp`] that it saw.
+    pub dismissed: BTreeMap<FindingKey, u64>,
+    /// The results whose findings the account was shown.
+    pub told: BTreeSet<FindingKey>,
+}
+
+/// What happened to a result since an account last dismissed it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum ResultChange {
+    /// The finding is the first that the account learns of.
+    New,
+    /// A correction replaced the finding with another.
+    Corrected,
+    /// A correction names other firms than before.
+    Moved,
+    /// A correction has no irregularity.
+    Cleared,
+    /// The owner withdrew the result.
+    Withdrawn,
+}
+
+impl ResultChange {
+    /// Returns the name in the API.
+    pub fn name(self) -> &'static str {
+        ["new", "corrected", "moved", "cleared", "withdrawn"][self as usize]
+    }
+}
+
+/// A reason why a result concerns the member more than others do.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Concern {
+    /// The route names the member's country.
+    Route,
+    /// The result names a firm that the member has authorized.
+    OwnAeo,
+    /// The result names a firm that the account watches.
+    Watched,
+    /// A result of the member prompted the control.
+    Answer,
+    /// The member has suspended or withheld a firm of a replaced finding.
+    Measure,
+}
+
+impl Concern {
+    const ALL: [Concern; 5] =
+        [Concern::Route, Concern::OwnAeo, Concern::Watched, Concern::Answer, Concern::Measure];
+
+    /// Returns the name in the API.
+    pub fn name(self) -> &'static str {
+        ["route", "own-aeo", "watched", "answer", "measure"][self as usize]
+    }
+}
+
+/// An authorization whose holder a result names, or named before a correction.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Holder {
+    /// The authorization and the holder's role.
+    pub named: Named,
+    /// Whether no finding of the result names the holder any longer.
+    pub is_former: bool,
+    /// Time at which the member recorded a suspension, revocation or annulment that followed a replaced finding and stands.
+    pub suspended_ms: Option<u64>,
+    /// The same for a withholding.
+    pub withheld_ms: Option<u64>,
+}
+
+impl From<Named> for Holder {
+    fn from(named: Named) -> Holder {
+        Holder { named, is_former: false, suspended_ms: None, withheld_ms: None }
+    }
+}
+
+/// A partner's result that an account has not dismissed.
+#[derive(Clone, Copy)]
+pub struct Notice<'a> {
+    /// The newest version. It has only the public facts unless `standing` is present.
+    pub newest: &'a Arc<Finding>,
+    /// The finding of the newest version, if the member may use it.
+    pub standing: Option<&'a Linked>,
+    /// The replaced findings whose end the account has not dismissed, the oldest first.
+    pub earlier: &'a [Linked],
+    /// The revision, if there is one.
+    pub revision: Option<&'a Revision>,
+}
+
+impl Notice<'_> {
+    /// Returns the value that a dismissal stores. A correction is announced again when its awaited document arrives.
+    pub fn stamp(recorded_ms: u64, is_awaited: bool) -> u64 {
+        recorded_ms.saturating_sub(u64::from(is_awaited))
+    }
+
+    /// Whether the document of a corrected finding is on its way.
+    pub fn is_awaited(&self) -> bool {
+        self.standing.is_none() && self.revision.is_some_and(|it| it.is_shared)
+    }
+
+    /// Returns what happened.
+    pub fn change(&self) -> ResultChange {
+        let is_gone = |firm: &Vec<Hash>, now: &Linked| !now.tags().any(|it| firm.contains(it));
+        let mut firms = self.earlier.iter().flat_map(|it| &it.firms);
+        if self.earlier.is_empty() {
+            ResultChange::New
+        } else if self.revision.is_some_and(|it| it.withdrawn.is_some()) {
+            ResultChange::Withdrawn
+        } else if self.newest.categories.is_empty() {
+            ResultChange::Cleared
+        } else if self
+            .standing
+            .is_some_and(|now| !now.firms.is_empty() && firms.any(|it| is_gone(it, now)))
+        {
+            ResultChange::Moved
+        } else {
+            ResultChange::Corrected
+        }
+    }
+
+    /// Returns the last replaced finding, with its content if the node can read any.
+    pub fn before(&self) -> Option<&Arc<Finding>> {
+        let read = self.earlier.iter().rfind(|it| it.finding.is_read);
+        read.or(self.earlier.last()).map(|it| &it.finding)
+    }
+
+    fn findings(&self) -> impl Iterator<Item = &Linked> {
+        self.standing.into_iter().chain(self.earlier)
+    }
+
+    /// Returns the authorizations that the result names or named, each once for each role.
+    pub fn holders(&self, view: &View<'_>) -> Vec<Holder> {
+        let is_among = |it: &Named, all: &[Linked]| {
+            all.iter().flat_map(|of| &of.named).any(|other| other.operator == it.operator)
+        };
+        let now = self.standing.map_or(&[][..], std::slice::from_ref);
+        let former = self.earlier.iter().flat_map(|it| &it.named).filter(|it| !is_among(it, now));
+        let all = now.iter().flat_map(|it| &it.named).chain(BTreeSet::from_iter(former));
+        let holder = |named: &Named| {
+            let since_ms =
+                self.revision.filter(|_| is_among(named, self.earlier)).map(|it| it.first_ms);
+            let is_later = |time_ms: &u64| since_ms.is_some_and(|it| it <= *time_ms);
+            let withholding =
+                view.removals.withholdings().deciding(&named.operator, view.party, view.now);
+            let withheld_ms =
+                withholding.filter(|it| it.decision.is_withheld).map(|it| it.recorded_ms);
+            Holder {
+                named: named.clone(),
+                is_former: !is_among(named, now) && !self.is_awaited(),
+                suspended_ms: view.suspended_ms(named).filter(is_later),
+                withheld_ms: withheld_ms.filter(is_later),
+            }
+        };
+        all.map(holder).collect()
+    }
+
+    /// Returns the reasons for which the result comes first in an account's list.
+    pub fn concerns(&self, view: &View<'_>, audience: &Audience) -> impl Iterator<Item = Concern> {
+        let has_measure = |it: &Holder| it.suspended_ms.or(it.withheld_ms).is_some();
+        let applies = move |concern: &Concern| match concern {
+            Concern::Route => {
+                let mut countries = self.findings().flat_map(|it| &it.finding.route);
+                countries.any(|it| it == audience.country.as_bytes())
+            }
+            // The issuer may have revoked the authorization because of a finding that has since been replaced.
+            Concern::OwnAeo => {
+                self.standing.is_some_and(|it| it.named.iter().any(|it| view.monitors(it)))
+                    || self
+                        .earlier
+                        .iter()
+                        .flat_map(|it| &it.named)
+                        .any(|it| it.member == view.party)
+            }
+            Concern::Watched => self.findings().any(|it| it.names_any(&audience.watched)),
+            Concern::Answer => self.findings().any(|it| it.answers(view.party)),
+            Concern::Measure => {
+                !self.earlier.is_empty() && self.holders(view).iter().any(has_measure)
+            }
+        };
+        Concern::ALL.into_iter().filter(applies)
+    }
+}
+
+impl View<'_> {
+    /// Whether the member issued an authorization that has not ended. A former holder is no longer the issuer's to monitor.
+    pub fn monitors(&self, named: &Named) -> bool {
+        let is_open =
+            |it| matches!(it, Standing::Valid | Standing::Suspended | Standing::NotYetValid);
+        let found = || self.register.authorization(&named.member, &named.number, self.now);
+        named.member == self.party && found().is_some_and(|it| is_open(it.standing))
+    }
+
+    /// Returns the time at which the member recorded the last status of its authorization, if that status is a sanction.
+    fn suspended_ms(&self, named: &Named) -> Option<u64> {
+        use AeoStatus::{Annulled, Revoked, Suspended};
+        let at = self.register.position(&named.member, &named.number)?;
+        let last = self.register.entries[at].moments.iter().rfind(|it| it.status.is_some())?;
+        let is_sanction = matches!(last.status?, Suspended | Revoked | Annulled);
+        (named.member == self.party && is_sanction).then_some(last.recorded_ms)
+    }
+}
+
+impl FindingLinks {
+    /// Returns an account's notices: first those with a [`Concern`], then replaced findings, serious ones, and the newest.
+    pub fn notices<'a>(&'a self, view: &View<'_>, audience: &Audience) -> Vec<Notice<'a>> {
+        let from_ms = view.now.recorded_ms.saturating_sub(ANNOUNCED_MS);
+        let first = (from_ms, (String::new(), RecordId([0; 16])));
+        let general = self.general.range(first..).map(|it| &it.1);
+        let watched = audience.watched.iter().flat_map(|it| under(&self.by_firm, it));
+        let watched =
+            watched.filter(|it| it.0 != view.party && !self.all[*it].is_general(view.party));
+        let unrevised =
+            general.chain(BTreeSet::from_iter(watched)).filter(|it| !self.revised.contains_key(it));
+        let keys = unrevised.chain(self.revised.keys());
+        let mut open: Vec<_> = keys.filter_map(|it| self.notice(it, view, audience)).collect();
+        open.sort_by_cached_key(|it| {
+            let is_serious = it.findings().any(|it| it.finding.is_serious);
+            let is_near = it.concerns(view, audience).next().is_some();
+            Reverse((is_near, !it.earlier.is_empty(), is_serious, it.newest.recorded_ms))
+        });
+        open
+    }
+
+    /// Returns an account's notice of one result, if it has one.
+    pub fn notice<'a>(
+        &'a self,
+        key: &FindingKey,
+        view: &View<'_>,
+        audience: &Audience,
+    ) -> Option<Notice<'a>> {
+        let dismissed = audience.dismissed.get(key).copied();
+        let standing = self.all.get(key);
+        let revised = self.revised.get(key);
+        let revision = revised.map(|it| &*it.revision);
+        let newest = standing.map(|it| &it.finding).or(revision.map(|it| &it.newest))?;
+        let is_told = dismissed.is_some() || audience.told.contains(key);
+        let earlier = revised.map_or(&[][..], |it| {
+            let known =
+                it.revision.earlier.partition_point(|(_, ended_ms)| Some(*ended_ms) <= dismissed);
+            &it.earlier[known..]
+        });
+        // A version that the member never could read was announced to nobody.
+        let is_known = is_told || earlier.iter().any(|it| it.finding.is_read);
+        let earlier = if is_known { earlier } else { &[] };
+        let notice = Notice { newest, standing, earlier, revision };
+        let is_open = newest.recorded_ms + ANNOUNCED_MS >= view.now.recorded_ms
+            && dismissed < Some(Notice::stamp(newest.recorded_ms, notice.is_awaited()));
+        let is_announced = || {
+            (is_told && !earlier.is_empty())
+                || notice.findings().any(|it| it.finding.is_serious)
+                || notice.concerns(view, audience).any(|it| it != Concern::Route)
+        };
+        (is_open && is_announced()).then_some(notice)
+    }
+}

@@ -1,0 +1,69 @@
+//! The one rule for the control results that enter a rate: in charts, in training and in scoring.
+//!
+//! An agreement with categories delivers only findings, whose hit rate would be 100 %. A partner's result therefore counts only
+//! under an agreement without categories, and with the fields that this agreement shares.
+
+use precinto_api::NodeError;
+use precinto_protocol::{
+    agreements::{Agreement, Asked, Grant, Purpose, Share, covering},
+    records::Version,
+};
+use precinto_records::{Facts, RecordType};
+
+use super::{Agreed, Basis, Exchange};
+use crate::node::health::clock::wall_clock_ms;
+
+/// The fields by which results are grouped into rates.
+const RATED: [&str; 4] =
+    ["/selection/reason", "/selection/model", "/lines/0/hs", "/lines/0/origin"];
+
+impl Exchange {
+    /// Returns the basis for counting the newest version of a control result, for one purpose or for any. The result enters a
+    /// rate unless the basis is [`Basis::findings_only`].
+    pub(in crate::node) fn rate_basis<'a>(
+        &self,
+        agreed: &'a Agreed,
+        version: &Version<Facts>,
+        purpose: Option<Purpose>,
+    ) -> Result<Option<Basis<'a>>, NodeError> {
+        self.basis_by(agreed, (RecordType::ControlResult, version), |grants| {
+            let complete =
+                Vec::from_iter(grants.iter().copied().filter(|it| it.share.categories.is_empty()));
+            let Some(basis) = Basis::among(&complete, purpose) else {
+                return Basis::among(grants, purpose);
+            };
+            let asked = Asked {
+                owner: &version.member,
+                receiver: &self.member,
+                record_type: RecordType::ControlResult,
+                facts: None,
+            };
+            let share = basis.grant?.share;
+            let mut shares = agreed.agreements.iter().flat_map(|it| &it.terms.shares);
+            let is_skewed = |all| hides_from_findings(all, &asked, &complete, share);
+            let findings_only = shares.any(|it| !it.categories.is_empty())
+                && (is_skewed(&agreed.agreements[..])
+                    || is_skewed(agreed.agreements.with_photos()));
+            Some(Basis { findings_only, ..basis })
+        })
+    }
+}
+
+/// Whether a partner's findings can lack a rated field that `share` gives its clean results. The agreement that withholds the
+/// fewest fields delivers a result, and for a finding that can be one with categories instead of one of the `complete` ones.
+fn hides_from_findings(
+    all: &[Agreement],
+    asked: &Asked<'_>,
+    complete: &[Grant<'_>],
+    share: &Share,
+) -> bool {
+    let grants = covering(all, asked, wall_clock_ms());
+    let is_complete =
+        |it: &&Grant<'_>| complete.iter().any(|other| other.agreement.id == it.agreement.id);
+    let fewest = grants.iter().filter(is_complete).map(|it| it.share.withheld.len()).min();
+    grants.iter().map(|it| it.share).any(|other| {
+        !other.categories.is_empty()
+            && Some(other.withheld.len()) <= fewest
+            && RATED.iter().any(|it| other.withholds(it) && !share.withholds(it))
+    })
+}

@@ -1,0 +1,85 @@
+//! A member's agreements, with the fields that each of them withholds of one version of a record.
+//!
+//! An agreement lists what it withholds, so a field of a later schema would be shared without anybody's decision. The photos
+//! of a control result therefore count as withheld unless the agreement has [`Share::WITH_PHOTOS`]. A result whose schema has
+//! no photos is still delivered whole.
+//!
+//! Otherwise, the one agreement that withholds the fewest fields delivers a record. The choice of photos must not depend on
+//! that count, so the photos are added if any agreement that covers the result shares them.
+
+use std::{ops::Deref, sync::OnceLock};
+
+use precinto_protocol::{
+    agreements::{Agreement, Grant, Share},
+    records::Version,
+};
+use precinto_records::{Facts, RecordType, Schema};
+
+/// The agreements that a member has signed. As a slice, they apply to every record that cannot have photos.
+#[derive(Default)]
+pub(in crate::node) struct Signed {
+    all: Vec<Agreement>,
+    /// Whether each agreement shares photos.
+    shares_photos: Vec<bool>,
+    for_photos: OnceLock<Vec<Agreement>>,
+    with_photos: OnceLock<Vec<Agreement>>,
+}
+
+/// Whether a version is a control result whose schema has photos.
+pub(in crate::node) fn can_have_photos(version: &Version<Facts>) -> bool {
+    matches!(version.facts, Facts::Control(_)) && Schema::has_photos(version.schema)
+}
+
+/// Whether an agreement of [`Signed::of`] shares the photos of that version.
+pub(in crate::node) fn shares_photos(grant: &Grant<'_>) -> bool {
+    !grant.share.withholds(Share::PHOTOS)
+}
+
+fn of_results(agreement: &mut Agreement) -> Option<&mut Share> {
+    agreement.terms.shares.iter_mut().find(|it| it.record_type == RecordType::ControlResult)
+}
+
+impl Signed {
+    pub(super) fn new(mut all: Vec<Agreement>) -> Signed {
+        let shares_photos = all.iter_mut().map(|it| of_results(it).is_some_and(Share::take_photos));
+        Signed { shares_photos: shares_photos.collect(), all, ..Signed::default() }
+    }
+
+    /// Returns the agreements as each of them applies to a version.
+    pub(in crate::node) fn of(&self, version: &Version<Facts>) -> &[Agreement] {
+        if can_have_photos(version) { self.for_photos() } else { &self.all }
+    }
+
+    /// Returns the agreements as they apply to a result whose photos one of them shares.
+    pub(in crate::node) fn with_photos(&self) -> &[Agreement] {
+        self.with_photos.get_or_init(|| {
+            let mut all = self.all.clone();
+            for share in all.iter_mut().filter_map(of_results) {
+                share.withheld.retain(|it| it != Share::PHOTOS);
+            }
+            all
+        })
+    }
+
+    /// Returns the agreements as they apply to a control result that can have photos.
+    fn for_photos(&self) -> &[Agreement] {
+        self.for_photos.get_or_init(|| {
+            let mut all = self.all.clone();
+            let others = all.iter_mut().zip(&self.shares_photos).filter(|(_, shares)| !**shares);
+            for share in others.filter_map(|(agreement, _)| of_results(agreement)) {
+                if !share.withholds(Share::PHOTOS) {
+                    share.withheld.push(Share::PHOTOS.into());
+                }
+            }
+            all
+        })
+    }
+}
+
+impl Deref for Signed {
+    type Target = [Agreement];
+
+    fn deref(&self) -> &[Agreement] {
+        &self.all
+    }
+}

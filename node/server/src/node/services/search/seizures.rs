@@ -1,0 +1,140 @@
+//! The seized quantities of the usable control results. The public facts select the results, so a clean one costs nothing.
+
+use std::collections::BTreeMap;
+
+use precinto_api::{ControlSummary, NodeError, SeizedQuantity, SummaryScope};
+use precinto_protocol::{
+    identity::MemberId,
+    records::{Month, Version},
+};
+use precinto_records::{Amount, Facts, RecordType, Seized};
+use serde_json::Value;
+
+use super::{Counters, findings::has_finding};
+use crate::node::services::{
+    exchange::{Agreed, Basis, Exchange},
+    projection::Projection,
+};
+
+/// Longest code of a schema. A partial copy is not validated, so a partner could send any text.
+const MAX_CODE_BYTES: usize = 40;
+
+/// A code; `None` if the field is absent or withheld.
+type Code = Option<Box<str>>;
+
+/// Quantities are added up only for the same type of irregularity, drug and unit.
+type Goods = [Code; 3];
+
+/// One total of a member's month.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::node) enum Key {
+    /// The goods, with the countries of dispatch and destination.
+    Route(Goods, Code, Code),
+    Concealment(Goods, Code),
+    /// The results that do not say whether their quantities were seized.
+    Unknown,
+}
+
+/// A total, and the number of results in it.
+type Tally = (u128, u64);
+
+/// The totals of all members.
+#[derive(Default)]
+pub(in crate::node) struct Seizures(BTreeMap<(MemberId, Month), BTreeMap<Key, Tally>>);
+
+impl Projection for Seizures {
+    const NAME: &str = Counters::NAME;
+    const TYPE: RecordType = RecordType::ControlResult;
+
+    type Read = Self::Item;
+
+    /// The month of the control, and what the result adds to each total.
+    type Item = (Month, Box<[(Key, u128)]>);
+
+    fn basis<'a>(
+        exchange: &Exchange,
+        agreed: &'a Agreed,
+        version: &Version<Facts>,
+    ) -> Result<Option<Basis<'a>>, NodeError> {
+        if has_finding(version) {
+            exchange.basis(agreed, (Self::TYPE, version), None)
+        } else {
+            Ok(None)
+        }
+    }
+
+    fn read(version: &Version<Facts>, document: &Value, _: Basis<'_>) -> Self::Item {
+        let Facts::Control(facts) = &version.facts else { return (Month::FIRST, Box::default()) };
+        let Some(all) = Seized::all(document) else {
+            return (facts.month, [(Key::Unknown, 0)].into());
+        };
+        let code = |text: Option<&str>| text.filter(|it| it.len() <= MAX_CODE_BYTES).map(Box::from);
+        let country = |field: &str| code(document["route"][field].as_str());
+        let mut amounts = BTreeMap::<Key, u128>::new();
+        for it in all {
+            let goods = [Some(it.irregularity), it.drug, Some(it.unit)].map(code);
+            let route = Key::Route(goods.clone(), country("departure"), country("destination"));
+            for key in [route, Key::Concealment(goods, code(it.concealment))] {
+                *amounts.entry(key).or_default() += it.amount.0;
+            }
+        }
+        (facts.month, amounts.into_iter().collect())
+    }
+
+    fn include(&mut self, version: &Version<Facts>, item: Self::Item) -> Self::Item {
+        let totals = self.0.entry((version.member.clone(), item.0)).or_default();
+        for (key, amount) in &item.1 {
+            let tally = totals.entry(key.clone()).or_default();
+            *tally = (tally.0.wrapping_add(*amount), tally.1 + 1);
+        }
+        item
+    }
+
+    fn exclude(&mut self, owner: &str, (month, amounts): Self::Item) {
+        let totals = self.0.entry((owner.into(), month)).or_default();
+        for (key, amount) in amounts {
+            if let Some((total, count @ 2..)) = totals.remove(&key) {
+                totals.insert(key, (total.wrapping_sub(amount), count - 1));
+            }
+        }
+    }
+}
+
+impl Seizures {
+    /// Adds the quantities of a scope to a summary.
+    pub(super) fn add_to(&self, summary: &mut ControlSummary, scope: &SummaryScope) {
+        let mut totals = BTreeMap::<&Key, Tally>::new();
+        let months = self.0.iter().filter(|((member, month), _)| scope.has(member, *month));
+        for (key, (amount, count)) in months.flat_map(|it| it.1) {
+            let total = totals.entry(key).or_default();
+            *total = (total.0.saturating_add(*amount), total.1 + count);
+        }
+        let text = |code: &Code| code.as_deref().map(str::to_owned);
+        for (key, (amount, count)) in totals {
+            let of = |[irregularity, drug, unit]: &Goods| SeizedQuantity {
+                irregularity: text(irregularity).unwrap_or_default(),
+                drug: text(drug),
+                unit: text(unit).unwrap_or_default(),
+                amount: Amount(amount).to_string(),
+                count,
+                ..SeizedQuantity::default()
+            };
+            match key {
+                Key::Route(goods, from, to) => {
+                    let row = SeizedQuantity {
+                        departure: text(from),
+                        destination: text(to),
+                        ..of(goods)
+                    };
+                    summary.seized_by_route.push(row);
+                }
+                Key::Concealment(goods, method) => {
+                    summary
+                        .seized_by_concealment
+                        .push(SeizedQuantity { concealment: text(method), ..of(goods) });
+                }
+                Key::Unknown => summary.seized_unknown = count,
+            }
+        }
+    }
+}

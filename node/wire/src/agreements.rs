@@ -1,0 +1,36 @@
+//! The differences between an agreement and the one that it replaces.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// One difference between an agreement and the one that it replaces.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, ToSchema)]
+pub struct TermChange {
+    /// `adds` or `removes`, for a list; `changes`, for a single value.
+    #[schema(example = "adds")]
+    pub effect: String,
+    /// The lists are `parties`, `purposes`, `records` (the record types), and for one record type `fields`, `chapters`,
+    /// `categories`, `aeo_types` and `aeo_roles`. The single values are `valid_until`, `keep_days`, `onward`, `two_persons`
+    /// and `text`.
+    #[schema(example = "fields")]
+    pub term: String,
+    /// The record type to which the list belongs.
+    #[serde(rename = "type", default, skip_serializing_if = "Option::is_none")]
+    pub record_type: Option<String>,
+    /// The entries that the agreement adds or removes. An added field is one that the agreement begins to share.
+    #[serde(default)]
+    #[schema(example = json!(["/photos"]))]
+    pub values: Vec<String>,
+    /// The parts of added fields that stay withheld.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub staying: Vec<String>,
+    /// If true, the agreement adds or removes all entries except `values`.
+    #[serde(default)]
+    pub except: bool,
+    /// The earlier value; absent if the term was not set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub before: Option<String>,
+    /// The new value; absent if the term is not set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub after: Option<String>,
+}

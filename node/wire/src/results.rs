@@ -1,0 +1,96 @@
+//! What a row of a list says about a control result: what was found, how much, and on which route.
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use utoipa::ToSchema;
+
+/// Irregularities that an outline lists.
+const MAX_FOUND: usize = 5;
+
+/// The severities, the highest first.
+const SEVERITIES: [&str; 3] = ["serious", "major", "minor"];
+
+/// The route and the irregularities of a control result. Withheld fields are left out.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, ToSchema)]
+pub struct ResultOutline {
+    /// The place of the control (UN/LOCODE).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub place: Option<String>,
+    /// The country of dispatch.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub departure: Option<String>,
+    /// The countries en route.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub via: Vec<String>,
+    /// The country of destination.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub destination: Option<String>,
+    /// Up to five irregularities, the most severe first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub found: Vec<FoundIrregularity>,
+    /// Number of all irregularities.
+    #[serde(default)]
+    pub irregularities: usize,
+}
+
+/// One irregularity of a control result, without its note.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
+pub struct FoundIrregularity {
+    /// Code of the list `irregularity-types`.
+    #[serde(rename = "type", default, skip_serializing_if = "Option::is_none")]
+    pub irregularity: Option<String>,
+    /// `minor`, `major` or `serious`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub severity: Option<String>,
+    /// Code of the list `drug-types`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub drug: Option<String>,
+    /// The description of the goods that were found.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub goods: Option<String>,
+    /// The quantity that was found, as a decimal number.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub amount: Option<String>,
+    /// The unit of that quantity (UN/ECE Recommendation 20).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unit: Option<String>,
+    /// Code of the list `concealment-methods`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub concealment: Option<String>,
+}
+
+fn text(value: &Value) -> Option<String> {
+    value.as_str().map(str::to_owned)
+}
+
+impl ResultOutline {
+    /// Reads the part of a document that the caller may read.
+    pub fn of(document: &Value) -> ResultOutline {
+        let route = &document["route"];
+        let mut all = Vec::from_iter(document["irregularities"].as_array().into_iter().flatten());
+        let rank = |it: &&Value| SEVERITIES.iter().position(|severity| it["severity"] == *severity);
+        all.sort_by_key(|it| rank(it).unwrap_or(SEVERITIES.len()));
+        ResultOutline {
+            place: text(&document["place"]),
+            departure: text(&route["departure"]),
+            via: route["via"].as_array().into_iter().flatten().filter_map(text).collect(),
+            destination: text(&route["destination"]),
+            found: all.iter().copied().take(MAX_FOUND).map(FoundIrregularity::of).collect(),
+            irregularities: all.len(),
+        }
+    }
+}
+
+impl FoundIrregularity {
+    fn of(it: &Value) -> FoundIrregularity {
+        FoundIrregularity {
+            irregularity: text(&it["type"]),
+            severity: text(&it["severity"]),
+            drug: text(&it["drug"]["type"]),
+            goods: text(&it["goods"]),
+            amount: text(&it["quantity"]["amount"]),
+            unit: text(&it["quantity"]["unit"]),
+            concealment: text(&it["concealment"]),
+        }
+    }
+}

@@ -1,0 +1,273 @@
+//! A seizure's way to a partner's officer, the partner's answer, and the retraction.
+
+use std::fs;
+
+use precinto_cluster_tests::{Network, PATIENCE, WAIT, eventually};
+use precinto_protocol::hash::sha256;
+use precinto_records::{RecordType, Schema};
+use serde_json::{Value, json, value::to_raw_value};
+
+use crate::{
+    commands::{assert_fails, json as cli, run},
+    exchange::{COCAINE, TYPE, arrived, file},
+    searching::{call, get},
+};
+
+const URUGUAY: u64 = 1;
+const BRAZIL: u64 = 2;
+const PERU: u64 = 3;
+
+const PHOTO: &[u8] = b"\xff\xd8 the bricks behind the fan";
+
+fn words(line: &str) -> Vec<&str> {
+    line.split(' ').collect()
+}
+
+fn printed(network: &Network, line: &str) -> String {
+    let output = run(network, &words(line));
+    assert!(output.status.success(), "{line}: {}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).unwrap()
+}
+
+/// Returns a serious seizure of cocaine from Paraguay.
+fn seizure(reference: &str, exporter: &str, destination: &str) -> Value {
+    let mut result: Value = serde_json::from_str(COCAINE).unwrap();
+    result["reference"] = reference.into();
+    result["place"] = "UYMVD".into();
+    result["route"] = json!({ "departure": "PY", "destination": destination });
+    result["operators"] = json!([{ "role": "exporter", "scheme": "duns", "value": exporter }]);
+    result
+}
+
+async fn filed(network: &Network, node: u64, result: &Value) -> String {
+    file(&network.client(node), to_raw_value(result).unwrap()).await
+}
+
+/// Waits until an officer has notices of exactly these results and changes, and returns the notices.
+async fn notices(network: &Network, node: u64, expected: &[(&str, &str)]) -> Vec<Value> {
+    eventually(&format!("the notices {expected:?}"), PATIENCE, async || {
+        let results = get(network, node, "aeo/changes").await["results"].as_array()?.clone();
+        let is_expected = |(it, (id, change)): (&Value, &(&str, &str))| {
+            it["id"] == *id && it["change"] == *change && it["awaited"] == false
+        };
+        (results.len() == expected.len() && results.iter().zip(expected).all(is_expected))
+            .then_some(results)
+    })
+    .await
+}
+
+/// Returns the document of a partner's result once a node has it.
+async fn document(network: &Network, node: u64, owner: &str, id: &str) -> Value {
+    let path = format!("records/{TYPE}/{id}?member={owner}");
+    let held =
+        async || Some(get(network, node, &path).await["record"].take()).filter(Value::is_object);
+    eventually("the document", PATIENCE, held).await
+}
+
+/// Has the supervisors of some members conclude an agreement on seizures of drugs. The first member proposes it.
+async fn conclude(network: &Network, id: &str, nodes: &[u64], options: &str) {
+    let parties =
+        String::from_iter(nodes.iter().map(|it| format!(" --party {}", network.member(*it))));
+    let terms =
+        "--share control-result --category narcotics --purpose joint-operation --from 2026-01-01";
+    let at = network.member(nodes[0]);
+    printed(
+        network,
+        &format!("--at {at} --account supervisor agreement propose {id}{parties} {terms}{options}"),
+    );
+    for node in &nodes[1..] {
+        let chief = network.node(*node).client("supervisor");
+        let sign = async || chief.change_agreement(id, "sign", Some(WAIT)).await.ok();
+        eventually("the signature", PATIENCE, sign).await;
+    }
+}
+
+#[tokio::test]
+async fn a_seizure_reaches_an_officer_is_answered_and_is_retracted() {
+    let mut network = Network::start_voters().await;
+    conclude(&network, "drugs", &[URUGUAY, BRAZIL, PERU], " --withhold /author/remarks").await;
+    let route = notices_come_in_the_order_of_their_concern(&network).await;
+    search_by_route_and_names(&network).await;
+    only_the_sender_receives_the_answers_link(&network, &route).await;
+    a_retraction_is_told_after_a_dismissal_and_a_restart(&mut network).await;
+    photos_travel_only_by_choice_and_are_erased(&network).await;
+}
+
+/// Returns the id of the seizure that is bound for Brazil.
+async fn notices_come_in_the_order_of_their_concern(network: &Network) -> String {
+    cli(network, &["--at", "br-rfb", "aeo", "watch", "add", "duns 804700300"]);
+    let route = filed(network, URUGUAY, &seizure("ROUTE-1", "804700200", "BR")).await;
+    let mut minor = seizure("WATCHED-1", "804700300", "ES");
+    minor["irregularities"][0]["severity"] = "major".into();
+    let watched = filed(network, URUGUAY, &minor).await;
+    let far = filed(network, URUGUAY, &seizure("FAR-1", "804700200", "ES")).await;
+
+    let told = notices(network, BRAZIL, &[(&route, "new"), (&watched, "new"), (&far, "new")]).await;
+    let concerns = Vec::from_iter(told.iter().map(|it| &it["concerns"]));
+    assert_eq!(json!(concerns), json!([["route"], ["watched"], []]));
+    notices(network, PERU, &[(&far, "new"), (&route, "new")]).await;
+    let table = printed(network, "--at br-rfb aeo changes");
+    assert!(["ROUTE-1", "62.4", "cocaine"].iter().all(|it| table.contains(it)), "{table}");
+
+    let first = Schema::ALL.iter().find(|it| it.record_type == RecordType::ControlResult).unwrap();
+    let schema = arrived(&network.client(BRAZIL), "ROUTE-1").await.public.schema;
+    assert_eq!(schema, first.hash().to_hex(), "a result without the new fields is filed as before");
+    route
+}
+
+async fn search_by_route_and_names(network: &Network) {
+    for (search, count) in [
+        ("--destination Brasil", 1),
+        ("--departure PY --destination ES", 2),
+        ("--departure BR", 0),
+        ("--country Paraguay --drug cocaína", 3),
+        ("--place UYMVD --transport-mode sea --concealment reefer-unit", 3),
+        ("--drug heroin", 0),
+        ("cocaína España", 2),
+        ("UYMVD", 3),
+    ] {
+        let found = cli(network, &words(&format!("--at br-rfb record find {TYPE} {search}")));
+        assert_eq!(found["records"].as_array().unwrap().len(), count, "{search}");
+    }
+    assert_fails(network, &["record", "find", TYPE, "--country", "Atlantis"], 1, &["ISO 3166-1"]);
+    let trail = printed(network, "--at br-rfb --account auditor --json audit reads");
+    assert!(trail.contains("cocaine") && !trail.contains("España"), "{trail}");
+
+    let summary =
+        get(network, BRAZIL, "records/control-result/summary?from=2026-03&until=2026-03").await;
+    let quantity = |it: &Value| {
+        format!("{} {} {}", it["destination"], it["amount"], it["unit"]).replace('"', "")
+    };
+    let mut by_route =
+        Vec::from_iter(summary["seized_by_route"].as_array().unwrap().iter().map(quantity));
+    by_route.sort();
+    assert_eq!(by_route, ["BR 62.4 KGM", "ES 124.8 KGM"]);
+    assert_eq!(summary["seized_by_concealment"][0]["amount"], "187.2");
+    let later = get(network, BRAZIL, "records/control-result/summary?from=2026-04").await;
+    assert_eq!(later["seized_by_route"], json!([]));
+}
+
+async fn only_the_sender_receives_the_answers_link(network: &Network, prompting: &str) {
+    let mut answer = seizure("BR-ANSWER", "804700200", "BR");
+    answer["irregularities"][0]["severity"] = "major".into();
+    answer["prompted_by"] = json!({ "member": "pe-sunat", "id": prompting });
+    let path = network.root().join("answer.json");
+    fs::write(&path, answer.to_string()).unwrap();
+    let filing = ["--at", "br-rfb", "record", "file", TYPE, path.to_str().unwrap()];
+    let refusal = run(network, &filing);
+    let text = [refusal.stdout, refusal.stderr].concat();
+    assert!(!refusal.status.success() && String::from_utf8_lossy(&text).contains("/prompted_by"));
+
+    answer["prompted_by"]["member"] = "uy-dna".into();
+    let id = filed(network, BRAZIL, &answer).await;
+    let told = notices(network, URUGUAY, &[(&id, "new")]).await;
+    assert_eq!(
+        (&told[0]["concerns"], &told[0]["finding"]["prompted_by"]),
+        (&json!(["answer"]), &json!(prompting))
+    );
+    let answers = cli(network, &["record", "find", TYPE, "--prompted-by", prompting]);
+    assert_eq!(answers["records"][0]["id"], id);
+    let at_peru = document(network, PERU, "br-rfb", &id).await;
+    assert_eq!(
+        (&at_peru["reference"], &at_peru["prompted_by"]),
+        (&json!("BR-ANSWER"), &Value::Null)
+    );
+}
+
+async fn a_retraction_is_told_after_a_dismissal_and_a_restart(network: &mut Network) {
+    for (firm, number) in [("804700101", "R-1"), ("804700102", "R-2")] {
+        let terms = "--types AEOS --roles exporter --from 2026-01-01";
+        printed(network, &format!("--at br-rfb aeo certify duns {firm} {number} {terms}"));
+    }
+    printed(network, "--at br-rfb aeo changes --dismiss");
+    let mut cleared = seizure("LAB-1", "804700101", "ES");
+    let mut moved = seizure("MOVED-1", "804700102", "ES");
+    let overturned = seizure("APPEAL-1", "804700200", "ES");
+    let lab = filed(network, URUGUAY, &cleared).await;
+    let wrong_firm = filed(network, URUGUAY, &moved).await;
+    let appeal = filed(network, URUGUAY, &overturned).await;
+    notices(network, BRAZIL, &[(&wrong_firm, "new"), (&lab, "new"), (&appeal, "new")]).await;
+    printed(network, "--at br-rfb aeo suspend R-1 --reason security");
+    printed(network, "--at br-rfb aeo changes --dismiss");
+    notices(network, BRAZIL, &[]).await;
+
+    network.kill(BRAZIL);
+    network.leader_among(&[URUGUAY, PERU]).await;
+    cleared["result"] = "A1".into();
+    cleared["selection"] = json!({ "reason": "random" });
+    cleared
+        .as_object_mut()
+        .unwrap()
+        .retain(|name, _| !["irregularities", "measures"].contains(&name.as_str()));
+    moved["operators"][0]["value"] = "804700200".into();
+    filed(network, URUGUAY, &cleared).await;
+    filed(network, URUGUAY, &moved).await;
+    let chief = network.node(URUGUAY).client("supervisor");
+    chief.withdraw_record(TYPE, &appeal, "overturned", Some(WAIT)).await.unwrap();
+    network.boot(BRAZIL);
+    network.ready(&[BRAZIL]).await;
+
+    let expected = [(&*wrong_firm, "moved"), (&lab, "cleared"), (&appeal, "withdrawn")];
+    let told = notices(network, BRAZIL, &expected).await;
+    let holders = [&told[0], &told[1]].map(|it| &it["operators"][0]);
+    let facts = holders.map(|it| {
+        json!([it["authorization"]["number"], it["former"], it["suspended_ms"].is_u64()])
+    });
+    assert_eq!(facts, [json!(["R-2", true, false]), json!(["R-1", true, true])]);
+    assert_eq!(told[1]["before"]["reference"], "LAB-1");
+    let found = printed(network, &format!("--at br-rfb record find {TYPE} --reference LAB-1"));
+    assert!(found.contains("CORRECTED") && found.contains(&lab), "{found}");
+    assert_eq!(get(network, BRAZIL, "search?q=LAB-1").await["records"][0]["replaces_held"], 1);
+}
+
+async fn photos_travel_only_by_choice_and_are_erased(network: &Network) {
+    let digest = sha256(&[PHOTO]);
+    let inspector = network.node(URUGUAY).client("inspector");
+    inspector.add_chunk(&digest, PHOTO.len() as u64, 0, PHOTO.into()).await.unwrap();
+    let mut result = seizure("PHOTO-1", "804700200", "BR");
+    result["photos"] =
+        json!([{ "sha256": digest.to_hex(), "bytes": PHOTO.len(), "format": "jpeg" }]);
+    let id = filed(network, URUGUAY, &result).await;
+    let photo = async |node| network.client(node).chunk(TYPE, &id, "uy-dna", (&digest, 0)).await;
+    let is_refused = async |node| {
+        assert!(document(network, node, "uy-dna", &id).await["photos"].is_null());
+        assert_eq!(photo(node).await.unwrap_err().code(), Some("unknown-file"));
+    };
+    is_refused(BRAZIL).await;
+
+    // The first agreement still withholds the fewest fields.
+    let options = " --withhold /author/remarks --withhold /office --withhold /seals --photos";
+    conclude(network, "photos", &[URUGUAY, BRAZIL], options).await;
+    assert_eq!(eventually("the photo", PATIENCE, async || photo(BRAZIL).await.ok()).await, PHOTO);
+    assert_eq!(document(network, BRAZIL, "uy-dna", &id).await["seals"], "intact");
+    is_refused(PERU).await;
+    let successor = json!({ "parties": ["br-rfb", "uy-dna"], "terms": get(network, URUGUAY, "agreements/photos").await["terms"] });
+    let compared =
+        call(network, (URUGUAY, "supervisor"), "agreements/drugs/compare", successor).await;
+    let line = |it: &Value| {
+        format!("{} {} {}", it["effect"], it["term"], it["values"][0]).replace('"', "")
+    };
+    let changes = Vec::from_iter(compared["changes"].as_array().unwrap().iter().map(line));
+    assert_eq!(
+        changes,
+        ["removes parties pe-sunat", "adds fields /photos", "removes fields /office"]
+    );
+
+    let stored = [URUGUAY, BRAZIL]
+        .map(|it| network.node(it).directory().join("vault/files").join(digest.to_hex()));
+    assert!(stored.iter().all(|it| it.exists()));
+    let chief = network.node(URUGUAY).client("supervisor");
+    chief.withdraw_record(TYPE, &id, "rights", Some(WAIT)).await.unwrap();
+    eventually("the erasure of the photo", PATIENCE, async || {
+        stored.iter().all(|it| !it.exists()).then_some(())
+    })
+    .await;
+
+    chief.change_agreement("photos", "leave", Some(WAIT)).await.unwrap();
+    let left = async || get(network, BRAZIL, "aeo/changes").await["agreements"].get(0).cloned();
+    let notice = eventually("the notice of the agreement", PATIENCE, left).await;
+    assert_eq!(
+        [&notice["agreement"], &notice["partner"], &notice["change"]],
+        ["photos", "uy-dna", "left"]
+    );
+}
