@@ -47,6 +47,8 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     const keys = pointers("").flatMap((it) => {
       const [name, choices] = [/[a-z_]+(?=(\/0)?$)/.exec(it)?.[0], choicesAt(it)];
       // Schemes are abbreviations, and their fields have a title for each list.
+      const parent = /^\/(photos|prompted_by)\/(0\/)?[a-z]/.exec(it)?.[1];
+      if (parent) return [`field.${parent}.${it.split("/").at(-1)}`];
       return name === "scheme" || name === "amount"
         ? []
         : [`field.${name}`, ...(choices?.values.map((code) => `${choices.prefix}.${code}`) ?? [])];
@@ -153,14 +155,12 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     assert.doesNotMatch(await first.innerText(), code, "a partner’s goods are shown only as a reported read");
     await partners.getByLabel("Show partners’ operators").check();
     await first.getByText(code).waitFor();
-    await alter(partners, "**/v1/agreements/*", (it) => ({
-      ...it,
-      terms: { shares: [{ type: "control-result", withheld: ["/operators"] }] },
-    }));
     await alter(partners, /records\/control-result\?/, (it) => ({
       ...it,
       records: (it.records as { member: string; subject?: object }[]).map((it) =>
-        it.member === "uy-dna" ? { ...it, subject: it.subject && { ...it.subject, operators: [] } } : it,
+        it.member === "uy-dna"
+          ? { ...it, withheld: ["/operators"], subject: it.subject && { ...it.subject, operators: [] } }
+          : it,
       ),
     }));
     await partners.goto("/controls?subjects=true");
@@ -193,7 +193,7 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     await brazil.getByRole("link", { name: reference }).click();
     await see(brazil, "62.4 kg");
     await see(brazil, goods);
-    await see(brazil.getByRole("region", { name: "Assessment" }), "Not shared");
+    await see(brazil, "Not shared by the owner: Author");
     await see(brazil, "Verified in this browser");
     assert.equal(await brazil.locator("main img").count(), 0);
     assert.equal(await brazil.getByRole("button", { name: "Prove chosen fields" }).count(), 0);

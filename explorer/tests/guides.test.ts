@@ -92,6 +92,11 @@ story("each guide's page shows what the guide promises", async ({ open, step }) 
     await shoot(brazil, "images/operator");
   });
 
+  await guide("follow-seizure", brazil, "/", async () => {
+    await see(brazil.getByRole("table", { name: "Partners’ findings" }), "Serious");
+    return heading(brazil, "Partners’ findings");
+  });
+
   await guide("give-proof", brazil, OPERATOR, async () => {
     await press(brazil, /Verified in this browser/);
     proof = await saved(brazil, dialog(brazil).getByText("Download the proof", { exact: true }));

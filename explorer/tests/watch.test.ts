@@ -73,7 +73,12 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     operator,
     recorded_ms,
   }));
-  await post(brazil, "/v1/aeo/changes/dismiss", { until_ms: old.time_ms, withholdings });
+  const agreements = old.agreements.map(({ agreement, partner, changed_ms }: Record<string, unknown>) => ({
+    agreement,
+    partner,
+    changed_ms,
+  }));
+  await post(brazil, "/v1/aeo/changes/dismiss", { until_ms: old.time_ms, all_results: true, withholdings, agreements });
   await post(uruguay, FILE, { records: [seizure(1, "importer")] });
   const counted = () => post(brazil, "/v1/aeo/check?findings=true", { entries: [dunsOf(1)] });
   for (let tries = 0; !(await counted()).rows[0].findings; tries++) {
@@ -254,7 +259,7 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     // The finding arrives after its event, on the open page.
     await post(uruguay, FILE, { records: [seizure(1, "carrier")] });
     await see(changes, "In the consignment: Carrier");
-    assert.equal(await changes.getByRole("columnheader", { name: "Status now" }).count(), 2);
+    assert.equal(await changes.getByRole("columnheader", { name: "Status now" }).count(), 1);
     await counter(5).waitFor();
     await inspect(brazil, "today-changes");
     await press(changes.getByRole("listitem"), /^Dismiss/);
@@ -276,9 +281,7 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
       "request",
       (it) => it.url().includes("/changes?") && limits.push(new URL(it.url()).searchParams.get("limit")),
     );
-    await alter(uruguay, /aeo\/changes\?/, (it) =>
-      isListed ? it : { ...it, findings: [], total_findings: undefined },
-    );
+    await alter(uruguay, /aeo\/changes\?/, (it) => (isListed ? it : { ...it, results: [], total_results: undefined }));
     await uruguay.goto("/");
     await see(uruguay, "This node cannot list partners’ findings yet.");
     await uruguay.waitForResponse(/changes\?limit=0/);

@@ -45,13 +45,13 @@ const details: Concerns = (event, query) => {
   return changed ? changed.number === shown?.number && changed.consent !== shown.consent : changesSharing(event);
 };
 
-/** A grant makes no operator lose or regain anything. A record counts only if it is one of the shown findings. */
+/** A grant makes no operator lose or regain anything. A record counts only if it is one of the shown results. */
 const changesNotices: Concerns = (event, query) => {
-  const findings = (query.state.data as Schemas["ChangesAnswer"] | undefined)?.findings;
+  const results = (query.state.data as Schemas["ChangesAnswer"] | undefined)?.results;
   if (event.withholding) return true;
   if (event.transition) return event.transition.action !== "certify";
   if (event.mra) return event.topic !== "aeo.mra-proposed";
-  return findings?.some((it) => it.id === event.record?.id) || events()(event, query) || changesSharing(event);
+  return results?.some((it) => it.id === event.record?.id) || events()(event, query) || changesSharing(event);
 };
 
 /** A finding needs a control result, an agreement, and an identifier that leads to an authorization. */

@@ -1,7 +1,8 @@
 /** The notes below a page's verdict: an earlier version, an ended agreement, and missing content. */
 import type { ReactElement, ReactNode } from "react";
 import { Link, useLocation } from "wouter";
-import { useText } from "../text";
+import { useFieldNames } from "../shared/fieldNames";
+import { useFormat, useText } from "../text";
 import { Note } from "../ui/feedback";
 import { Button } from "../ui/fields";
 import { reload, type Shown } from "./record";
@@ -14,6 +15,8 @@ export function Notices({
   children,
 }: Shown & { version?: number; children: ReactNode }): ReactElement {
   const [t, c, [path]] = [useText("records"), useText("common"), useLocation()];
+  const format = useFormat();
+  const withheld = useFieldNames()(subject.type, record.withheld ?? []);
   const isFinal = isGone(record) || record.state === "replaced";
   return (
     <>
@@ -24,7 +27,17 @@ export function Notices({
         </Note>
       )}
       {record.sharing?.agreements.length === 0 && <Note tone="suspended">{t("uncovered")}</Note>}
-      {record.partial && <p>{t("partial")}</p>}
+      {record.partial && (
+        <p>{withheld.length > 0 ? t("withheldFields", { list: format.list(withheld) }) : t("partial")}</p>
+      )}
+      {record.replaces_held && (
+        <Note tone="suspended">
+          {t("replacesHeld", { version: record.replaces_held })}{" "}
+          <Link href={`${path}?version=${record.replaces_held}`}>
+            {t("showHeld", { version: record.replaces_held })}
+          </Link>
+        </Note>
+      )}
       {!record.record && (
         <Note>
           <p>{isFinal ? t.code("gone", record.state ?? "") : t(record.lost ? "lost" : "notHeld")}</p>

@@ -1,4 +1,4 @@
-/** The list of the control results that this node holds. Only `subjects`, or a search for an operator or for words, reports reads. */
+/** The list of the control results that this node holds. Only `subjects`, or a search in private fields, reports reads. */
 import { skipToken, useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { Link } from "wouter";
@@ -7,9 +7,10 @@ import { useText } from "../text";
 import { Note } from "../ui/feedback";
 import { Day, Member, Status, useMembers } from "../ui/marks";
 import { List } from "../ui/tables";
+import { useOutlineWords } from "./outline";
 import css from "./records.module.css";
 import { factsOf, pathOf, type Result, toneOf, type } from "./results";
-import { useWithdrawn } from "./State";
+import { Corrected, useWithdrawn } from "./State";
 import { useSubjectColumns } from "./subjectColumns";
 import { Uncovered } from "./Uncovered";
 
@@ -29,6 +30,7 @@ export function ResultList({
 }): ReactElement {
   const [t, c] = [useText("controls", "resultFields", "codes"), useText("common")];
   const [members, withdrawn, subject] = [useMembers(), useWithdrawn(), useSubjectColumns()];
+  const outline = useOutlineWords();
   const finding = (it: Result): string =>
     it.withdrawn ? withdrawn(it.withdrawn) : t.code("finding", factsOf(it).finding);
   // The categories of a withdrawn result no longer hold.
@@ -100,10 +102,21 @@ export function ResultList({
             cell: (it) => (
               <div className={css.marks}>
                 <Status tone={toneOf(it)}>{finding(it)}</Status>
+                {it.replaces_held && <Corrected />}
               </div>
             ),
           },
-          { title: t("category"), sort: "category", text: categories },
+          {
+            title: t("category"),
+            sort: "category",
+            text: categories,
+            cell: (it) => (
+              <>
+                {categories(it)}
+                {it.subject && !it.withdrawn && <small className={css.line}>{outline.found(it.subject)}</small>}
+              </>
+            ),
+          },
           {
             title: t("hsChapter"),
             sort: "chapter",

@@ -12,7 +12,7 @@ import { recordPath } from "./paths";
 import type { Result } from "./results";
 
 /** Containers are reused, so a container links only records that are at most this far apart. */
-const CONTAINER_DAYS = 30;
+export const CONTAINER_DAYS = 30;
 
 interface Props {
   /** The type of the records to list. */
@@ -22,38 +22,43 @@ interface Props {
   at?: string;
 }
 
-type Row = Result & { shared: string };
+/** A record with what it has in common with the page's record. */
+export type Row = Result & { shared: string };
 
-export function SameConsignment({ type, identifiers, at }: Props): ReactElement | null {
-  const [t, c, format, session] = [useText("resultLinks"), useText("common"), useFormat(), useSession()];
-  const time = Date.parse(at ?? "");
-  const usable = identifiers
+function usable({ identifiers, at = "" }: Props): { scheme: string; value: string }[] {
+  return identifiers
     .map((it) => ({ scheme: textAt(it, "/scheme"), value: textAt(it, "/value") }))
-    .filter(({ scheme, value }) => scheme && value && (scheme !== "container" || time));
-  if (usable.length === 0 || !recordPath(session, { type, member: "", id: "" })) return null;
+    .filter(({ scheme, value }) => scheme && value && (scheme !== "container" || Date.parse(at)));
+}
 
-  async function load(): Promise<{ rows: Row[] }> {
-    const rows = new Map<string, Row>();
-    const near = { from: String(time - CONTAINER_DAYS * DAY_MS), until: String(time + CONTAINER_DAYS * DAY_MS) };
-    for (const { scheme, value } of usable) {
-      const query = { identifier: `${scheme} ${value}`, outline: true, ...(scheme === "container" && near) };
-      const found = await allPages(async (cursor) => {
-        const page = await ok(
-          api.GET("/v1/records/{type}", { params: { path: { type }, query: { ...query, cursor } } }),
-        );
-        return { rows: page.records, next: page.next };
-      });
-      for (const it of found) if (!it.withdrawn) rows.set(`${it.member}/${it.id}`, { ...it, shared: value });
-    }
-    return { rows: [...rows.values()] };
+/** Returns the outlines of the records of a consignment that are not withdrawn. */
+export async function ofConsignment(props: Props): Promise<Row[]> {
+  const time = Date.parse(props.at ?? "");
+  const rows = new Map<string, Row>();
+  const near = { from: String(time - CONTAINER_DAYS * DAY_MS), until: String(time + CONTAINER_DAYS * DAY_MS) };
+  for (const { scheme, value } of usable(props)) {
+    const query = { identifier: `${scheme} ${value}`, outline: true, ...(scheme === "container" && near) };
+    const found = await allPages(async (cursor) => {
+      const params = { path: { type: props.type }, query: { ...query, cursor } };
+      const page = await ok(api.GET("/v1/records/{type}", { params }));
+      return { rows: page.records, next: page.next };
+    });
+    for (const it of found) if (!it.withdrawn) rows.set(`${it.member}/${it.id}`, { ...it, shared: value });
   }
+  return [...rows.values()];
+}
+
+export function SameConsignment(props: Props): ReactElement | null {
+  const [t, c, format, session] = [useText("resultLinks"), useText("common"), useFormat(), useSession()];
+  const { type, at } = props;
+  if (usable(props).length === 0 || !recordPath(session, { type, member: "", id: "" })) return null;
   const ofScans = type === "reference-data";
   return (
     <Section title={t(ofScans ? "scans" : "results")} screenOnly>
       <List<Row>
         label={t("linked")}
-        queryKey={[ofScans ? "library" : "controls", "consignment", usable, at]}
-        load={load}
+        queryKey={[ofScans ? "library" : "controls", "consignment", usable(props), at]}
+        load={async () => ({ rows: await ofConsignment(props) })}
         empty={t("noneLinked")}
         columns={[
           {

@@ -17,6 +17,11 @@ export function useWithdrawn(): (reason: string) => string {
   return (reason) => `${t("withdrawn")}: ${t.code("withdrawal", reason)}`;
 }
 
+/** The mark of a partner's record whose correction this node lacks. */
+export function Corrected(): ReactElement {
+  return <Status tone="suspended">{useText("records")("corrected")}</Status>;
+}
+
 const TONES: Record<string, Tone> = { current: "valid", uncovered: "suspended", draft: "open" };
 
 /** A version of a withdrawn record can also be replaced or erased, and then has two marks. */

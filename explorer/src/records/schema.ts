@@ -7,7 +7,7 @@ import drugs from "../../../schemas/codes/drug-types.json";
 import irregularities from "../../../schemas/codes/irregularity-types.json";
 import reasons from "../../../schemas/codes/selection-reasons.json";
 import modes from "../../../schemas/codes/transport-modes.json";
-import schema from "../../../schemas/records/control-result/1.json";
+import schema from "../../../schemas/records/control-result/2.json";
 import { isIndex, nameOf, parentOf, steps } from "./json";
 
 interface Rule {

@@ -1,11 +1,12 @@
-/** The columns of a list of control results that come from the documents: goods, origin and operators. */
+/** The columns of a list of control results that come from the documents: goods, operators and route. */
 import type { ReactElement } from "react";
+import { isWithheld } from "../shared/fieldGroups";
 import { useFormat, useText } from "../text";
 import { Withheld } from "../ui/marks";
 import type { Column } from "../ui/tables";
+import { useOutlineWords } from "./outline";
 import css from "./records.module.css";
 import { factsOf, type Result } from "./results";
-import { covers, useWithheld } from "./withheld";
 import { useWords } from "./words";
 
 /** The HS codes, origins and operators that a cell shows. An export has all. */
@@ -15,12 +16,12 @@ type Operator = NonNullable<Result["subject"]>["operators"][number];
 
 /** Marks an empty cell whose field the owner withholds. */
 function Absent({ of, pointer }: { of: Result; pointer: string }): ReactElement | false {
-  const isWithheld = useWithheld(of).some((it) => covers(it, pointer));
-  return isWithheld && <Withheld />;
+  return isWithheld(of.withheld ?? [], pointer) && <Withheld />;
 }
 
 export function useSubjectColumns(): Column<Result>[] {
   const [t, l, words, format] = [useText("resultFields"), useText("resultLinks"), useWords(), useFormat()];
+  const outline = useOutlineWords();
   const role = (it: Operator): string => words.value("/operators/0/role", it.role);
   const coded = (it: Operator): string => [it.scheme, it.value].filter(Boolean).join(" ");
   return [
@@ -54,15 +55,7 @@ export function useSubjectColumns(): Column<Result>[] {
         );
       },
     },
-    {
-      title: t("field.origin"),
-      text: ({ subject }) => subject?.origins.join(", "),
-      cell(result) {
-        const names = result.subject?.origins.map((it) => format.country(it)) ?? [];
-        if (result.subject && names.length === 0) return <Absent of={result} pointer="/lines/0/origin" />;
-        return [...names.slice(0, SHOWN), ...(names.length > SHOWN ? ["…"] : [])].join(", ");
-      },
-    },
+    { title: t("field.origin"), exportOnly: true, text: ({ subject }) => subject?.origins.join(", ") },
     {
       title: t("field.operators"),
       text: ({ subject }) =>
@@ -77,6 +70,27 @@ export function useSubjectColumns(): Column<Result>[] {
           </small>
         ));
       },
+    },
+    {
+      title: t("field.route"),
+      text: ({ subject }) => subject && outline.route(subject),
+      cell(result) {
+        const { subject } = result;
+        if (!subject) return null;
+        const names = subject.origins.map((it) => format.country(it));
+        const origins = [...names.slice(0, SHOWN), ...(names.length > SHOWN ? ["…"] : [])].join(", ");
+        return (
+          <>
+            {outline.route(subject) || <Absent of={result} pointer="/route/departure" />}
+            {origins && <small className={css.line}>{l("origins", { origins })}</small>}
+          </>
+        );
+      },
+    },
+    {
+      title: t("field.irregularities"),
+      exportOnly: true,
+      text: ({ subject, withdrawn }) => (subject && !withdrawn ? outline.found(subject) : undefined),
     },
   ];
 }

@@ -8,10 +8,17 @@ export const WATCH_LIST = {
   queryFn: async (): Promise<Set<string>> => new Set((await ok(api.GET("/v1/aeo/watch"))).operators),
 };
 
+/** The firms that are watched by their identifier. */
+export const WATCHED_FIRMS = {
+  queryKey: ["watch-list", "firms"],
+  queryFn: async (): Promise<Schemas["WatchedFirm"][]> => (await ok(api.GET("/v1/aeo/watch"))).firms ?? [],
+};
+
 export async function changeWatchList(body: Schemas["WatchForm"]): Promise<void> {
-  const { operators } = await ok(api.POST("/v1/aeo/watch", { body }));
+  const { operators, firms = [] } = await ok(api.POST("/v1/aeo/watch", { body }));
   await queries.cancelQueries({ queryKey: WATCH_LIST.queryKey });
   queries.setQueryData(WATCH_LIST.queryKey, new Set(operators));
+  queries.setQueryData(WATCHED_FIRMS.queryKey, firms);
   await refresh("status-changes");
 }
 
@@ -33,9 +40,15 @@ export const NOTICE_COUNTS = {
   ...statusChanges(0),
   refetchInterval({ state: { data } }: Query<Notices, Error, Notices, (string | number)[]>): number {
     // A node that is cut off cannot list findings until it has caught up.
-    return data && data.total_findings === undefined ? REREAD_MS * (data.cut_off ? 15 : 1) : LATE_RECORD_MS;
+    return data && data.total_results === undefined ? REREAD_MS * (data.cut_off ? 15 : 1) : LATE_RECORD_MS;
   },
 };
 
-export const countOf = ({ total, arrangements, total_findings, total_withholdings }: Notices): number =>
-  total + (arrangements?.length ?? 0) + (total_findings ?? 0) + (total_withholdings ?? 0);
+export const countOf = ({
+  total,
+  arrangements = [],
+  agreements = [],
+  total_results,
+  total_withholdings,
+}: Notices): number =>
+  total + arrangements.length + agreements.length + (total_results ?? 0) + (total_withholdings ?? 0);

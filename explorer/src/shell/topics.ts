@@ -6,6 +6,7 @@ const TOPICS: Record<string, string> = {
   "/operators/approvals": "guides/change-status",
   "/operators/arrangements": "guides/conclude-arrangement",
   "/controls": "guides/enter-results",
+  "/controls/charts": "guides/follow-seizure",
   "/analytics": "guides/train-model",
   "/analytics/score": "guides/score-spreadsheet",
   "/analytics/models": "guides/check-model",

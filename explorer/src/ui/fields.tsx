@@ -143,31 +143,38 @@ function TextInput({ label, hint, error, optional, onChange, ...props }: Props<"
   );
 }
 
-/** A date filter, which takes effect once its year is complete. A browser reports the year 0002 while the user types 2026. */
+/**
+ * A filter by day or month, which takes effect once it is complete. A browser reports the year 0002 while the user types
+ * 2026, and one without a control for months reports every keystroke.
+ */
 export function DayInput({
+  type = "date",
   label,
   value,
   onChange,
 }: {
+  type?: "date" | "month";
   label: string;
   value: string;
   onChange: (day: string) => void;
 }): ReactElement {
   const [typed, setTyped] = useState<string>();
+  const [min, max] = ["1970-01-01", "9999-12-31"].map((it) => (type === "month" ? it.slice(0, 7) : it));
   function change(day: string): void {
-    const partial = day !== "" && day < "1970";
+    const partial = day !== "" && (day < "1970" || day.length !== max?.length);
     setTyped(partial || day === "" ? day : undefined);
     if (!partial) onChange(day);
   }
   return (
     <Input
-      type="date"
+      type={type}
       label={label}
+      placeholder={max?.replace(/\d/g, "0")}
       value={typed ?? value}
       onChange={change}
       onBlur={() => setTyped(undefined)}
-      min="1970-01-01"
-      max="9999-12-31"
+      min={min}
+      max={max}
     />
   );
 }

@@ -7,23 +7,28 @@ import { useWords } from "../../records/words";
 import { useFormat, useText } from "../../text";
 import { Chart } from "../../ui/Chart";
 import { Empty, Loaded, Note } from "../../ui/feedback";
-import { Select } from "../../ui/fields";
+import { DayInput, Select } from "../../ui/fields";
 import { Row } from "../../ui/layout";
 import { useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
+import { type Bar, Bars, sum } from "./Bars";
 import css from "./controls.module.css";
+import { Seized } from "./Seized";
 
 type Summary = Schemas["ControlSummary"];
-type Bar = { name: string; count: number; of?: number };
 
-const MAX_BARS = 8;
 const COUNTING_MS = 1_000;
 const COLOURS = { targeted: "var(--action)", random: "var(--suspended)" };
-const sum = (rows: { count: number }[]): number => rows.reduce((total, it) => total + it.count, 0);
 
 export default function Charts(): ReactElement {
-  const [t, c, members, filters] = [useText("resultCharts"), useText("common"), useMembers(), useFilters("member")];
+  const [t, c, members, filters] = [
+    useText("resultCharts"),
+    useText("common"),
+    useMembers(),
+    useFilters("member", "from", "until"),
+  ];
+  const format = useFormat();
   const query = useQuery({
     queryKey: ["controls", "summary", filters.value],
     queryFn: () =>
@@ -39,14 +44,26 @@ export default function Charts(): ReactElement {
           options={members.filterOptions}
           {...filters.bind("member")}
         />
+        <DayInput type="month" label={t("from")} {...filters.bind("from")} />
+        <DayInput type="month" label={t("until")} {...filters.bind("until")} />
       </Row>
       <Loaded query={query}>
         {(summary) => (
           <>
             {summary.indexing && <Note tone="suspended">{t("counting")}</Note>}
-            {!summary.indexing && summary.rows.length === 0 && <Empty>{t("noCounts")}</Empty>}
+            {summary.left_out?.length ? (
+              <Note>
+                {t("leftOut", {
+                  partners: format.list(summary.left_out.map((it) => members.name(it.member))),
+                  count: sum(summary.left_out),
+                })}
+              </Note>
+            ) : (
+              !summary.indexing && summary.rows.length === 0 && <Empty>{t("noCounts")}</Empty>
+            )}
             <Rates rows={summary.rows} />
             <Breakdowns summary={summary} />
+            <Seized summary={summary} />
           </>
         )}
       </Loaded>
@@ -156,54 +173,5 @@ function Breakdowns({ summary }: { summary: Summary }): ReactElement {
       <Bars title={t("topCategory", top(categories))} column={t("category")} bars={categories} />
       <Bars title={t("prompt", { share })} column={t("delay")} bars={delays} />
     </div>
-  );
-}
-
-/** Draws the first bars; the table has all. */
-function Bars({
-  title,
-  note,
-  column,
-  bars,
-}: {
-  title: string;
-  note?: string;
-  column: string;
-  bars: Bar[];
-}): ReactElement | null {
-  const [t, format] = [useText("controls", "common"), useFormat()];
-  if (sum(bars) === 0) return null;
-  const shown = bars.slice(0, MAX_BARS);
-  const figure = ({ count, of }: Bar): string => (of ? t("outOf", { part: count, whole: of }) : format.number(count));
-  return (
-    <Chart
-      title={title}
-      note={note}
-      options={{
-        height: shown.length * 28 + 8,
-        marginTop: 4,
-        marginBottom: 4,
-        marginLeft: 168,
-        marginRight: 88,
-        x: { axis: null },
-        y: { domain: shown.map((it) => it.name), padding: 0.35 },
-        marks: [
-          Plot.axisY({ label: null, tickSize: 0, lineWidth: 13, textOverflow: "ellipsis" }),
-          Plot.barX(shown, { x: "count", y: "name", fill: "var(--secondary)" }),
-          Plot.text(shown, { x: "count", y: "name", text: figure, textAnchor: "start", dx: 6 }),
-        ],
-      }}
-      table={
-        <Table
-          label={title}
-          rows={bars}
-          empty=""
-          columns={[
-            { title: column, text: (it) => it.name },
-            { title: t("results"), text: figure, numeric: true },
-          ]}
-        />
-      }
-    />
   );
 }

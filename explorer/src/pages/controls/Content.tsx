@@ -2,12 +2,12 @@
 import type { ReactElement, ReactNode } from "react";
 import { get, type JsonObject, listAt } from "../../records/json";
 import { fieldsOf } from "../../records/schema";
-import { covers } from "../../records/withheld";
 import { useWords } from "../../records/words";
 import { useText } from "../../text";
 import { Facts, Section } from "../../ui/layout";
-import { Withheld } from "../../ui/marks";
 import css from "./controls.module.css";
+import { Photos } from "./Photos";
+import { Prompt } from "./Prompt";
 
 const pointers = (names: string): string[] => names.split(" ").map((it) => `/${it}`);
 const CONTROL = pointers("reference result kind controlled entered office place controls seals measures recovered");
@@ -36,16 +36,17 @@ export function useGroups(document: JsonObject): { title: string; fields: string
   ];
 }
 
-/** `withheld` has the patterns of the fields that the owner does not share. */
-export function Content({ document, withheld = [] }: { document: JsonObject; withheld?: string[] }): ReactElement {
+/** `member` owns the result, and is by default this node's member. */
+export function Content({ document, id, member }: { document: JsonObject; id: string; member?: string }): ReactElement {
   const words = useWords();
   function show(pointer: string): ReactNode {
     const text = words.value(pointer, get(document, pointer));
-    if (text) return <span className={css.text}>{text}</span>;
-    return withheld.some((it) => covers(it, pointer)) && <Withheld />;
+    return text && <span className={css.text}>{text}</span>;
   }
   return (
     <>
+      <Prompt document={document} />
+      <Photos document={document} id={id} member={member} />
       {useGroups(document).map(({ title, fields }) => {
         const items = fields.map((it): [string, ReactNode] => [words.label(it), show(it)]);
         return (

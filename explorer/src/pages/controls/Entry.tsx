@@ -8,7 +8,7 @@ import { type Edit, now, rebased, tidy, withRows } from "../../records/draft";
 import { get, isEqual, isWithin, type Json, type JsonObject, listAt, put, textAt } from "../../records/json";
 import { isProposed } from "../../records/proposals";
 import { documentOf } from "../../records/record";
-import { type Id, pathOf, reload, type, useResult } from "../../records/results";
+import { type Id, pathOf, reload, type Result, type, useResult } from "../../records/results";
 import { ruleAt } from "../../records/schema";
 import { useWords } from "../../records/words";
 import { useText } from "../../text";
@@ -21,7 +21,19 @@ import css from "./controls.module.css";
 import { EntryFields } from "./EntryFields";
 import { EditorContext, type Fault, useFaultText } from "./inputs";
 
-export function NewResult(): ReactElement {
+/** A new result that answers a partner's. Only the consignment's identifiers are taken over, because the rest is the partner's. */
+export function Answer(id: Id): ReactElement {
+  const start = (result: Result): JsonObject => ({
+    identifiers: listAt(documentOf(result), "/identifiers"),
+    selection: { reason: "intelligence" },
+    prompted_by: { ...id },
+  });
+  return (
+    <Loaded query={useResult(id)}>{(it) => <NewResult name={`control:answer:${id.id}`} start={start(it)} />}</Loaded>
+  );
+}
+
+export function NewResult({ name = "control", start }: { name?: string; start?: JsonObject }): ReactElement {
   const t = useText("resultEntry");
   // An inspector's next result usually has the same place and kind of traffic.
   const usual = useDraft<JsonObject>("control-defaults", { hs_edition: ruleAt("/hs_edition").examples?.[0] });
@@ -30,7 +42,11 @@ export function NewResult(): ReactElement {
   }
   return (
     <Page title={t("enter")} lead={t("enterLead")}>
-      <EntryForm name="control" initial={{ ...usual.value, kind: "control", controlled: now() }} onFiled={remember} />
+      <EntryForm
+        name={name}
+        initial={{ ...usual.value, ...start, kind: "control", controlled: now() }}
+        onFiled={remember}
+      />
     </Page>
   );
 }

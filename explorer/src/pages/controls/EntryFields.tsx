@@ -7,6 +7,8 @@ import { useText } from "../../text";
 import { Section, Stack } from "../../ui/layout";
 import { Choices, Entries, Grid, Item, More, useEditor } from "./inputs";
 import { OperatorField } from "./OperatorField";
+import { PhotoFields } from "./Photos";
+import { Prompt } from "./Prompt";
 
 const below = (at: string, names: string): string[] => names.split(" ").map((name) => `${at}/${name}`);
 const items = (at: string, names: string): ReactElement[] => below(at, names).map((it) => <Item key={it} at={it} />);
@@ -58,6 +60,13 @@ export function EntryFields({ correcting }: { correcting: boolean }): ReactEleme
         </Grid>
         {dismissal && <Suspicions />}
         <Choices at="/controls" />
+        <Prompt document={document} />
+        <More title={t("morePrompt")} fields={["/prompted_by"]}>
+          <Grid>
+            <Item at="/prompted_by/member" />
+            <Item at="/prompted_by/id" wide hint={t("promptHint")} />
+          </Grid>
+        </More>
       </Section>
       <Section title={t("finding")}>
         <Grid>
@@ -67,6 +76,7 @@ export function EntryFields({ correcting }: { correcting: boolean }): ReactEleme
         </Grid>
         <Entries at="/irregularities">{(at) => <Irregularity at={at} />}</Entries>
         <Item at="/author/remarks" hint={t("noNames")} optional />
+        <PhotoFields />
         <More
           title={t("moreOutcome")}
           fields={below("", `measures recovered author/confidence${dismissal ? "" : " selection/suspicions"}`)}

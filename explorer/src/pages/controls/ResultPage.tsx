@@ -4,29 +4,30 @@ import { useSession } from "../../api/session";
 import { Changes } from "../../records/Changes";
 import { EraseCopy } from "../../records/Erase";
 import { Holders, Versions } from "../../records/History";
-import { type JsonObject, listAt, textAt } from "../../records/json";
+import { listAt, textAt } from "../../records/json";
 import { Notices } from "../../records/Notices";
 import { Provenance } from "../../records/Provenance";
 import { documentOf } from "../../records/record";
-import { factsOf, type Id, reload, type Result, RESULTS, toneOf, type, useResult } from "../../records/results";
+import { factsOf, type Id, pathOf, reload, type Result, RESULTS, toneOf, type, useResult } from "../../records/results";
 import { SameConsignment } from "../../records/SameConsignment";
-import { fieldsOf, isRequired } from "../../records/schema";
-import { useWithheld } from "../../records/withheld";
 import { useWords } from "../../records/words";
 import { useFormat, useText } from "../../text";
 import { Loaded } from "../../ui/feedback";
+import { LinkButton } from "../../ui/fields";
 import { Actions, Columns, Page, Stack } from "../../ui/layout";
 import { useMembers, Verdict } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { Content } from "./Content";
 import { OwnerActions } from "./OwnerActions";
+import { Related } from "./Related";
 
 export function ResultPage(id: Id): ReactElement {
   const [t, format, { member, can }] = [useText("controls"), useFormat(), useSession()];
   const version = Number(useFilters("version").value.version) || undefined;
   const query = useResult(id, version, true);
   const document = query.data && documentOf(query.data);
-  const [reference, controlled] = [textAt(document, "/reference"), textAt(document, "/controlled")];
+  const reference = textAt(document, "/reference") || (query.data?.reference ?? "");
+  const controlled = textAt(document, "/controlled");
   const when = query.data && (controlled ? format.day(controlled) : format.month(factsOf(query.data).month));
   return (
     <Page
@@ -41,13 +42,17 @@ export function ResultPage(id: Id): ReactElement {
                 <Answer result={result} />
               </Notices>
               {id.member === member && <OwnerActions result={result} current={!version} />}
-              {id.member !== member && document && can("supervisor") && (
+              {id.member !== member && document && can("supervisor", "inspector", "officer") && (
                 <Actions>
-                  <EraseCopy type={type} member={id.member} id={id.id} name={reference} onErased={reload} />
+                  {can("inspector", "officer") && <LinkButton href={`${pathOf(id)}/answer`}>{t("answer")}</LinkButton>}
+                  {can("supervisor") && (
+                    <EraseCopy type={type} member={id.member} id={id.id} name={reference} onErased={reload} />
+                  )}
                 </Actions>
               )}
             </Stack>
-            {document && <Shared document={document} result={result} />}
+            {document && <Content document={document} {...id} />}
+            {document && <Related of={id} document={document} />}
             <SameConsignment type="reference-data" identifiers={listAt(document, "/identifiers")} at={controlled} />
             {(version || result.version > 1) && (
               <Versions subject={RESULTS} record={result} change={(it) => <Changes of={it} />} />
@@ -82,11 +87,4 @@ function Answer({ result }: { result: Result }): ReactElement {
       {t(`verdict.${result.withdrawn ? "withdrawn" : finding}` as "verdict.withdrawn", values)}
     </Verdict>
   );
-}
-
-/** The content with its withheld fields. */
-function Shared({ document, result }: { document: JsonObject; result: Result }): ReactElement {
-  const withheld = useWithheld(result);
-  const absent = fieldsOf("").filter((it) => isRequired(it) && !(it.slice(1) in document));
-  return <Content document={document} withheld={result.partial ? [...withheld, ...absent] : []} />;
 }

@@ -4,8 +4,9 @@ import { Link } from "wouter";
 import { ResultList } from "../../records/ResultList";
 import { FINDINGS } from "../../records/results";
 import { CATEGORIES } from "../../records/schema";
+import { useWords } from "../../records/words";
 import { SCHEMES, useSchemeOptions } from "../../shared/operators";
-import { useText } from "../../text";
+import { useCountries, useText } from "../../text";
 import { Note } from "../../ui/feedback";
 import { Button, Check, DayInput, type Options, Select, TextFilter } from "../../ui/fields";
 import { Actions, FilterBar } from "../../ui/layout";
@@ -13,7 +14,20 @@ import { useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import css from "./controls.module.css";
 
+/** A match of these filters discloses a private field, so the rows then show their content. */
+const CODED = [
+  "country",
+  "departure",
+  "destination",
+  "origin",
+  "place",
+  "transport_mode",
+  "drug",
+  "concealment",
+] as const;
+
 const FILTERS = [
+  ...CODED,
   "text",
   "identifier",
   "operator",
@@ -45,10 +59,11 @@ export function Results(): ReactElement {
   const c = useText("common");
   const l = useText("resultLinks");
   const members = useMembers();
+  const [words, countries] = [useWords(), useCountries()];
   const [filters, schemes] = [useFilters(...FILTERS, "subjects"), useSchemeOptions()];
   const { identifier, operator, hs, withdrawn, subjects, ...others } = filters.value;
   // Other lists always include withdrawn results.
-  const isOfFindings = Boolean(others.finding ?? others.category);
+  const isOfFindings = Boolean(others.finding ?? others.category ?? others.drug ?? others.concealment);
   const query = {
     ...others,
     identifier: operator ?? (identifier && withScheme(identifier)),
@@ -57,6 +72,12 @@ export function Results(): ReactElement {
     hs: hs?.replace(/[\s.]/g, ""),
   };
   const filtered = FILTERS.some((it) => it in filters.value);
+  const isCoded = CODED.some((it) => it in filters.value);
+  const select = (name: (typeof CODED)[number], label: string, options: Options = countries): ReactElement => (
+    <Select label={label} blank={c("all")} options={options} {...filters.bind(name)} />
+  );
+  const codes = (name: (typeof CODED)[number], pointer: string): ReactElement =>
+    select(name, words.label(pointer), words.options(pointer));
   const options = (prefix: string, values: readonly string[]): Options => values.map((it) => [it, t.code(prefix, it)]);
 
   return (
@@ -88,6 +109,22 @@ export function Results(): ReactElement {
           <DayInput label={t("from")} {...filters.bind("from")} />
           <DayInput label={t("until")} {...filters.bind("until")} />
         </FilterBar>
+        {/* A filter in use must be visible, but clearing the last one must not close the group. */}
+        <details className={css.more} ref={(it) => void (it && isCoded && (it.open = true))}>
+          <summary>{t("seizureFilters")}</summary>
+          <div>
+            <div className={css.filters}>
+              {select("country", t("onRoute"))}
+              {select("departure", t("field.departure"))}
+              {select("destination", t("field.destination"))}
+              {select("origin", t("field.origin"))}
+              <TextFilter label={t("field.place")} placeholder="UYMVD" {...filters.bind("place")} />
+              {codes("transport_mode", "/transport_mode")}
+              {codes("drug", "/irregularities/0/drug/type")}
+              {codes("concealment", "/irregularities/0/concealment")}
+            </div>
+          </div>
+        </details>
       </div>
       {filtered && (
         <Actions>
@@ -103,7 +140,7 @@ export function Results(): ReactElement {
           </Button>
         </Actions>
       )}
-      {!operator && !others.text && (
+      {!operator && !others.text && !isCoded && (
         <Check
           label={l("withSubjects")}
           checked={subjects === "true"}

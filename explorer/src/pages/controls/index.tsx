@@ -9,7 +9,7 @@ import { useText } from "../../text";
 import { ErrorNote, Loading } from "../../ui/feedback";
 import { LinkButton } from "../../ui/fields";
 import { NotFound, Page, Tabs } from "../../ui/layout";
-import { Correction, NewResult } from "./Entry";
+import { Answer, Correction, NewResult } from "./Entry";
 import { ResultApprovals } from "./ResultApprovals";
 import { ResultPage } from "./ResultPage";
 import { Results } from "./Results";
@@ -47,6 +47,9 @@ export default function Controls(): ReactElement {
       <Route path="/controls/new">{author ? <NewResult /> : refused}</Route>
       <Route path={`/controls/${member}/:id/correct`}>
         {({ id = "" }) => (author ? <Correction member={member} id={id} /> : refused)}
+      </Route>
+      <Route path="/controls/:member/:id/answer">
+        {(id) => (author ? <Answer member={id.member} id={id.id} /> : refused)}
       </Route>
       <Route path="/controls/:member/:id">{(id) => <ResultPage member={id.member} id={id.id} />}</Route>
       <Route component={NotFound} />

@@ -34,7 +34,10 @@ export const useEditor = (): Editor => useContext(EditorContext);
 
 export function useFaultText(): (fault: Fault) => string {
   const t = useText("resultEntry");
-  return ({ code }) => t.code("fault", t.has(`fault.${code}`) ? code : "invalid");
+  return ({ code, pointer }) => {
+    if (code === "dangling" && pointer === "/prompted_by") return t("fault.dangling-prompt");
+    return t.code("fault", t.has(`fault.${code}`) ? code : "invalid");
+  };
 }
 
 /** Rewrites a code as the schema expects it, while the user types. */

@@ -9,6 +9,7 @@ import { announce, ErrorNote, Loaded } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { Actions } from "../../ui/layout";
+import { WatchedFirms } from "./WatchedFirms";
 
 /** Adds an operator to the watch list, or removes it. */
 export function WatchToggle({ operator }: { operator: string }): ReactElement {
@@ -54,6 +55,7 @@ export function WatchList(): ReactElement {
             empty={t("empty")}
             action={(it) => <Toggle operator={it.operator} list={list} />}
           />
+          <WatchedFirms />
           {isClearing && (
             <FormDialog
               title={t("clear")}

@@ -4,7 +4,7 @@ import { Link } from "wouter";
 import { api, ok } from "../../api/client";
 import { useSession } from "../../api/session";
 import { recordPath } from "../../records/paths";
-import { State } from "../../records/State";
+import { Corrected, State } from "../../records/State";
 import { identifierText, OperatorLink, Standing, useFlawText } from "../../shared/operators";
 import { useDecisionText } from "../../shared/withholdings";
 import { useText } from "../../text";
@@ -42,12 +42,17 @@ function Results({ found }: { found: Found }): ReactElement {
   const controls = useText("controls");
   const flawText = useFlawText();
   const others: { kind: string; text: string; href?: string; member?: string; mark?: ReactElement }[] = [
-    ...found.records.map(({ type, member, id, reference, state, withdrawn }) => ({
+    ...found.records.map(({ type, member, id, reference, state, withdrawn, replaces_held }) => ({
       kind: type,
       member,
       text: reference ?? id,
       href: recordPath(session, { type, member, id }),
-      mark: state === "current" ? undefined : <State of={{ state, withdrawn }} />,
+      mark:
+        replaces_held && !withdrawn ? (
+          <Corrected />
+        ) : state === "current" ? undefined : (
+          <State of={{ state, withdrawn }} />
+        ),
     })),
     ...found.documents.map((text) => ({ kind: "document", text, href: `/documents/${text}` })),
     ...found.transactions.map((text) => ({ kind: "transaction", text, href: `/ledger/transactions/${text}` })),

@@ -18,12 +18,13 @@ import {
 } from "../../shared/agreements";
 import { useFormat, useText } from "../../text";
 import { announce, Empty, Loaded, Note } from "../../ui/feedback";
-import { Button } from "../../ui/fields";
+import { Button, LinkButton } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { Actions, Columns, Facts, Page, Section, Stack } from "../../ui/layout";
 import { Member, Status, Time, useMembers, Verdict } from "../../ui/marks";
 import { AgreementLink, Terms } from "./parts";
 import css from "./sharing.module.css";
+import { TermChanges } from "./TermChanges";
 
 export function Agreement({ id }: { id: string }): ReactElement {
   const t = useText("sharing");
@@ -41,6 +42,7 @@ export function Agreement({ id }: { id: string }): ReactElement {
                 <Answer agreement={agreement} all={all} />
                 <Steps agreement={agreement} />
               </Stack>
+              <Changes agreement={agreement} />
               <Section title={t("terms")}>
                 <p>{t(agreement.terms.shares.length > 0 ? "termsLead" : "textLead")}</p>
                 <Terms terms={agreement.terms} />
@@ -54,6 +56,10 @@ export function Agreement({ id }: { id: string }): ReactElement {
 }
 
 type Props = { agreement: Found; all: Found[] };
+
+function Changes({ agreement: { terms, changes } }: { agreement: Found }): ReactElement | null {
+  return terms.replaces && changes ? <TermChanges old={terms.replaces} changes={changes} /> : null;
+}
 
 function Answer({ agreement, all }: Props): ReactElement {
   const [t, format, { name }, { member }] = [useText("sharing"), useFormat(), useMembers(), useSession()];
@@ -123,7 +129,7 @@ function Steps({ agreement }: { agreement: Found }): ReactElement | null {
     announce(t("done"));
     await refresh("agreements");
   }
-  if (!can("supervisor") || (steps.length === 0 && !open)) return null;
+  if (!can("supervisor") || !partyOf(agreement, member)) return null;
   return (
     <Actions>
       {steps.map((step) => (
@@ -131,6 +137,9 @@ function Steps({ agreement }: { agreement: Found }): ReactElement | null {
           {t(`do.${step}`)}
         </Button>
       ))}
+      <LinkButton href={`/sharing/propose?${new URLSearchParams({ replaces: agreement.id })}`}>
+        {t("proposeSuccessor")}
+      </LinkButton>
       {open && (
         <FormDialog
           title={t("agreementTitle", { id: agreement.id })}
@@ -140,6 +149,7 @@ function Steps({ agreement }: { agreement: Found }): ReactElement | null {
           onClose={() => setOpen(undefined)}
         >
           <p>{t(agreement.terms.shares.length > 0 || open === "initial" ? `effect.${open}` : `textEffect.${open}`)}</p>
+          {signs(open) && <Changes agreement={agreement} />}
           {signs(open) && agreement.terms.text && (
             <p className={css.digest}>
               {t("legalText")}: {agreement.terms.text}

@@ -3,6 +3,7 @@ import type { ReactElement } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../../api/client";
 import type { Agreement } from "../../shared/agreements";
+import { useFieldNames } from "../../shared/fieldNames";
 import { useFormat, useText } from "../../text";
 import { Facts } from "../../ui/layout";
 import { Hash } from "../../ui/marks";
@@ -47,11 +48,17 @@ function Share({ share }: { share: Schemas["ShareForm"] }): ReactElement {
       ["only.roles", share.aeo_roles?.map((it) => aeo.code("role", it))],
     ] as const
   ).flatMap(([key, values]) => (values?.length ? [t(key, { list: values.join(", ") })] : []));
-  const withheld = share.withheld?.map((it) => t.code("field", it)) ?? [];
+  const withheld = useFieldNames()(share.type, share.withheld ?? []);
+  const hasPhotos = share.type === "control-result";
   return (
     <>
       <p>{limits.join(" ") || t("allRecords")}</p>
-      <p>{withheld.length > 0 ? t("withheldList", { list: format.list(withheld) }) : t("allFields")}</p>
+      {hasPhotos && <p>{t(share.photos ? "withPhotos" : "withoutPhotos")}</p>}
+      <p>
+        {withheld.length > 0
+          ? t("withheldList", { list: format.list(withheld) })
+          : t(hasPhotos ? "allOtherFields" : "allFields")}
+      </p>
     </>
   );
 }

@@ -1,8 +1,7 @@
 /** What awaits this account's decision. */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
-import { usePerson, useSession } from "../../api/session";
-import { erasesReplaced } from "../../records/proposals";
+import { useSession } from "../../api/session";
 import { AGREEMENTS } from "../../shared/agreements";
 import { ARRANGEMENTS, nextStep } from "../../shared/arrangements";
 import { Approvals } from "../../shared/AuthorizationApprovals";
@@ -12,6 +11,7 @@ import { ErrorNote, Loading } from "../../ui/feedback";
 import { Button, LinkButton } from "../../ui/fields";
 import { Section } from "../../ui/layout";
 import { useMembers, Verdict } from "../../ui/marks";
+import { useProposalText } from "./proposalText";
 import {
   AEO_PROPOSALS,
   candidateModels,
@@ -37,8 +37,8 @@ const APPROVAL_PAGES: Record<string, string> = {
 
 /** A change or a finding may need a decision too, so with `hasNotices` the page does not say that nothing awaits one. */
 export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement {
-  const [t, c, words, format] = [useText("today"), useText("common"), useText("ledger"), useFormat()];
-  const [{ account, member, can }, members, person] = [useSession(), useMembers(), usePerson()];
+  const [t, c, format] = [useText("today"), useText("common"), useFormat()];
+  const [{ account, member, can }, members, proposalText] = [useSession(), useMembers(), useProposalText()];
   const [open, setOpen] = useState<{ title: string; proposal: RecordProposal }>();
   const enabled = can("supervisor");
   const aeo = useQuery({ ...AEO_PROPOSALS, enabled: can("supervisor", "officer") });
@@ -77,10 +77,7 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
       .filter((it) => it.proposed_by !== account.pseudonym)
       .map((it) => ({
         id: `proposal-${it.type}-${it.id}`,
-        text: t(erasesReplaced(it) ? "erasure" : it.withdrawal ? "withdrawal" : "filing", {
-          type: words.code("record", it.type),
-          person: person(it.proposed_by) ?? c.code("accountRole", it.role),
-        }),
+        text: proposalText(it),
         target: APPROVAL_PAGES[it.type] ?? it,
       })),
     ...(models.data ?? []).map(({ id, record, recorded_ms }) => ({

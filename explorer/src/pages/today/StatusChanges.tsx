@@ -1,4 +1,4 @@
-/** The section with the changes of arrangements, status and eligibility, the withholdings and the findings, until they are dismissed. */
+/** The section with the changes of agreements, arrangements and status, the withholdings and partners' results, until they are dismissed. */
 import { type ReactElement, type ReactNode, useRef, useState } from "react";
 import { Link } from "wouter";
 import { useSession } from "../../api/session";
@@ -9,10 +9,11 @@ import { useText } from "../../text";
 import { announce, Empty, ErrorNote, Loaded, Note } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
 import { Actions, Section } from "../../ui/layout";
+import { AgreementNotices } from "./AgreementNotices";
 import { ArrangementNotices } from "./ArrangementNotices";
 import { ChangeTable } from "./ChangeTable";
-import { FindingTable } from "./FindingTable";
 import { everything, useDismiss, useNotices } from "./notices";
+import { ResultTable } from "./ResultTable";
 import css from "./today.module.css";
 import { WithholdingTable } from "./Withholdings";
 
@@ -43,12 +44,13 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
       changes,
       total,
       arrangements = [],
-      findings = [],
-      total_findings,
+      agreements = [],
+      results = [],
+      total_results,
       withholdings = [],
       total_withholdings = 0,
     } = notices;
-    const [count, isPending] = [countOf(notices), total_findings === undefined];
+    const [count, isPending] = [countOf(notices), total_results === undefined];
     // The node dismisses only the withholdings that the request names.
     const dismissable = count - total_withholdings + withholdings.length;
     return (
@@ -59,10 +61,11 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
         {withholdings.length > 0 && <WithholdingTable rows={withholdings} dismiss={dismiss} />}
         {more(withholdings.length, total_withholdings)}
         {arrangements.length > 0 && <ArrangementNotices rows={arrangements} dismiss={dismiss} />}
+        {agreements.length > 0 && <AgreementNotices rows={agreements} dismiss={dismiss} />}
         {changes.length > 0 && <ChangeTable rows={changes} dismiss={dismiss} />}
         {more(changes.length, total)}
-        {findings.length > 0 && <FindingTable rows={findings} dismiss={dismiss} />}
-        {more(findings.length, total_findings ?? 0)}
+        {results.length > 0 && <ResultTable rows={results} dismiss={dismiss} />}
+        {more(results.length, total_results ?? 0)}
         {isPending && <Note tone="suspended">{t("findingsPending")}</Note>}
         {notPermitted && <Note>{notPermitted}</Note>}
         {count > 1 && (

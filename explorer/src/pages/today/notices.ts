@@ -5,7 +5,7 @@ import { api, ok, type Schemas } from "../../api/client";
 import { refresh } from "../../api/live";
 import { NOTICE_COUNTS, type Notices, REREAD_MS, statusChanges } from "../../shared/watching";
 
-/** Findings arrive without an event. The counts watch for them, so the names are read again only if there is news. */
+/** Results arrive without an event. The counts watch for them, so the names are read again only if there is news. */
 export function useNotices(limit: number): UseQueryResult<Notices> {
   const query = useQuery({
     ...statusChanges(limit),
@@ -15,7 +15,7 @@ export function useNotices(limit: number): UseQueryResult<Notices> {
   });
   const { data, dataUpdatedAt, errorUpdatedAt, isFetching, refetch } = query;
   const differs = (counts?: Notices): boolean =>
-    Boolean(data) && counts?.total_findings !== undefined && counts.total_findings !== data?.total_findings;
+    Boolean(data) && counts?.total_results !== undefined && counts.results_digest !== data?.results_digest;
   const counts = useQuery({
     ...NOTICE_COUNTS,
     // Counts that differ may be older than the list, so only newer ones decide.
@@ -55,17 +55,31 @@ export const noticeOf = ({
   recorded_ms,
 }: Schemas["WithholdingRow"]): Schemas["DismissedWithholding"] => ({ party, operator, recorded_ms });
 
+export const dismissalOf = ({
+  member,
+  id,
+  recorded_ms,
+  awaited,
+}: Schemas["ResultNotice"]): Schemas["DismissedFinding"] => ({
+  member,
+  id,
+  recorded_ms,
+  awaited,
+});
+
+export const agreementDismissal = ({ change, ...notice }: Schemas["AgreementNotice"]): Schemas["DismissedAgreement"] =>
+  notice;
+
 /** Names the changes that took effect after the newest block too, as they do at a node that is cut off. */
 export function everything(notices: Notices): Dismissal {
-  const { changes, arrangements = [], findings = [], total_findings = 0, time_ms } = notices;
+  const { changes, arrangements = [], results = [], total_results = 0, time_ms } = notices;
   const isLater = (it: { changed_ms: number }): boolean => it.changed_ms > time_ms;
   return {
     until_ms: time_ms,
     withholdings: notices.withholdings?.map(noticeOf),
-    // A time would also cover a finding that arrived after the page's last read.
-    ...(findings.length === total_findings && {
-      findings: findings.map(({ member, id, recorded_ms }) => ({ member, id, recorded_ms })),
-    }),
+    agreements: notices.agreements?.map(agreementDismissal),
+    // A time would also cover a result that arrived after the page's last read.
+    ...(results.length === total_results ? { findings: results.map(dismissalOf) } : { all_results: true }),
     changes: changes
       .filter(isLater)
       .map(({ authorization: { member, number }, changed_ms }) => ({ member, number, changed_ms })),

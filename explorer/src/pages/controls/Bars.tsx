@@ -1,0 +1,66 @@
+/** A chart of horizontal bars. */
+import * as Plot from "@observablehq/plot";
+import type { ReactElement } from "react";
+import { useFormat, useText } from "../../text";
+import { Chart } from "../../ui/Chart";
+import { Table } from "../../ui/tables";
+
+/** `text` replaces the figure beside the bar. */
+export type Bar = { name: string; count: number; of?: number; text?: string };
+
+const MAX_BARS = 8;
+
+export const sum = (rows: { count: number }[]): number => rows.reduce((total, it) => total + it.count, 0);
+
+/** Draws the first bars; the table has all. */
+export function Bars({
+  title,
+  note,
+  column,
+  measure,
+  bars,
+}: {
+  title: string;
+  note?: string;
+  column: string;
+  /** The title of the figures; by default, results. */
+  measure?: string;
+  bars: Bar[];
+}): ReactElement | null {
+  const [t, format] = [useText("controls", "common"), useFormat()];
+  if (sum(bars) === 0) return null;
+  const shown = bars.slice(0, MAX_BARS);
+  const figure = ({ count, of, text }: Bar): string =>
+    text ?? (of ? t("outOf", { part: count, whole: of }) : format.number(count));
+  return (
+    <Chart
+      title={title}
+      note={note}
+      options={{
+        height: shown.length * 28 + 8,
+        marginTop: 4,
+        marginBottom: 4,
+        marginLeft: 168,
+        marginRight: 104,
+        x: { axis: null },
+        y: { domain: shown.map((it) => it.name), padding: 0.35 },
+        marks: [
+          Plot.axisY({ label: null, tickSize: 0, lineWidth: 13, textOverflow: "ellipsis" }),
+          Plot.barX(shown, { x: "count", y: "name", fill: "var(--secondary)" }),
+          Plot.text(shown, { x: "count", y: "name", text: figure, textAnchor: "start", dx: 6 }),
+        ],
+      }}
+      table={
+        <Table
+          label={title}
+          rows={bars}
+          empty=""
+          columns={[
+            { title: column, text: (it) => it.name },
+            { title: measure ?? t("results"), text: figure, numeric: true },
+          ]}
+        />
+      }
+    />
+  );
+}

@@ -1,0 +1,124 @@
+/** The photos of a result: on its page, and in the entry form. */
+import { useMutation } from "@tanstack/react-query";
+import { type ReactElement, useEffect, useRef, useState } from "react";
+import { baseUrl } from "../../api/client";
+import { digestOf, upload } from "../../api/files";
+import { type Json, type JsonObject, listAt, textAt } from "../../records/json";
+import { type } from "../../records/results";
+import { useText } from "../../text";
+import { ErrorNote } from "../../ui/feedback";
+import { Button, Field } from "../../ui/fields";
+import { FileDrop } from "../../ui/FileDrop";
+import { Section } from "../../ui/layout";
+import css from "./controls.module.css";
+import { Item, useEditor } from "./inputs";
+
+/** The limits of the schema. */
+const MAX_PHOTOS = 20;
+const MAX_MIB = 32;
+
+const PREVIEW_WIDTH = "640";
+/** The first two bytes of each format. */
+const FORMATS: Record<number, string> = { 0xffd8: "jpeg", 0x8950: "png" };
+
+interface Owned {
+  id: string;
+  member?: string;
+}
+
+/** Each shown photo is a reported read. */
+export function Photos({ document, ...of }: Owned & { document: JsonObject }): ReactElement | false {
+  const t = useText("resultFields");
+  const photos = listAt(document, "/photos").filter((it) => /^[0-9a-f]{64}$/.test(textAt(it, "/sha256")));
+  return (
+    photos.length > 0 && (
+      <Section title={t("field.photos")}>
+        <div className={css.photos}>
+          {photos.map((it, at) => (
+            <Photo key={textAt(it, "/sha256") + at} photo={it} number={at + 1} {...of} />
+          ))}
+        </div>
+      </Section>
+    )
+  );
+}
+
+function Photo({ photo, number, id, member }: Owned & { photo: Json; number: number }): ReactElement {
+  const [t, [hasFailed, setFailed]] = [useText("resultFields", "resultEntry", "common"), useState(false)];
+  const address = (query: Record<string, string>): string =>
+    `${baseUrl}/v1/records/${type}/${id}/files/${textAt(photo, "/sha256")}?${new URLSearchParams({ ...(member && { member }), ...query })}`;
+  const name = textAt(photo, "/caption") || t("entry.photos", { n: number });
+  const file = `${id}-${number}.${textAt(photo, "/format") === "png" ? "png" : "jpeg"}`;
+  return (
+    <figure>
+      {hasFailed ? (
+        <p>{t("noPhoto")}</p>
+      ) : (
+        <img loading="lazy" alt={name} src={address({ width: PREVIEW_WIDTH })} onError={() => setFailed(true)} />
+      )}
+      <figcaption>
+        {name}{" "}
+        {!hasFailed && (
+          <a href={address({})} download={file} aria-label={`${t("download")}: ${name}`}>
+            {t("download")}
+          </a>
+        )}
+      </figcaption>
+    </figure>
+  );
+}
+
+export function PhotoFields(): ReactElement {
+  const [t, editor] = [useText("resultEntry", "resultFields", "common"), useEditor()];
+  // The user may go on typing during an upload.
+  const latest = useRef(editor);
+  useEffect(() => void (latest.current = editor));
+  const photos = listAt(editor.document, "/photos");
+  async function send(file: File): Promise<JsonObject> {
+    const format = file.size >= 2 && FORMATS[new DataView(await file.slice(0, 2).arrayBuffer()).getUint16(0)];
+    if (!format || file.size > MAX_MIB << 20) throw new Error(t("notPhoto", { name: file.name, size: MAX_MIB }));
+    const sha256 = await digestOf(file, new AbortController().signal, () => undefined);
+    await upload(file, sha256, () => undefined);
+    return { sha256, bytes: file.size, format };
+  }
+  const { mutate, isPending, error } = useMutation({
+    async mutationFn(files: File[]) {
+      if (photos.length + files.length > MAX_PHOTOS) throw new Error(t("tooManyPhotos", { count: MAX_PHOTOS }));
+      const sent: Json[] = [];
+      for (const file of files) sent.push(await send(file));
+      const all = [...listAt(latest.current.document, "/photos"), ...sent];
+      const digests = all.map((it) => textAt(it, "/sha256"));
+      latest.current.change(
+        "/photos",
+        all.filter((it, at) => digests.indexOf(textAt(it, "/sha256")) === at),
+      );
+    },
+  });
+  return (
+    <div className={css.entries}>
+      {photos.map((it, at) => (
+        <fieldset key={textAt(it, "/sha256")} aria-label={t("entry.photos", { n: at + 1 })}>
+          <Item at={`/photos/${at}/caption`} label={t("captionOf", { n: at + 1 })} optional />
+          <Button kind="link" onClick={() => editor.change("/photos", photos.toSpliced(at, 1))}>
+            {t("remove")}
+          </Button>
+        </fieldset>
+      ))}
+      <Field label={t("addPhotos")} hint={t("photosHint")} optional>
+        {(control) => (
+          <FileDrop
+            {...control}
+            // The form cannot be filed without the photos that are on their way.
+            ref={(input) => input?.setCustomValidity(isPending ? t("uploading") : "")}
+            multiple
+            accept="image/jpeg,image/png"
+            onFiles={(files) => isPending || mutate(files)}
+          >
+            {t(isPending ? "uploading" : "drop")}
+          </FileDrop>
+        )}
+      </Field>
+      {error && <ErrorNote error={error} />}
+    </div>
+  );
+}

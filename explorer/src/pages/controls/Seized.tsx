@@ -1,0 +1,64 @@
+/** The seized quantities of one kind of goods, by route and by concealment. Different goods or units are never added up. */
+import type { ReactElement } from "react";
+import type { Schemas } from "../../api/client";
+import { useOutlineWords } from "../../records/outline";
+import { useText } from "../../text";
+import { Empty } from "../../ui/feedback";
+import { Select } from "../../ui/fields";
+import { Row, Section } from "../../ui/layout";
+import { useFilters } from "../../ui/state";
+import { type Bar, Bars, sum } from "./Bars";
+import css from "./controls.module.css";
+
+type Quantity = Schemas["SeizedQuantity"];
+
+const kindOf = (it: Quantity): string => [it.type, it.drug, it.unit].filter(Boolean).join(".");
+
+export function Seized({ summary }: { summary: Schemas["ControlSummary"] }): ReactElement {
+  const [t, words, filters] = [useText("resultCharts", "resultFields"), useOutlineWords(), useFilters("goods")];
+  const { seized_by_route: routes = [], seized_by_concealment: methods = [], seized_unknown: unknown = 0 } = summary;
+  const results = (kind: Quantity): number => sum(routes.filter((it) => kindOf(it) === kindOf(kind)));
+  const kinds = [...new Map(routes.map((it) => [kindOf(it), it])).values()].sort((a, b) => results(b) - results(a));
+  const chosen = kinds.find((it) => kindOf(it) === filters.value.goods) ?? kinds[0];
+  const bars = (rows: Quantity[], name: (of: Quantity) => string): Bar[] =>
+    rows
+      .filter((it) => chosen && kindOf(it) === kindOf(chosen))
+      .map((it) => ({ name: name(it) || t("notStated"), count: Number(it.amount), text: words.quantity(it) }))
+      .sort((a, b) => b.count - a.count);
+  return (
+    <Section title={t("seized")}>
+      {chosen ? (
+        <>
+          <Row>
+            <Select
+              label={t("seizedGoods")}
+              blank={false}
+              options={kinds.map((it) => [kindOf(it), `${words.goods(it)} (${words.unit(it.unit)})`])}
+              value={kindOf(chosen)}
+              onChange={(goods) => filters.set({ goods })}
+            />
+          </Row>
+          <div className={css.charts}>
+            <Bars
+              title={t("byRoute", { goods: words.goods(chosen) })}
+              column={t("field.route")}
+              measure={t("field.quantity")}
+              bars={bars(routes, words.route)}
+            />
+            <Bars
+              title={t("byConcealment", { goods: words.goods(chosen) })}
+              column={t("field.concealment")}
+              measure={t("field.quantity")}
+              bars={bars(methods, (it) => words.concealment(it.concealment ?? ""))}
+            />
+          </div>
+        </>
+      ) : (
+        <Empty>{t("noneSeized")}</Empty>
+      )}
+      <small>
+        {t("seizedNote")} {unknown > 0 && t("seizedUnknown", { count: unknown })}
+      </small>
+    </Section>
+  );
+}

@@ -1,0 +1,94 @@
+/** The part of the agreement form for one record type: its shared fields, and its limits. */
+import type { ReactElement } from "react";
+import type { Schemas } from "../../api/client";
+import { covers, type Group, GROUPS, isWithheld, PHOTOS, withGroup } from "../../shared/fieldGroups";
+import { useFieldNames } from "../../shared/fieldNames";
+import { useFormat, useText } from "../../text";
+import { Checks, Input, type Options } from "../../ui/fields";
+import css from "./sharing.module.css";
+
+/** A share as it is typed. */
+export type Rule = Omit<Schemas["ShareForm"], "type" | "chapters"> & { chapters?: string };
+
+interface Props {
+  type: string;
+  rule: Rule;
+  onChange: (rule: Rule) => void;
+}
+
+function SharedFields({ type, rule, onChange }: Props): ReactElement {
+  const [t, format, names] = [useText("sharing"), useFormat(), useFieldNames()];
+  const groups = GROUPS[type] ?? [];
+  const withheld = rule.withheld ?? [];
+  const shared = groups.filter((group) => !group.fields.every((it) => isWithheld(withheld, it)));
+  /** An earlier agreement may withhold a part of a group. */
+  function label(group: Group): string {
+    const isOfAnother = (field: string): boolean => groups.some((it) => it !== group && it.fields.includes(field));
+    const within = withheld.filter((it) => !isOfAnother(it) && group.fields.some((field) => covers(field, it)));
+    const parts = [...new Set([...within, ...group.fields.filter((it) => isWithheld(withheld, it))])];
+    const name = t(group.name as "group.notes");
+    return shared.includes(group) && parts.length > 0
+      ? t("without", { name, list: format.list(names(type, parts)) })
+      : name;
+  }
+  function change(chosen: string[]): void {
+    const changed = groups.find((it) => chosen.includes(it.name) !== shared.includes(it));
+    const photos = chosen.includes(PHOTOS);
+    const after = changed ? withGroup(groups, withheld, changed, chosen.includes(changed.name)) : withheld;
+    onChange({ ...rule, withheld: after.filter((it) => !photos || it !== PHOTOS), photos: photos || undefined });
+  }
+  const photos: Options = type === "control-result" ? [[PHOTOS, t.code("field", PHOTOS)]] : [];
+  return (
+    <Checks
+      label={t("sharedFields")}
+      hint={t("sharedFieldsHint")}
+      options={[...groups.map((it) => [it.name, label(it)] as const), ...photos]}
+      required
+      value={[...shared.map((it) => it.name), ...(rule.photos ? [PHOTOS] : [])]}
+      onChange={change}
+    />
+  );
+}
+
+export function RuleFields(props: Props): ReactElement {
+  const { type, rule, onChange } = props;
+  const [t, aeoOptions] = [useText("sharing", "codes"), useText("operators").options];
+  const checks = (key: Exclude<keyof Rule, "chapters" | "withheld" | "photos">, choices: Options): ReactElement => (
+    <Checks
+      label={t(`rule.${key}`)}
+      options={choices}
+      value={rule[key] ?? []}
+      onChange={(value) => onChange({ ...rule, [key]: value })}
+    />
+  );
+  const limited = [rule.chapters, rule.categories, rule.aeo_types, rule.aeo_roles].some((it) => it?.length);
+  return (
+    <div className={css.share} role="group" aria-label={t.code("type", type)}>
+      <h2>{t.code("type", type)}</h2>
+      <SharedFields {...props} />
+      {type !== "document" && (
+        // A limit that the draft has must be visible, but removing the last one must not close the group.
+        <details ref={(it) => void (it && limited && (it.open = true))}>
+          <summary>{t("limit")}</summary>
+          {type === "control-result" && (
+            <Input
+              label={t("rule.chapters")}
+              hint={t("chaptersHint")}
+              pattern="\s*\d{1,2}([,\s]+\d{1,2})*\s*"
+              value={rule.chapters ?? ""}
+              onChange={(chapters) => onChange({ ...rule, chapters })}
+            />
+          )}
+          {type === "aeo" ? (
+            <>
+              {checks("aeo_types", aeoOptions("type"))}
+              {checks("aeo_roles", aeoOptions("role"))}
+            </>
+          ) : (
+            checks("categories", t.options("category"))
+          )}
+        </details>
+      )}
+    </div>
+  );
+}

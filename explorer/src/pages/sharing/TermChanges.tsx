@@ -1,0 +1,72 @@
+/** What a successor adds to an agreement and what it removes, as the node compares them. */
+import { keepPreviousData, useQuery } from "@tanstack/react-query";
+import type { ReactElement } from "react";
+import { api, ok, type Schemas } from "../../api/client";
+import { useFieldNames } from "../../shared/fieldNames";
+import { useFormat, useText } from "../../text";
+import { Loaded } from "../../ui/feedback";
+import { Facts, Section } from "../../ui/layout";
+import { useMembers } from "../../ui/marks";
+
+type Change = Schemas["TermChange"];
+
+const EFFECTS = ["adds", "removes", "changes"] as const;
+
+function useChangeText(): (change: Change) => string {
+  const [t, aeo, format] = [useText("sharing", "codes", "common"), useText("operators"), useFormat()];
+  const [members, fieldNames] = [useMembers(), useFieldNames()];
+  const entries: Record<string, (value: string) => string> = {
+    parties: members.name,
+    purposes: (it) => t.code("purpose", it),
+    records: (it) => t.code("type", it),
+    categories: (it) => t.code("category", it),
+    aeo_types: (it) => aeo.code("type", it),
+    aeo_roles: (it) => aeo.code("role", it),
+  };
+  const singles: Record<string, (value?: string) => string> = {
+    valid_until: (it) => (it ? format.day(it) : t("noEnd")),
+    keep_days: (it) => (it ? t("keepDays", { count: Number(it) }) : t("keepOpen")),
+    onward: (it) => t.code("onward", it ?? "none"),
+    two_persons: (it) => t(it ? "twoPersons" : "onePerson"),
+    text: (it) => (it ? `${it.slice(0, 8)}…` : t("noText")),
+  };
+  return ({ term, type, values = [], staying = [], except, before, after }) => {
+    const title = [type && t.code("type", type), t.code("term", term)].filter(Boolean).join(", ");
+    const single = singles[term];
+    if (single)
+      return t("termChange", { title, change: `${single(before ?? undefined)} → ${single(after ?? undefined)}` });
+    const names = term === "fields" ? fieldNames(type ?? "", values) : values.map(entries[term] ?? String);
+    const list = except ? t("allExcept", { list: format.list(names) }) : format.list(names);
+    const rest = format.list(fieldNames(type ?? "", staying));
+    return t("termChange", { title, change: rest ? t("without", { name: list, list: rest }) : list });
+  };
+}
+
+export function TermChanges({ old, changes }: { old: string; changes: Change[] }): ReactElement {
+  const [t, text] = [useText("sharing"), useChangeText()];
+  const lines = (effect: string): ReactElement[] | false => {
+    const own = changes.filter((it) => it.effect === effect);
+    return own.length > 0 && own.map((it, at) => <p key={at}>{text(it)}</p>);
+  };
+  return (
+    <Section title={t("comparedWith", { id: old })}>
+      {changes.length === 0 ? (
+        <p>{t("sameTerms")}</p>
+      ) : (
+        <Facts items={EFFECTS.map((it) => [t(`effectOf.${it}`), lines(it)])} />
+      )}
+    </Section>
+  );
+}
+
+/** The changes of the form's present input. Input without a purpose or a first day cannot be compared. */
+export function ProposedChanges({ old, body }: { old: string; body: Schemas["SuccessorForm"] }): ReactElement | false {
+  const enabled = body.terms.purposes.length > 0 && body.terms.valid_from !== "";
+  const query = useQuery({
+    queryKey: ["check", "successor", old, body],
+    queryFn: () => ok(api.POST("/v1/agreements/{id}/compare", { params: { path: { id: old } }, body })),
+    placeholderData: keepPreviousData,
+    enabled,
+  });
+  return enabled && <Loaded query={query}>{({ changes }) => <TermChanges old={old} changes={changes} />}</Loaded>;
+}

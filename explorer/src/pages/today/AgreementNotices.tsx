@@ -1,0 +1,38 @@
+/** The sharing agreements that a partner has suspended or left. */
+import type { ReactElement } from "react";
+import { Link } from "wouter";
+import type { Schemas } from "../../api/client";
+import { useText } from "../../text";
+import { Button } from "../../ui/fields";
+import { Time, useMembers } from "../../ui/marks";
+import { agreementDismissal, type Dismiss } from "./notices";
+import css from "./today.module.css";
+
+export function AgreementNotices(props: { rows: Schemas["AgreementNotice"][]; dismiss: Dismiss }): ReactElement {
+  const [t, members] = [useText("watch"), useMembers()];
+  return (
+    <ul className={css.matters}>
+      {props.rows.map((it) => {
+        const values = { id: it.agreement, partner: members.name(it.partner) };
+        return (
+          <li key={`${it.agreement}/${it.partner}`}>
+            <div>
+              <Link className={css.loss} href={`/sharing/agreements/${encodeURIComponent(it.agreement)}`}>
+                {t(it.change === "left" ? "agreementLeft" : "agreementSuspended", values)}
+              </Link>
+              <small className={css.detail}>
+                <Time at={it.changed_ms} /> · {t("agreementStopped")}
+              </small>
+            </div>
+            <Button
+              aria-label={`${t("dismiss")}: ${values.id}, ${values.partner}`}
+              {...props.dismiss({ agreements: [agreementDismissal(it)] })}
+            >
+              {t("dismiss")}
+            </Button>
+          </li>
+        );
+      })}
+    </ul>
+  );
+}

@@ -1,0 +1,171 @@
+/** Partners' results that are new, corrected or withdrawn since the account last dismissed them. */
+import type { ReactElement } from "react";
+import { Link } from "wouter";
+import type { Schemas } from "../../api/client";
+import { useSession } from "../../api/session";
+import { useOutlineWords } from "../../records/outline";
+import { pathOf } from "../../records/results";
+import { useFoundText } from "../../shared/findings";
+import { operatorPath } from "../../shared/operators";
+import { useFormat, useText } from "../../text";
+import { Button } from "../../ui/fields";
+import { Day, Member, Status } from "../../ui/marks";
+import { Table } from "../../ui/tables";
+import { Holder, HolderStatus } from "./Holder";
+import { type Dismiss, dismissalOf, isRefused } from "./notices";
+import css from "./today.module.css";
+
+type Notice = Schemas["ResultNotice"];
+type Finding = Schemas["NoticedFinding"];
+type Named = Notice["operators"][number];
+
+/** Returns the version that describes a row: the finding that holds, unless only the replaced one can be read. */
+const shownOf = ({ finding, before }: Notice): Finding | undefined =>
+  (finding?.subject ? finding : undefined) ?? before ?? finding ?? undefined;
+
+function useFindingText(): (of: Finding) => string {
+  const [outline, categories] = [useOutlineWords(), useFoundText()];
+  return (it) => (it.subject && outline.found(it.subject)) || categories(it);
+}
+
+function Found({ of }: { of: Notice }): ReactElement {
+  const [t, records, text] = [useText("watch"), useText("records"), useFindingText()];
+  const { member } = useSession();
+  const { finding, before, change } = of;
+  const status = [t.code("change", change), of.withdrawn && records.code("withdrawal", of.withdrawn)];
+  const isSame = finding && before && text(finding) === text(before) && finding.serious === before.serious;
+  return (
+    <>
+      {change !== "new" && (
+        <div>
+          <Status tone="suspended">{status.filter(Boolean).join(": ")}</Status>
+        </div>
+      )}
+      <Link href={pathOf(of)}>{finding ? text(finding) : before && t("was", { found: text(before) })}</Link>{" "}
+      {finding?.serious && <Status tone="ended">{t("serious")}</Status>}
+      {finding && before && !isSame && (
+        <small className={css.detail}>{t(before.serious ? "wasSerious" : "was", { found: text(before) })}</small>
+      )}
+      {!(finding ?? before)?.subject && (
+        <small className={css.detail}>{t(of.awaited ? "awaited" : "unreadable")}</small>
+      )}
+      {finding?.prompted_by && (
+        <div>
+          <Link href={pathOf({ member, id: finding.prompted_by })}>
+            <b className={css.tag}>{t("answer")}</b>
+          </Link>
+        </div>
+      )}
+    </>
+  );
+}
+
+function Route({ of }: { of: Notice }): ReactElement {
+  const [t, outline, subject] = [useText("watch"), useOutlineWords(), shownOf(of)?.subject];
+  return (
+    <>
+      {subject && outline.route(subject)}{" "}
+      {of.concerns.includes("route") && <b className={css.tag}>{t("ownCountry")}</b>}
+      <small className={css.detail}>{subject?.place}</small>
+    </>
+  );
+}
+
+/** Groups the roles of each authorization, because one firm is often exporter and seller. */
+function holders({ operators }: Notice): [Named, ...Named[]][] {
+  const groups = new Map<string, [Named, ...Named[]]>();
+  for (const it of operators) {
+    const key = operatorPath(it.authorization);
+    groups.set(key, [it, ...(groups.get(key) ?? [])]);
+  }
+  return [...groups.values()];
+}
+
+function NamedHolder({ of, holds }: { of: [Named, ...Named[]]; holds: boolean }): ReactElement {
+  const [t, fields, format, { member }] = [useText("watch"), useText("resultFields"), useFormat(), useSession()];
+  const roles = of.flatMap(({ role }) => (role ? fields.code("role", role) : []));
+  const [it] = of;
+  return (
+    <div className={css.firm}>
+      <Holder {...it} />
+      {roles.length > 0 && <small className={css.detail}>{t("inConsignment", { role: roles.join(", ") })}</small>}
+      {it.authorization.member === member && <b className={css.tag}>{t("ownAeo")}</b>}
+      <HolderStatus of={it.authorization} isRefused={isRefused(it)} isSettled={it.former || !holds} />
+      {it.former && <div>{t("former")}</div>}
+      {it.suspended_ms && <div className={css.loss}>{t("weSuspended", { day: format.day(it.suspended_ms) })}</div>}
+      {it.withheld_ms && <div className={css.loss}>{t("weWithheld", { day: format.day(it.withheld_ms) })}</div>}
+    </div>
+  );
+}
+
+function Firms({ of }: { of: Notice }): ReactElement {
+  const [t, format] = [useText("watch"), useFormat()];
+  const identifiers = (it?: Finding | null): string[] => [...new Set(it?.subject?.operators.map(format.identifier))];
+  const now = identifiers(shownOf(of));
+  const earlier = identifiers(of.before).filter((it) => !now.includes(it));
+  return (
+    <>
+      {holders(of).map((it) => (
+        <NamedHolder key={operatorPath(it[0].authorization)} of={it} holds={Boolean(of.finding?.subject)} />
+      ))}
+      <small className={css.detail}>{now.join(", ")}</small>
+      {earlier.length > 0 && <small className={css.detail}>{t("was", { found: earlier.join(", ") })}</small>}
+      {of.concerns.includes("watched") && !of.operators.some((it) => it.watched) && (
+        <b className={css.tag}>{t("watched")}</b>
+      )}
+    </>
+  );
+}
+
+export function ResultTable({ rows, dismiss }: { rows: Notice[]; dismiss: Dismiss }): ReactElement {
+  const [t, fields, text] = [useText("watch", "common"), useText("resultFields"), useFindingText()];
+  return (
+    <>
+      <div className={css.findings}>
+        <h3>{t("findings")}</h3>
+      </div>
+      <Table
+        label={t("findings")}
+        rows={rows}
+        rowKey={pathOf}
+        empty=""
+        columns={[
+          { title: t("finding"), cell: (it) => <Found of={it} /> },
+          {
+            title: t("foundBy"),
+            cell(it) {
+              const shown = shownOf(it);
+              return (
+                <>
+                  <Member id={it.member} />
+                  <small className={css.detail}>{shown?.reference}</small>
+                  {shown?.subject && (
+                    <small className={css.detail}>
+                      <Day at={shown.controlled_on ?? shown.controlled_ms} />
+                    </small>
+                  )}
+                </>
+              );
+            },
+          },
+          { title: fields("field.route"), cell: (it) => <Route of={it} /> },
+          { title: fields("field.operators"), cell: (it) => <Firms of={it} /> },
+          {
+            title: t("actions"),
+            numeric: true,
+            cell(it) {
+              const shown = shownOf(it);
+              const name = [shown && text(shown), shown?.reference].filter(Boolean).join(", ");
+              return (
+                <Button aria-label={`${t("dismiss")}: ${name}`} {...dismiss({ findings: [dismissalOf(it)] })}>
+                  {t("dismiss")}
+                </Button>
+              );
+            },
+          },
+        ]}
+      />
+      <small>{t("findingsHint")}</small>
+    </>
+  );
+}

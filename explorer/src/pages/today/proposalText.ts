@@ -1,0 +1,52 @@
+/** The sentence with which Today announces a record that awaits approval. */
+import { usePerson } from "../../api/session";
+import { type JsonObject, listAt, textAt } from "../../records/json";
+import { useOutlineWords } from "../../records/outline";
+import { erasesReplaced } from "../../records/proposals";
+import { documentOf } from "../../records/record";
+import { choicesAt } from "../../records/schema";
+import { useWords } from "../../records/words";
+import { useText } from "../../text";
+import type { RecordProposal } from "./queries";
+
+const SEVERITY = "/irregularities/0/severity";
+
+export function useProposalText(): (proposal: RecordProposal) => string {
+  const [t, c, ledger] = [useText("today"), useText("common"), useText("ledger")];
+  const [person, words, outline] = [usePerson(), useWords(), useOutlineWords()];
+
+  /** Names the most severe irregularity, or else the result code. */
+  function outcome(result: JsonObject): string {
+    const severities = choicesAt(SEVERITY)?.values ?? [];
+    const rank = (it: Parameters<typeof textAt>[0]): number => severities.indexOf(textAt(it, "/severity"));
+    const [worst] = listAt(result, "/irregularities").toSorted((a, b) => rank(b) - rank(a));
+    if (!worst) return words.value("/result", result.result);
+    const [type, drug, amount, unit] = ["/type", "/drug/type", "/quantity/amount", "/quantity/unit"].map((it) =>
+      textAt(worst, it),
+    );
+    const found = outline.found({
+      found: [{ type, drug, amount, unit }],
+      irregularities: listAt(result, "/irregularities").length,
+    });
+    return t("severity", { severity: words.value(SEVERITY, textAt(worst, "/severity")), found });
+  }
+
+  return (it) => {
+    const document = documentOf(it);
+    const action = erasesReplaced(it)
+      ? "erasure"
+      : it.withdrawal
+        ? "withdrawal"
+        : it.changes_version
+          ? "correction"
+          : "filing";
+    const name = textAt(document, "/reference") || textAt(document, "/number");
+    const sentence = t(action, {
+      type: [ledger.code("record", it.type), name].filter(Boolean).join(" "),
+      person: person(it.proposed_by) ?? c.code("accountRole", it.role),
+    });
+    return document && it.type === "control-result" && action !== "erasure"
+      ? `${sentence} ${outcome(document)}.`
+      : sentence;
+  };
+}

@@ -1,0 +1,47 @@
+/** Puts the irregularities and the route of a control result's outline into words. */
+import type { Schemas } from "../api/client";
+import { useFormat, useText } from "../text";
+import { useWords } from "./words";
+
+type Outline = Schemas["ResultOutline"];
+type Found = Schemas["FoundIrregularity"];
+
+export interface OutlineWords {
+  /** The drug, or else the type of irregularity. */
+  goods: (of: Pick<Found, "type" | "drug">) => string;
+  quantity: (of: Pick<Found, "amount" | "unit">) => string;
+  unit: (code: string) => string;
+  concealment: (code: string) => string;
+  /** What was found and how much, such as "Cocaine or crack, 251 kg". */
+  found: (of: Outline) => string;
+  /** The countries in their order; empty if the result names none. */
+  route: (of: Pick<Outline, "departure" | "via" | "destination">) => string;
+}
+
+/** The irregularities that a row names. */
+const SHOWN = 2;
+
+export function useOutlineWords(): OutlineWords {
+  const [t, format, words] = [useText("resultLinks"), useFormat(), useWords()];
+  const value = (field: string, code?: string | null): string => words.value(`/irregularities/0/${field}`, code);
+  const goods: OutlineWords["goods"] = (it) => value("drug/type", it.drug) || value("type", it.type);
+  const quantity: OutlineWords["quantity"] = (it) =>
+    it.amount ? `${value("quantity/amount", it.amount)} ${value("quantity/unit", it.unit)}`.trim() : "";
+  function found({ found: all = [], irregularities = 0 }: Outline): string {
+    const named = all.slice(0, SHOWN).map((it) => [goods(it), quantity(it)].filter(Boolean).join(", "));
+    const others = irregularities - named.length;
+    return [...named, others > 0 && t("moreFound", { count: others })].filter(Boolean).join("; ");
+  }
+  function route({ departure, via = [], destination }: Parameters<OutlineWords["route"]>[0]): string {
+    const countries = [departure, ...via, destination];
+    return countries.some(Boolean) ? countries.map((it) => (it ? format.country(it) : "?")).join(" → ") : "";
+  }
+  return {
+    goods,
+    quantity,
+    unit: (it) => value("quantity/unit", it),
+    concealment: (it) => value("concealment", it),
+    found,
+    route,
+  };
+}

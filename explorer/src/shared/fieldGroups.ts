@@ -1,0 +1,74 @@
+/** The groups of fields that the agreement form offers. They cover every field; the command line accepts single ones. */
+import { steps } from "../records/json";
+
+export interface Group {
+  /** The key of the group's name in the section `sharing`. */
+  name: string;
+  fields: string[];
+}
+
+const under = (at: string, names: string): string[] => names.split(" ").map((it) => `${at}/${it}`);
+const group = (name: string, ...fields: string[][]): Group => ({ name: `group.${name}`, fields: fields.flat() });
+const single = (field: string): Group => ({ name: `field.${field}`, fields: [field] });
+
+/** Officers write what they must not tell a partner here, so a new agreement withholds these fields. */
+export const NOTES = ["/author/remarks", "/irregularities/*/note"];
+
+/** An agreement shares this field only by an express choice, so it is in no group. */
+export const PHOTOS = "/photos";
+
+export const GROUPS: Record<string, Group[]> = {
+  aeo: [group("names", under("", "number names")), ...under("", "addresses contacts identifiers benefits").map(single)],
+  "control-result": [
+    group("outcome", under("", "reference kind controlled entered controls seals result measures prompted_by")),
+    group(
+      "irregularities",
+      under("/irregularities/*", "type severity national_code line goods hs quantity drug concealment"),
+      ["/lines/*/checked"],
+    ),
+    group("consignment", under("", "identifiers direction transport_mode route place office")),
+    single("/operators"),
+    group("goods", ["/hs_edition"], under("/lines/*", "line hs national_code description origin quantity net_mass")),
+    group("values", ["/lines/*/value", "/lines/*/checked/value", "/recovered"]),
+    single("/selection"),
+    group("assessment", under("/author", "pseudonym method confidence")),
+    group("notes", NOTES),
+  ],
+  "reference-data": [
+    group("files", under("", "reference nature captured entered images spectra anonymization licence")),
+    group("shownGoods", under("", "hs_edition goods")),
+    group("annotations", under("", "taxonomy annotations agreement consensus adjudication")),
+    ...under("", "author identifiers place device").map(single),
+  ],
+  document: [
+    group(
+      "document",
+      under(
+        "",
+        "kind number issuer issued valid_until file origin destinations loading discharge arrangement treatment",
+      ),
+    ),
+    group("goods", ["/hs_edition"], under("/items/*", "number description hs origin quantity criterion")),
+    ...under("", "parties identifiers items/*/value").map(single),
+  ],
+  "reference-table": [],
+};
+
+/** Whether an agreement's pattern covers a field. In a pattern, `*` stands for every entry of a list. */
+export function covers(pattern: string, pointer: string): boolean {
+  const field = steps(pointer);
+  return steps(pattern).every((step, at) => at < field.length && (step === "*" || step === field[at]));
+}
+
+export const isWithheld = (withheld: string[], field: string): boolean => withheld.some((it) => covers(it, field));
+
+/** Returns the withheld fields after a group is chosen or cleared. The fields of other groups stay as they are. */
+export function withGroup(groups: Group[], withheld: string[], chosen: Group, isShared: boolean): string[] {
+  if (!isShared) return [...withheld, ...chosen.fields.filter((it) => !isWithheld(withheld, it))];
+  const others = groups.filter((it) => it !== chosen).flatMap((it) => it.fields);
+  const staying = withheld.flatMap((pattern) => {
+    const overlaps = chosen.fields.some((it) => covers(pattern, it) || covers(it, pattern));
+    return overlaps ? others.filter((it) => covers(pattern, it)) : [pattern];
+  });
+  return [...new Set(staying)];
+}
