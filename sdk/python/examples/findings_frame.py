@@ -22,6 +22,11 @@ def main() -> None:
     asked = parser.parse_args()
     with Client.from_token_file(asked.node, asked.token_file) as client:
         frame = client.control_results.frame()
+        left_out = client.control_results.left_out_of_rates()
+    # A partner that shares only its findings would have a rate of 100 %.
+    frame = frame[~frame["member"].isin(left_out)]
+    for member in left_out:
+        print(f"{member} is left out: an agreement selects its results by their findings")
     # Where nobody looked at the goods, nothing is known: that is no finding, and no sign of good goods.
     known = frame.dropna(subset="finding")
     found = pd.DataFrame(

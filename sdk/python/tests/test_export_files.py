@@ -61,7 +61,7 @@ def test_new_columns_follow_the_published_ones() -> None:
 
 def test_every_field_but_private_notes_reaches_the_table() -> None:
     """Changes each field of the schema in turn, and expects another table."""
-    schema = json.loads((SCHEMAS / "control-result/1.json").read_text())
+    schema = json.loads((SCHEMAS / "control-result/2.json").read_text())
     line = schema["$defs"]["declared_line"]["properties"]["checked"]["properties"]
     places = {it for it, _ in kinds(schema, schema)}
     places |= {f"lines/0/checked/{it}/{part}" for it in line for part in ("verdict", "found")}
@@ -78,7 +78,7 @@ def test_every_field_but_private_notes_reaches_the_table() -> None:
     }
     before, unused = filled(SEIZURE), set()
     for place in places:
-        document = copy.deepcopy(COCAINE)
+        document = {**copy.deepcopy(COCAINE), "photos": [{}]}
         *parents, last = (int(it) if it.isdecimal() else it for it in place.split("/"))
         at: Any = document
         for name in parents:
@@ -86,7 +86,8 @@ def test_every_field_but_private_notes_reaches_the_table() -> None:
         at[last] = other.get(str(last), "changed")
         if filled(replace(SEIZURE, document=document)) == before:
             unused.add(place)
-    assert unused == {"author/remarks", "irregularities/0/note"}
+    private = {"author/remarks", "irregularities/0/note"}
+    assert unused == private | {it for it in places if it.startswith(("photos/", "prompted_by/"))}
 
 
 def test_columns_of_one_list_match_by_position() -> None:

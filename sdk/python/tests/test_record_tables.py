@@ -45,7 +45,7 @@ def kinds(schema: dict[str, Any], form: dict[str, Any], place: str = "") -> Iter
 
 @pytest.mark.parametrize("record_type", TYPES)
 def test_what_is_no_text_is_that_of_the_schema(record_type: str) -> None:
-    schema = json.loads((SCHEMAS / record_type / "1.json").read_text())
+    schema = json.loads(max((SCHEMAS / record_type).glob("*.json")).read_text())
     fields = dict(kinds(schema, schema))
     other = {"integer": _INTEGERS, "boolean": _TRUTHS, "decimal": _DECIMALS}
     for kind, columns in other.items():
@@ -247,6 +247,19 @@ def test_an_answer_that_is_no_record_is_an_error() -> None:
         pytest.raises(PrecintoError, match="not a valid record"),
     ):
         client.control_results.show("1")
+
+
+def test_the_partners_without_a_rate_come_only_from_a_complete_summary() -> None:
+    left_out = {"indexing": False, "left_out": [{"member": "uy-dna", "count": 3}]}
+    counting = {"indexing": True, "left_out": []}
+    summaries = iter([counting, left_out, counting, {"indexing": False}])
+    node = httpx.MockTransport(lambda _: httpx.Response(200, json=next(summaries)))
+    with Client("http://node", "t", http=node) as client:
+        assert client.control_results.left_out_of_rates() == {"uy-dna": 3}
+        with pytest.raises(PrecintoError, match="still counting"):
+            client.control_results.left_out_of_rates(wait=0)
+        with pytest.raises(PrecintoError, match="the node is older"):
+            client.control_results.left_out_of_rates()
 
 
 def test_the_command_names_its_flags_where_the_node_names_options(

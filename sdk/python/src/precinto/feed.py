@@ -109,10 +109,12 @@ class RecordItem:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class FindingItem:
-    """A partner's result with an irregularity that names an own AEO or a watched operator."""
+    """A partner's result with an irregularity that names an own AEO or a watched firm."""
 
     key: str
     finding: dict[str, Any]
+    revision: dict[str, Any] | None = None
+    """The owner's correction of the last 90 days, with its `change`, such as `moved`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -126,6 +128,8 @@ class Gone:
     id: str
     reason: str
     """The cause, such as `erased`, `expired`, `replaced` or `not-held`."""
+    revision: dict[str, Any] | None = None
+    """For a finding: the owner's correction or withdrawal, with its `change`, such as `cleared`."""
 
 
 FeedItem = Reset | Synced | AuthorizationItem | RecordItem | FindingItem | Gone

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import time
 import warnings
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
@@ -15,9 +16,10 @@ from precinto._outage import marks_outage
 from precinto._routes import fetch_proof
 from precinto.aeo_forms import BatchMode, to_form
 from precinto.decode import read, unexpected
-from precinto.errors import PrecintoError
+from precinto.errors import PrecintoError, Retry
 from precinto.records.arrival import (
     ARRIVAL_WAIT,
+    PAUSE,
     IncompleteError,
     lost_for_good,
     still_to_come,
@@ -57,6 +59,8 @@ WAIT = 30.0
 
 R = TypeVar("R", bound=Record)
 
+_OF_FINDINGS = ("finding", "irregularity", "category", "drug", "concealment")
+
 
 class Records(Generic[R]):
     """Records of one type (`Client.control_results`, `Client.documents.records` and others).
@@ -79,7 +83,7 @@ class Records(Generic[R]):
         read of a document is reported to its owner.
 
         `withdrawn` includes or omits withdrawn records. By default, the node omits them only from a search
-        by `finding`, `irregularity`, `category` or `purpose`.
+        by `finding`, `irregularity`, `category`, `drug`, `concealment` or `purpose`.
 
         This returns what the node has now; `collect` waits for records that are still to come. With the
         deprecated `changed_since` (use the feed), the order is arbitrary and a record can come twice.
@@ -126,7 +130,7 @@ class Records(Generic[R]):
         found: dict[tuple[str, str], R] = {}
         pages, excluded = 0, 0
         # Sent only where it has an effect: earlier nodes refuse it, and so does a search by purpose.
-        of_findings = any(question.get(it) for it in ("finding", "irregularity", "category"))
+        of_findings = any(question.get(it) for it in _OF_FINDINGS)
         include = withdrawn and of_findings and not incremental and not question.get("purpose")
         for pages, page in enumerate(self._pages(question, withdrawn=include or None), 1):
             if pages == 1:
@@ -349,6 +353,23 @@ class ControlResults(Records[ControlResult]):
 
     def __init__(self, transport: Transport) -> None:
         super().__init__(transport, "control-result", ControlResult)
+
+    def left_out_of_rates(self, *, wait: float = ARRIVAL_WAIT) -> dict[str, int]:
+        """Returns the partners with results that must enter no rate, each with the number of those results.
+
+        An agreement with categories delivers findings without the clean controls, so their hit rate would
+        be 100 %. The call waits up to `wait` seconds for a node that is still counting after its start.
+        """
+        deadline = time.monotonic() + wait
+        query = {"hit_rates": "false"}
+        while (summary := self._transport.get(*self._path, "summary", query=query))["indexing"]:
+            if time.monotonic() >= deadline:
+                detail = "the node is still counting its control results"
+                raise PrecintoError("index-incomplete", detail, "Try again later.", retry=Retry.LATER)
+            time.sleep(PAUSE)
+        if "left_out" not in summary:
+            raise PrecintoError("node-outdated", "the node is older than 0.6", "Upgrade the node.")
+        return {it["member"]: it["count"] for it in summary["left_out"]}
 
     @marks_outage
     def frame(

@@ -39,7 +39,20 @@ READING = (
     "equal_rows",
 )
 """Options of an import that override the same keys of the mapping file."""
+SEIZURE_FILTERS = {
+    "country": "a country anywhere on the route: a code such as PY, or a name",
+    "departure": "country of dispatch",
+    "destination": "country of destination",
+    "origin": "a declared country of origin",
+    "place": "place of the control (UN/LOCODE), such as UYMVD",
+    "transport_mode": "mode of transport: a code, or a name such as sea",
+    "drug": "a drug that was found: a code or a name",
+    "concealment": "a method of concealment: a code or a name",
+    "prompted_by": "id of the result that prompted the control",
+}
+"""The filters on the route and the other codes of a control result, each with its help."""
 FILTERS = (
+    *SEIZURE_FILTERS,
     "member",
     "reference",
     "identifier",
@@ -174,6 +187,8 @@ def _add_export(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--finding", help="conforming, minor, discrepancy or not-verified")
     parser.add_argument("--irregularity", metavar="CODE", help="type of irregularity, such as drugs")
     parser.add_argument("--category", help="category of irregularities, such as narcotics")
+    for name, description in SEIZURE_FILTERS.items():
+        parser.add_argument(f"--{name.replace('_', '-')}", help=description)
     parser.add_argument("--text", help="words to search for in descriptions and remarks")
     parser.add_argument(
         "--since",

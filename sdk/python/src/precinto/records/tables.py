@@ -22,7 +22,7 @@ from precinto.delimited import separator_of
 _INTEGERS = re.compile(
     r"(lines|irregularities|selection/suspicions)/\d+/line"
     r"|images/\d+/(bytes|width|height|bit_depth|energies/\d+)"
-    r"|spectra/\d+/(bytes|points)"
+    r"|spectra/\d+/(bytes|points)|photos/\d+/bytes"
     r"|annotations/\d+/image|agreement/annotators"
     r"|items/\d+/number|file/bytes|rows"
 )

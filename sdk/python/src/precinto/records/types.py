@@ -129,8 +129,22 @@ class RecordQuestion(TypedDict, total=False):
     irregularity: str
     """Code of an irregularity's type, such as `drugs`."""
     category: str
+    country: str
+    """A country anywhere on the route of a control result. Countries, modes of transport, drugs and methods
+    of concealment are codes, or names in English, Spanish, French or Portuguese."""
+    departure: str
+    destination: str
+    origin: str
+    """A declared country of origin."""
+    place: str
+    """Place of the control (UN/LOCODE)."""
+    transport_mode: str
+    drug: str
+    concealment: str
+    prompted_by: str
+    """Id of the result that prompted the control."""
     text: str
-    """Words of descriptions and remarks."""
+    """Words of descriptions and remarks. In control results, the names of codes match too."""
     since: When
     """Earliest time of the control or image, not of its recording. A date is a day in UTC."""
     until: When
