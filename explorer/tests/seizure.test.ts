@@ -110,6 +110,7 @@ story("a seizure reaches a partner, is answered with a photo, and is withdrawn",
     await brazil.getByLabel("Add photos").setInputFiles(PHOTO);
     await brazil.getByLabel("Caption of photo 1").fill(MARKUP);
     await press(brazil, "File the result");
+    await brazil.waitForURL("**/controls/br-rfb/*");
     await see(brazil, "A result of Uruguay prompted this control.");
     const path = new URL(brazil.url()).pathname;
 

@@ -89,7 +89,7 @@ story("the first page shows each role what awaits it", async ({ open, step }) =>
     ];
     await post(author, "/v1/records/aeo", { records });
     const chile = await open("cl-sna", "supervisor", "/");
-    const proposal = chile.getByRole("listitem").filter({ hasText: "to file a record (Operator’s details)" });
+    const proposal = chile.getByRole("listitem").filter({ hasText: "to file a record (Operator’s details CL-T-" });
     await press(proposal, "Review");
     await see(chile.getByRole("dialog"), MARKUP);
     await inspect(chile, "today-review");

@@ -281,7 +281,9 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
       "request",
       (it) => it.url().includes("/changes?") && limits.push(new URL(it.url()).searchParams.get("limit")),
     );
-    await alter(uruguay, /aeo\/changes\?/, (it) => (isListed ? it : { ...it, results: [], total_results: undefined }));
+    await alter(uruguay, /aeo\/changes\?/, (it) =>
+      isListed ? it : { ...it, results: [], total_results: undefined, results_digest: undefined },
+    );
     await uruguay.goto("/");
     await see(uruguay, "This node cannot list partners’ findings yet.");
     await uruguay.waitForResponse(/changes\?limit=0/);

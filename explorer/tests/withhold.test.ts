@@ -83,9 +83,9 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
     await isOnFirstScreen(party, "Withheld by us since");
     await see(party.getByRole("row", { name: number }), "1 finding");
     await see(party.getByRole("row", { name: "UY-OEA-0001" }), "None in the permitted results");
-    await see(party, "No alerts from the results of Brazil");
+    await see(party, "No alerts on firms from the results of Brazil");
     const file = readFileSync(await saved(party, "Export the results (CSV)"), "utf8");
-    assert.match(file, /"No",1,"Not eligible","Withheld by us since.*\r\n.*alerts from the results of Brazil/);
+    assert.match(file, /"No",1,"Not eligible","Withheld by us since.*\r\n.*alerts on firms from the results of Brazil/);
     await go(party, `/search?q=${number}`);
     await see(party.getByRole("table", { name: "Authorizations" }), "Withheld by us since");
   });

@@ -10,6 +10,7 @@ import { Actions } from "../ui/layout";
 import { Time } from "../ui/marks";
 import { type Column, List } from "../ui/tables";
 import { type JsonObject, textAt } from "./json";
+import { recordPath } from "./paths";
 import { erasesReplaced, pending, type Subject } from "./proposals";
 import { documentOf } from "./record";
 
@@ -53,7 +54,9 @@ export function Approvals(props: Props): ReactElement {
                 ? t("replaced")
                 : it.withdrawal
                   ? `${t("withdraw")}: ${t.code("withdrawal", it.withdrawal)}`
-                  : filing,
+                  : it.changes_version
+                    ? t("correctionOf", { version: it.changes_version })
+                    : filing,
           },
           summary,
           { title: c("proposedBy"), text: (it) => person(it.proposed_by) ?? c.code("accountRole", it.role) },
@@ -77,13 +80,15 @@ export function Approvals(props: Props): ReactElement {
 }
 
 function Review({ subject: { type, section }, filing, content: Document, of, onClose }: DialogProps): ReactElement {
-  const [t, c, { account, can }] = [useText("records", "erasure"), useText("common"), useSession()];
+  const [t, c, session] = [useText("records", "erasure"), useText("common"), useSession()];
+  const { account, can } = session;
   const document = documentOf(of);
   const [action, hint] = erasesReplaced(of)
     ? [t("replaced"), `${t("replacedHint")} ${t("final")} ${t("lastReplaced")}`]
     : of.withdrawal
       ? [t("withdraw"), `${t.code("withdrawal", of.withdrawal)}. ${t("withdrawHint")}`]
-      : [filing, t("proposed")];
+      : [of.changes_version ? t("correctionOf", { version: of.changes_version }) : filing, t("proposed")];
+  const present = of.changes_version ? recordPath(session, { type, member: session.member, id: of.id }) : undefined;
   async function approve(): Promise<void> {
     const body = { proposals: [{ id: of.id, proposal: of.proposal }] };
     filed((await ok(api.POST("/v1/records/{type}/approve", { params: { ...WAIT, path: { type } }, body }))).results[0]);
@@ -95,7 +100,14 @@ function Review({ subject: { type, section }, filing, content: Document, of, onC
     <Dialog title={`${action}: ${referenceOf(of)}`} onClose={onClose}>
       {/* The focus starts here, so that the dialog opens at its top and not at the button. */}
       <div tabIndex={-1}>
-        <Note tone={of.withdrawal ? "ended" : "neutral"}>{hint}</Note>
+        <Note tone={of.withdrawal ? "ended" : "neutral"}>
+          {hint}{" "}
+          {present && (
+            <a href={present} target="_blank" rel="noreferrer">
+              {t("showPresent")}
+            </a>
+          )}
+        </Note>
       </div>
       {document && <Document id={of.id} document={document} />}
       {can("supervisor") && of.proposed_by !== account.pseudonym ? (

@@ -9,6 +9,13 @@ export function useFoundText(): (of: Schemas["FindingAnswer"]) => string {
   return ({ categories }) => categories.map((it) => codes.code("category", it)).join(", ") || t("irregularity");
 }
 
+/** Returns a function that gives the day of a control, or its month if the day is withheld. */
+export function useControlledText(): (of: Schemas["FindingAnswer"]) => string {
+  const format = useFormat();
+  return ({ controlled_on, controlled_ms, month_only }) =>
+    month_only && controlled_on ? format.month(controlled_on.slice(0, 7)) : format.day(controlled_on ?? controlled_ms);
+}
+
 /** Names the partners whose results may not raise alerts; undefined if there are none. */
 export function useNotPermitted(of: Schemas["Unpermitted"] | undefined): string | undefined {
   const [t, format, members] = [useText("watch"), useFormat(), useMembers()];

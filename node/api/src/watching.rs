@@ -28,7 +28,8 @@ pub(crate) struct Watch {
     /// The times of later changes that are dismissed, by `member/number` or `cause:member/number`; those of arrangements by `mra:id/partner`.
     pub(crate) dismissed: BTreeMap<String, u64>,
     /// The recording times of the dismissed findings, by `member/id`. `seen_ms` does not cover findings, because a record
-    /// can arrive long after its recording. The notices of agreements are here too, by `agreement:id/partner`.
+    /// can arrive long after its recording. The notices of agreements are here too, by `agreement:id/partner`, and the
+    /// dismissals that apply only to the list `findings`, by `findings:member/id`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) findings: BTreeMap<String, u64>,
     /// The recording times of the findings that the account was shown, by `member/id`. The account is told of their end even

@@ -20,7 +20,7 @@ use serde_json::Value;
 
 pub use self::{
     links::{FindingLinks, Linked, Matching, Named},
-    notices::{Audience, Concern, Holder, Notice, ResultChange},
+    notices::{Audience, Concern, Holder, Measure, Notice, ResultChange},
 };
 use crate::{Journal, fingerprint};
 
@@ -77,6 +77,8 @@ pub struct Finding {
     pub controlled_ms: u64,
     /// The day of that time, in the zone that the record states.
     pub controlled_on: Date,
+    /// Whether the time of the control is withheld, so that only its month is known.
+    pub is_month_only: bool,
     /// Whether an irregularity has the severity `serious`.
     pub is_serious: bool,
     /// Categories of the irregularities.
@@ -108,6 +110,7 @@ impl Finding {
                 .as_str()
                 .and_then(|it| Date::parse(it.get(..10)?))
                 .or_else(first)?,
+            is_month_only: !document["controlled"].is_string(),
             is_serious: entries(document, "irregularities").any(|it| it["severity"] == "serious"),
             categories: facts.categories.clone(),
             prompted_by: prompted_by(document),
@@ -127,6 +130,8 @@ pub struct Revision {
     pub withdrawn: Option<WithdrawalReason>,
     /// Whether an agreement shares the newest version for alerts, so that its document is here or will arrive.
     pub is_shared: bool,
+    /// Whether an agreement has shared a replaced finding for alerts. Its document may be erased by now.
+    pub was_shared: bool,
     /// Ledger time of the result's first version.
     pub first_ms: u64,
     /// The findings that were replaced in the last [`ANNOUNCED_MS`], the oldest first, each with the time of its replacement.

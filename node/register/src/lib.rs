@@ -43,7 +43,7 @@ pub use eligibility::{ArrangementChange, Benefits, Rows, View};
 pub use entry::Entry;
 pub use findings::{
     ANNOUNCED_MS, Audience, Concern, Finding, FindingKey, FindingLinks, Findings, Holder, Linked,
-    Matching, Named, Notice, ResultChange, Revision, Shipment,
+    Matching, Measure, Named, Notice, ResultChange, Revision, Shipment,
 };
 pub use firm::Firm;
 pub use journal::{Fingerprint, Journal, fingerprint};

@@ -6,7 +6,8 @@ use utoipa::ToSchema;
 /// One difference between an agreement and the one that it replaces.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct TermChange {
-    /// `adds` or `removes`, for a list; `changes`, for a single value.
+    /// `adds` or `removes`, for a list; `changes`, for a single value. `omits` names the parties that the successor lacks:
+    /// it does not replace the earlier agreement with them, so only leaving that agreement ends the sharing with them.
     #[schema(example = "adds")]
     pub effect: String,
     /// The lists are `parties`, `purposes`, `records` (the record types), and for one record type `fields`, `chapters`,

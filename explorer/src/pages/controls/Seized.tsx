@@ -18,7 +18,10 @@ export function Seized({ summary }: { summary: Schemas["ControlSummary"] }): Rea
   const [t, words, filters] = [useText("resultCharts", "resultFields"), useOutlineWords(), useFilters("goods")];
   const { seized_by_route: routes = [], seized_by_concealment: methods = [], seized_unknown: unknown = 0 } = summary;
   const results = (kind: Quantity): number => sum(routes.filter((it) => kindOf(it) === kindOf(kind)));
-  const kinds = [...new Map(routes.map((it) => [kindOf(it), it])).values()].sort((a, b) => results(b) - results(a));
+  const largestFirst = routes.toSorted((a, b) => Number(b.amount) - Number(a.amount));
+  const kinds = [...new Map(largestFirst.map((it) => [kindOf(it), it])).values()].sort(
+    (a, b) => results(b) - results(a),
+  );
   const chosen = kinds.find((it) => kindOf(it) === filters.value.goods) ?? kinds[0];
   const bars = (rows: Quantity[], name: (of: Quantity) => string): Bar[] =>
     rows

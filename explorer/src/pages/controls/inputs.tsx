@@ -36,6 +36,7 @@ export function useFaultText(): (fault: Fault) => string {
   const t = useText("resultEntry");
   return ({ code, pointer }) => {
     if (code === "dangling" && pointer === "/prompted_by") return t("fault.dangling-prompt");
+    if (code === "contradiction" && pointer.startsWith("/measures")) return t("fault.contradiction-measure");
     return t.code("fault", t.has(`fault.${code}`) ? code : "invalid");
   };
 }

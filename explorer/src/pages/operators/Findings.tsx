@@ -6,8 +6,8 @@ import { api, ok, type Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
 import { READERS } from "../../records/paths";
 import { pathOf } from "../../records/results";
-import { useFoundText, useNotPermitted } from "../../shared/findings";
-import { useFormat, useText } from "../../text";
+import { useControlledText, useFoundText, useNotPermitted } from "../../shared/findings";
+import { useText } from "../../text";
 import { ErrorNote, Note } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
 import { useMembers } from "../../ui/marks";
@@ -30,7 +30,7 @@ export function useFindings(operator: string): FindingsQuery {
 /** `onWithhold` receives the id of an own control result. A printed sheet goes to outsiders, and omits the findings. */
 export function Findings(props: { query: FindingsQuery; onWithhold?: (result: string) => void }): ReactElement {
   const [{ query, onWithhold }, { member }] = [props, useSession()];
-  const [t, format, members, found] = [useText("withholding"), useFormat(), useMembers(), useFoundText()];
+  const [t, controlled, members, found] = [useText("withholding"), useControlledText(), useMembers(), useFoundText()];
   const [{ findings = [], total = 0 } = {}, notPermitted] = [query.data, useNotPermitted(query.data)];
   return (
     <div className={css.findings}>
@@ -45,8 +45,7 @@ export function Findings(props: { query: FindingsQuery; onWithhold?: (result: st
           <b>{t("findings", { count: total })}</b>
           {findings.slice(0, SHOWN).map((it) => (
             <p key={pathOf(it)}>
-              <Link href={pathOf(it)}>{found(it)}</Link> · {members.name(it.member)} ·{" "}
-              {format.day(it.controlled_on ?? it.controlled_ms)}{" "}
+              <Link href={pathOf(it)}>{found(it)}</Link> · {members.name(it.member)} · {controlled(it)}{" "}
               {onWithhold && it.member === member && (
                 <Button kind="link" onClick={() => onWithhold(it.id)}>
                   {t("fromFinding")}

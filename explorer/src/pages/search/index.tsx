@@ -3,7 +3,7 @@ import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { api, ok } from "../../api/client";
 import { useSession } from "../../api/session";
-import { recordPath } from "../../records/paths";
+import { READERS, recordPath } from "../../records/paths";
 import { Corrected, State } from "../../records/State";
 import { identifierText, OperatorLink, Standing, useFlawText } from "../../shared/operators";
 import { useDecisionText } from "../../shared/withholdings";
@@ -32,12 +32,16 @@ export default function Search(): ReactElement {
   return (
     <Page key={q} title={t("title", { q })} actions={<LinkButton href="/operators/check">{check("title")}</LinkButton>}>
       <Outdated list={["search", q]} />
-      {enabled ? <Loaded query={query}>{(found) => <Results found={found} />}</Loaded> : <Empty>{t("short")}</Empty>}
+      {enabled ? (
+        <Loaded query={query}>{(found) => <Results found={found} q={q} />}</Loaded>
+      ) : (
+        <Empty>{t("short")}</Empty>
+      )}
     </Page>
   );
 }
 
-function Results({ found }: { found: Found }): ReactElement {
+function Results({ found, q }: { found: Found; q: string }): ReactElement {
   const [t, o, c, session] = [useText("search"), useText("operators"), useText("common"), useSession()];
   const controls = useText("controls");
   const flawText = useFlawText();
@@ -102,6 +106,11 @@ function Results({ found }: { found: Found }): ReactElement {
       {found.indexing && <Note tone="suspended">{t("indexing")}</Note>}
       {found.unknown_identifiers && <Note tone="suspended">{controls("unknownIdentifiers")}</Note>}
       {found.more && <Note>{t("more")}</Note>}
+      {session.can(...READERS) && (
+        <p>
+          <Link href={`/controls?${new URLSearchParams({ text: q })}`}>{t("inResults", { q })}</Link>
+        </p>
+      )}
     </>
   );
 }

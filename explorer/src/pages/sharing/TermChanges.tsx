@@ -10,9 +10,9 @@ import { useMembers } from "../../ui/marks";
 
 type Change = Schemas["TermChange"];
 
-const EFFECTS = ["adds", "removes", "changes"] as const;
+const EFFECTS = ["adds", "removes", "omits", "changes"] as const;
 
-function useChangeText(): (change: Change) => string {
+function useChangeText(old: string): (change: Change) => string {
   const [t, aeo, format] = [useText("sharing", "codes", "common"), useText("operators"), useFormat()];
   const [members, fieldNames] = [useMembers(), useFieldNames()];
   const entries: Record<string, (value: string) => string> = {
@@ -30,7 +30,8 @@ function useChangeText(): (change: Change) => string {
     two_persons: (it) => t(it ? "twoPersons" : "onePerson"),
     text: (it) => (it ? `${it.slice(0, 8)}…` : t("noText")),
   };
-  return ({ term, type, values = [], staying = [], except, before, after }) => {
+  return ({ effect, term, type, values = [], staying = [], except, before, after }) => {
+    if (effect === "omits") return t("omitted", { partners: format.list(values.map(members.name)), id: old });
     const title = [type && t.code("type", type), t.code("term", term)].filter(Boolean).join(", ");
     const single = singles[term];
     if (single)
@@ -43,7 +44,7 @@ function useChangeText(): (change: Change) => string {
 }
 
 export function TermChanges({ old, changes }: { old: string; changes: Change[] }): ReactElement {
-  const [t, text] = [useText("sharing"), useChangeText()];
+  const [t, text] = [useText("sharing"), useChangeText(old)];
   const lines = (effect: string): ReactElement[] | false => {
     const own = changes.filter((it) => it.effect === effect);
     return own.length > 0 && own.map((it, at) => <p key={at}>{text(it)}</p>);

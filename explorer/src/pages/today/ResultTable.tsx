@@ -5,11 +5,12 @@ import type { Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
 import { useOutlineWords } from "../../records/outline";
 import { pathOf } from "../../records/results";
-import { useFoundText } from "../../shared/findings";
+import { useWords } from "../../records/words";
+import { useControlledText, useFoundText } from "../../shared/findings";
 import { operatorPath } from "../../shared/operators";
 import { useFormat, useText } from "../../text";
 import { Button } from "../../ui/fields";
-import { Day, Member, Status } from "../../ui/marks";
+import { Member, Status } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { Holder, HolderStatus } from "./Holder";
 import { type Dismiss, dismissalOf, isRefused } from "./notices";
@@ -31,18 +32,19 @@ function useFindingText(): (of: Finding) => string {
 function Found({ of }: { of: Notice }): ReactElement {
   const [t, records, text] = [useText("watch"), useText("records"), useFindingText()];
   const { member } = useSession();
+  const words = useWords();
   const { finding, before, change } = of;
   const status = [t.code("change", change), of.withdrawn && records.code("withdrawal", of.withdrawn)];
   const isSame = finding && before && text(finding) === text(before) && finding.serious === before.serious;
   return (
     <>
-      {change !== "new" && (
-        <div>
-          <Status tone="suspended">{status.filter(Boolean).join(": ")}</Status>
-        </div>
-      )}
+      {change !== "new" && <div className={css.loss}>{status.filter(Boolean).join(": ")}</div>}
       <Link href={pathOf(of)}>{finding ? text(finding) : before && t("was", { found: text(before) })}</Link>{" "}
-      {finding?.serious && <Status tone="ended">{t("serious")}</Status>}
+      {finding?.serious ? (
+        <Status tone="ended">{t("serious")}</Status>
+      ) : (
+        words.value("/irregularities/0/severity", finding?.subject?.found?.[0]?.severity)
+      )}
       {finding && before && !isSame && (
         <small className={css.detail}>{t(before.serious ? "wasSerious" : "was", { found: text(before) })}</small>
       )}
@@ -98,6 +100,21 @@ function NamedHolder({ of, holds }: { of: [Named, ...Named[]]; holds: boolean })
   );
 }
 
+function Unlinked({ of: { total, authorizations } }: { of: Schemas["UnlinkedMeasures"] }): ReactElement {
+  const t = useText("watch");
+  return (
+    <>
+      <div className={css.loss}>{t("unlinked")}</div>
+      {authorizations.map((it) => (
+        <div key={operatorPath(it)}>
+          <Link href={operatorPath(it)}>{it.number}</Link>
+        </div>
+      ))}
+      {total > authorizations.length && t("unlinkedMore", { count: total - authorizations.length })}
+    </>
+  );
+}
+
 function Firms({ of }: { of: Notice }): ReactElement {
   const [t, format] = [useText("watch"), useFormat()];
   const identifiers = (it?: Finding | null): string[] => [...new Set(it?.subject?.operators.map(format.identifier))];
@@ -108,6 +125,7 @@ function Firms({ of }: { of: Notice }): ReactElement {
       {holders(of).map((it) => (
         <NamedHolder key={operatorPath(it[0].authorization)} of={it} holds={Boolean(of.finding?.subject)} />
       ))}
+      {of.unlinked_measures && <Unlinked of={of.unlinked_measures} />}
       <small className={css.detail}>{now.join(", ")}</small>
       {earlier.length > 0 && <small className={css.detail}>{t("was", { found: earlier.join(", ") })}</small>}
       {of.concerns.includes("watched") && !of.operators.some((it) => it.watched) && (
@@ -119,6 +137,7 @@ function Firms({ of }: { of: Notice }): ReactElement {
 
 export function ResultTable({ rows, dismiss }: { rows: Notice[]; dismiss: Dismiss }): ReactElement {
   const [t, fields, text] = [useText("watch", "common"), useText("resultFields"), useFindingText()];
+  const controlled = useControlledText();
   return (
     <>
       <div className={css.findings}>
@@ -139,11 +158,7 @@ export function ResultTable({ rows, dismiss }: { rows: Notice[]; dismiss: Dismis
                 <>
                   <Member id={it.member} />
                   <small className={css.detail}>{shown?.reference}</small>
-                  {shown?.subject && (
-                    <small className={css.detail}>
-                      <Day at={shown.controlled_on ?? shown.controlled_ms} />
-                    </small>
-                  )}
+                  <small className={css.detail}>{shown && controlled(shown)}</small>
                 </>
               );
             },

@@ -44,6 +44,10 @@ pub(crate) struct FindingAnswer {
     /// Day of that time where the control took place, `YYYY-MM-DD`.
     #[schema(required = false)]
     controlled_on: String,
+    /// Present and true if the time is withheld. Only the month of `controlled_on` is then known.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    month_only: bool,
     /// Whether an irregularity has the severity `serious`.
     serious: bool,
     /// Categories of the irregularities, such as `narcotics`.
@@ -59,6 +63,7 @@ impl From<&Finding> for FindingAnswer {
             recorded_ms: it.recorded_ms,
             controlled_ms: it.controlled_ms,
             controlled_on: it.controlled_on.to_string(),
+            month_only: it.is_month_only,
             serious: it.is_serious,
             categories: it.categories.iter().map(|it| it.name()).collect(),
         }

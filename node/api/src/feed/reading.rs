@@ -227,7 +227,9 @@ impl StateFeed {
             let mut shown = Vec::new();
             for (number, key, linked) in it.links.after(page.place.findings) {
                 let may_have_key = number > first && !it.links.is_new(key);
-                audience.told = may_have_key.then(|| key.clone()).into_iter().collect();
+                // The node cannot tell whose firms an erased finding named, so every consumer may have been told of it.
+                let may_be_told = may_have_key || it.links.is_erased(key);
+                audience.told = may_be_told.then(|| key.clone()).into_iter().collect();
                 let revised =
                     it.links.notice(key, &view, &audience).filter(|it| !it.earlier.is_empty());
                 // A consumer learns of a retraction also after a reset, when it has no key to delete.

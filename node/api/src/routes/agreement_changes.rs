@@ -11,8 +11,14 @@ pub(super) fn changes(old: &Agreement, parties: &[String], new: &Terms) -> Vec<T
     let types = |terms: &Terms| Vec::from_iter(terms.shares.iter().map(|it| it.record_type));
     let old_parties = Vec::from_iter(old.parties.iter().map(|it| it.member.clone()));
     let old = &old.terms;
+    let mut of_parties = of_list("parties", &old_parties, parties);
+    // A successor replaces an agreement only between its own parties.
+    of_parties
+        .iter_mut()
+        .filter(|it| it.effect == "removes")
+        .for_each(|it| it.effect = "omits".into());
     let mut all = [
-        of_list("parties", &old_parties, parties),
+        of_parties,
         of_list("purposes", &old.purposes, &new.purposes),
         of_list("records", &types(old), &types(new)),
     ]

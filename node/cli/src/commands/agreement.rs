@@ -340,6 +340,9 @@ fn change_in_words(change: &TermChange) -> String {
     words += if *except { ": all except " } else { ": " };
     words += &values.join(" ");
     words.extend((!staying.is_empty()).then(|| format!(", still without {}", staying.join(" "))));
+    if change.effect == "omits" {
+        words += ". Only leaving the replaced agreement ends the sharing with them";
+    }
     words
 }
 

@@ -166,6 +166,12 @@ impl FindingLinks {
         self.journal.is_new(key)
     }
 
+    /// Whether an agreement has shared a replaced finding of a result for alerts, and the node has none of their documents.
+    pub fn is_erased(&self, key: &FindingKey) -> bool {
+        let is_unread = |it: &Revised| it.earlier.iter().all(|it| !it.finding.is_read);
+        self.revised.get(key).is_some_and(|it| it.revision.was_shared && is_unread(it))
+    }
+
     /// Returns the partners' results that changed after a number, each with its finding if it has one now.
     pub fn after(&self, number: u64) -> impl Iterator<Item = (u64, &FindingKey, Option<&Linked>)> {
         self.journal.after(number).map(|(number, key)| (number, key, self.all.get(key)))

@@ -12,13 +12,14 @@ use std::{
 use precinto_protocol::{
     aeo::{AeoStatus, Standing},
     hash::Hash,
+    identity::MemberId,
     records::RecordId,
 };
 
 use super::{
     ANNOUNCED_MS, Finding, FindingKey, FindingLinks, Linked, Named, Revision, links::under,
 };
-use crate::View;
+use crate::{View, register::Entry};
 
 /// What an account watches and has seen.
 #[derive(Default)]
@@ -99,6 +100,17 @@ impl From<Named> for Holder {
     }
 }
 
+/// A standing decision of the member against an authorization: a suspension, a revocation, an annulment or a withholding.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct Measure {
+    /// Time at which the member recorded the decision.
+    pub recorded_ms: u64,
+    /// The issuer.
+    pub member: MemberId,
+    /// The authorization number.
+    pub number: String,
+}
+
 /// A partner's result that an account has not dismissed.
 #[derive(Clone, Copy)]
 pub struct Notice<'a> {
@@ -143,10 +155,16 @@ impl Notice<'_> {
         }
     }
 
-    /// Returns the last replaced finding, with its content if the node can read any.
+    /// Returns the first replaced finding, with its content if the node can read any.
     pub fn before(&self) -> Option<&Arc<Finding>> {
-        let read = self.earlier.iter().rfind(|it| it.finding.is_read);
-        read.or(self.earlier.last()).map(|it| &it.finding)
+        let read = self.earlier.iter().find(|it| it.finding.is_read);
+        read.or(self.earlier.first()).map(|it| &it.finding)
+    }
+
+    /// If the node cannot read a replaced finding, returns the time from which any [`Measure`] may rest on that finding.
+    pub fn unlinked_since_ms(&self) -> Option<u64> {
+        let has_unread = self.earlier.iter().any(|it| !it.finding.is_read);
+        self.revision.filter(|_| has_unread).map(|it| it.first_ms)
     }
 
     fn findings(&self) -> impl Iterator<Item = &Linked> {
@@ -161,19 +179,17 @@ impl Notice<'_> {
         let now = self.standing.map_or(&[][..], std::slice::from_ref);
         let former = self.earlier.iter().flat_map(|it| &it.named).filter(|it| !is_among(it, now));
         let all = now.iter().flat_map(|it| &it.named).chain(BTreeSet::from_iter(former));
+        let knows_firms = self.standing.is_some()
+            || matches!(self.change(), ResultChange::Cleared | ResultChange::Withdrawn);
         let holder = |named: &Named| {
             let since_ms =
                 self.revision.filter(|_| is_among(named, self.earlier)).map(|it| it.first_ms);
             let is_later = |time_ms: &u64| since_ms.is_some_and(|it| it <= *time_ms);
-            let withholding =
-                view.removals.withholdings().deciding(&named.operator, view.party, view.now);
-            let withheld_ms =
-                withholding.filter(|it| it.decision.is_withheld).map(|it| it.recorded_ms);
             Holder {
                 named: named.clone(),
-                is_former: !is_among(named, now) && !self.is_awaited(),
-                suspended_ms: view.suspended_ms(named).filter(is_later),
-                withheld_ms: withheld_ms.filter(is_later),
+                is_former: knows_firms && !is_among(named, now),
+                suspended_ms: view.suspended_ms(&named.member, &named.number).filter(is_later),
+                withheld_ms: view.withheld_ms(&named.operator).filter(is_later),
             }
         };
         all.map(holder).collect()
@@ -216,17 +232,41 @@ impl View<'_> {
     }
 
     /// Returns the time at which the member recorded the last status of its authorization, if that status is a sanction.
-    fn suspended_ms(&self, named: &Named) -> Option<u64> {
+    fn suspended_ms(&self, member: &str, number: &str) -> Option<u64> {
+        let at = self.register.position(member, number)?;
+        self.sanctioned_ms(&self.register.entries[at])
+    }
+
+    fn sanctioned_ms(&self, entry: &Entry) -> Option<u64> {
         use AeoStatus::{Annulled, Revoked, Suspended};
-        let at = self.register.position(&named.member, &named.number)?;
-        let last = self.register.entries[at].moments.iter().rfind(|it| it.status.is_some())?;
+        let last = entry.moments.iter().rfind(|it| it.status.is_some())?;
         let is_sanction = matches!(last.status?, Suspended | Revoked | Annulled);
-        (named.member == self.party && is_sanction).then_some(last.recorded_ms)
+        (entry.key().0 == self.party && is_sanction).then_some(last.recorded_ms)
+    }
+
+    /// Returns the time at which the member recorded its standing withholding of an operator's benefits.
+    fn withheld_ms(&self, operator: &Hash) -> Option<u64> {
+        let deciding = self.removals.withholdings().deciding(operator, self.party, self.now);
+        deciding.filter(|it| it.decision.is_withheld).map(|it| it.recorded_ms)
+    }
+
+    /// Returns all standing measures of the member, the oldest first.
+    pub fn measures(&self) -> Vec<Measure> {
+        let measure = |entry: &Entry| {
+            let withheld_ms = || self.withheld_ms(&entry.present.authorization.operator);
+            let recorded_ms = self.sanctioned_ms(entry).or_else(withheld_ms)?;
+            let (member, number) = entry.key();
+            Some(Measure { recorded_ms, member: member.into(), number: number.into() })
+        };
+        let mut all = Vec::from_iter(self.register.entries.iter().filter_map(measure));
+        all.sort_unstable();
+        all
     }
 }
 
 impl FindingLinks {
-    /// Returns an account's notices: first those with a [`Concern`], then replaced findings, serious ones, and the newest.
+    /// Returns an account's notices: first those that have or may have a [`Concern`], then replaced findings, serious ones,
+    /// and the newest.
     pub fn notices<'a>(&'a self, view: &View<'_>, audience: &Audience) -> Vec<Notice<'a>> {
         let from_ms = view.now.recorded_ms.saturating_sub(ANNOUNCED_MS);
         let first = (from_ms, (String::new(), RecordId([0; 16])));
@@ -240,7 +280,8 @@ impl FindingLinks {
         let mut open: Vec<_> = keys.filter_map(|it| self.notice(it, view, audience)).collect();
         open.sort_by_cached_key(|it| {
             let is_serious = it.findings().any(|it| it.finding.is_serious);
-            let is_near = it.concerns(view, audience).next().is_some();
+            let is_near =
+                it.concerns(view, audience).next().is_some() || it.unlinked_since_ms().is_some();
             Reverse((is_near, !it.earlier.is_empty(), is_serious, it.newest.recorded_ms))
         });
         open

@@ -120,6 +120,9 @@ pub struct PartnerFinding {
     /// Day of that time where the control took place, `YYYY-MM-DD`.
     #[serde(default)]
     pub controlled_on: String,
+    /// Whether the time is withheld, so that only the month of `controlled_on` is known.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub month_only: bool,
     /// Whether an irregularity is serious.
     pub serious: bool,
     /// Categories of the irregularities.

@@ -89,7 +89,9 @@ async fn a_seizure_reaches_an_officer_is_answered_and_is_retracted() {
     let route = notices_come_in_the_order_of_their_concern(&network).await;
     search_by_route_and_names(&network).await;
     only_the_sender_receives_the_answers_link(&network, &route).await;
-    a_retraction_is_told_after_a_dismissal_and_a_restart(&mut network).await;
+    let cleared = a_retraction_is_told_after_a_dismissal_and_a_restart(&mut network).await;
+    the_own_measure_is_named_without_the_agreement_and_without_the_content(&network, &cleared)
+        .await;
     photos_travel_only_by_choice_and_are_erased(&network).await;
 }
 
@@ -174,7 +176,8 @@ async fn only_the_sender_receives_the_answers_link(network: &Network, prompting:
     );
 }
 
-async fn a_retraction_is_told_after_a_dismissal_and_a_restart(network: &mut Network) {
+/// Returns the id of the cleared result.
+async fn a_retraction_is_told_after_a_dismissal_and_a_restart(network: &mut Network) -> String {
     for (firm, number) in [("804700101", "R-1"), ("804700102", "R-2")] {
         let terms = "--types AEOS --roles exporter --from 2026-01-01";
         printed(network, &format!("--at br-rfb aeo certify duns {firm} {number} {terms}"));
@@ -188,6 +191,11 @@ async fn a_retraction_is_told_after_a_dismissal_and_a_restart(network: &mut Netw
     let appeal = filed(network, URUGUAY, &overturned).await;
     notices(network, BRAZIL, &[(&wrong_firm, "new"), (&lab, "new"), (&appeal, "new")]).await;
     printed(network, "--at br-rfb aeo suspend R-1 --reason security");
+    // A client that knows only `findings` dismisses by time, which must not hide a result.
+    let until = json!({ "until_ms": get(network, BRAZIL, "aeo/changes").await["time_ms"] });
+    call(network, (BRAZIL, "officer"), "aeo/changes/dismiss", until).await;
+    let open = get(network, BRAZIL, "aeo/changes").await;
+    assert_eq!([&open["total_findings"], &open["total_results"]], [0, 3]);
     printed(network, "--at br-rfb aeo changes --dismiss");
     notices(network, BRAZIL, &[]).await;
 
@@ -218,6 +226,40 @@ async fn a_retraction_is_told_after_a_dismissal_and_a_restart(network: &mut Netw
     let found = printed(network, &format!("--at br-rfb record find {TYPE} --reference LAB-1"));
     assert!(found.contains("CORRECTED") && found.contains(&lab), "{found}");
     assert_eq!(get(network, BRAZIL, "search?q=LAB-1").await["records"][0]["replaces_held"], 1);
+    lab
+}
+
+async fn the_own_measure_is_named_without_the_agreement_and_without_the_content(
+    network: &Network,
+    cleared: &str,
+) {
+    let notice = async || {
+        let results = get(network, BRAZIL, "aeo/changes").await["results"].take();
+        results.as_array()?.iter().find(|it| it["id"] == cleared).cloned()
+    };
+    printed(network, "--at br-rfb --account supervisor agreement suspend drugs");
+    let stopped =
+        async || get(network, BRAZIL, "aeo/changes").await.get("findings_not_permitted").cloned();
+    eventually("the suspension", PATIENCE, stopped).await;
+    let told = eventually("the notice", PATIENCE, notice).await;
+    assert_eq!(told["before"]["reference"], "LAB-1");
+    assert!(told["operators"][0]["suspended_ms"].is_u64(), "{told}");
+    printed(network, "--at br-rfb --account supervisor agreement resume drugs");
+
+    printed(network, &format!("--account supervisor record erase-replaced {TYPE} {cleared}"));
+    let erased = async || notice().await.filter(|it| it["before"]["subject"].is_null());
+    let told = eventually("the erasure", PATIENCE, erased).await;
+    let expected =
+        json!({ "total": 1, "authorizations": [{ "member": "br-rfb", "number": "R-1" }] });
+    assert_eq!(
+        (&told["unlinked_measures"], &told["before"]["month_only"]),
+        (&expected, &json!(true))
+    );
+    let text = printed(network, "--at br-rfb aeo changes");
+    assert!(text.contains("withheld R-1 of br-rfb") && !text.contains("2026-03-01"), "{text}");
+    let feed = get(network, BRAZIL, "feed?types=finding").await;
+    let item = feed["items"].as_array().unwrap().iter().find(|it| it["id"] == cleared);
+    assert_eq!(item.expect("a new consumer learns of the end")["revision"]["change"], "cleared");
 }
 
 async fn photos_travel_only_by_choice_and_are_erased(network: &Network) {
@@ -250,7 +292,7 @@ async fn photos_travel_only_by_choice_and_are_erased(network: &Network) {
     let changes = Vec::from_iter(compared["changes"].as_array().unwrap().iter().map(line));
     assert_eq!(
         changes,
-        ["removes parties pe-sunat", "adds fields /photos", "removes fields /office"]
+        ["omits parties pe-sunat", "adds fields /photos", "removes fields /office"]
     );
 
     let stored = [URUGUAY, BRAZIL]

@@ -14,7 +14,7 @@ use crate::{
     error::{ApiError, Cause},
     routes::{
         common::fields::read_limit,
-        filters::{check_known, check_words},
+        filters::{check_known, check_words, unknown},
     },
 };
 
@@ -286,13 +286,22 @@ fn read_country(name: &str, text: &Option<String>) -> Result<Option<&'static str
     text.as_deref().map(|it| country(it.trim()).ok_or_else(unknown)).transpose()
 }
 
-/// Reads a code of a list, or the name of one.
+/// Reads a code of a list, its text in that list, or one of its names.
 fn read_code(name: &str, list: &str, text: &str) -> Result<String, ApiError> {
-    let codes = Vec::from_iter(CodeList::named(list).codes.into_iter().map(|it| it.code));
-    match codes_named(list, text) {
-        [only] if !codes.iter().any(|it| it == text) => Ok((*only).into()),
-        _ => check_known(name, text, &format!("in the code list {list}"), &codes)
-            .map(|()| text.into()),
+    let codes = CodeList::named(list).codes;
+    let listed = codes.iter().find(|it| it.code == text || it.text.eq_ignore_ascii_case(text));
+    match (listed, codes_named(list, text)) {
+        (Some(listed), _) => Ok(listed.code.clone()),
+        (None, [only]) => Ok((*only).into()),
+        _ => {
+            // A number would not tell the user which mode of transport it is.
+            let is_number = |code: &str| code.bytes().all(|it| it.is_ascii_digit());
+            let offered =
+                codes.iter().map(|it| if is_number(&it.code) { &it.text } else { &it.code });
+            let message =
+                unknown(text, &format!("in the code list {list}"), &Vec::from_iter(offered));
+            Err(ApiError::parameter(name, message).because(Cause::UnknownValue))
+        }
     }
 }
 
@@ -358,6 +367,17 @@ mod tests {
     use precinto_records::{Record, Schema};
 
     use super::*;
+
+    #[test]
+    fn a_filter_takes_a_code_its_listed_text_or_a_common_name() {
+        let read = |text| read_code("drug", "drug-types", text).ok();
+        for text in ["cannabis-herb", "Cannabis herb (marijuana)", "marijuana", "maconha"] {
+            assert_eq!(read(text).as_deref(), Some("cannabis-herb"), "{text}");
+        }
+        let others = ["hashish", "fentanilo", "LSD", "cocaine and crack", "aspirin"].map(read);
+        let expected = ["cannabis-resin", "opioids", "hallucinogens", "cocaine", ""];
+        assert_eq!(others.map(Option::unwrap_or_default), expected);
+    }
 
     #[test]
     fn words_find_a_seizure_by_the_names_of_its_codes_in_every_language() {

@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 
 use super::{
     notices::{agreement_key, cause_key, key, mra_key},
-    results::{finding_key, open_results},
+    results::{finding_key, listed_key, open_results},
     withheld,
 };
 use crate::{
@@ -44,7 +44,7 @@ pub(crate) struct DismissForm {
     #[serde(default)]
     withholdings: Vec<DismissedWithholding>,
     /// Dismiss every change up to this ledger time: `time_ms` of the response that the caller has seen. Without `findings`,
-    /// also every entry of the response's `findings` that was recorded by then.
+    /// also every entry of the response's `findings` that was recorded by then; `results` keeps those entries.
     until_ms: Option<u64>,
 }
 
@@ -152,16 +152,14 @@ pub(crate) async fn dismiss(
         // Findings that the node cannot list were not shown either.
         let open = open_results(&state, &caller, &state.watching.read(caller.name())?, 0).await;
         let open = open.unwrap_or_default();
-        let shown = match form.all_results {
-            true => open.all,
-            false => open.on_authorizations.into_iter().map(|it| (it.0, false)).collect(),
-        };
-        let shown = shown.into_iter().filter(|it| it.0.recorded_ms <= until_ms);
-        seen.extend(
-            shown.map(|(it, is_awaited)| {
-                (finding_key(&it), Notice::stamp(it.recorded_ms, is_awaited))
-            }),
-        );
+        if form.all_results {
+            for (it, is_awaited) in open.all.iter().filter(|it| it.0.recorded_ms <= until_ms) {
+                seen.push((finding_key(it), Notice::stamp(it.recorded_ms, *is_awaited)));
+            }
+        } else {
+            let shown = open.on_authorizations.iter().filter(|it| it.0.recorded_ms <= until_ms);
+            seen.extend(shown.map(|it| (listed_key(&it.0), it.0.recorded_ms)));
+        }
     }
     let withholdings = state.node.withholdings().await?;
     state.watching.change(caller.name(), |watch: &mut Watch| {

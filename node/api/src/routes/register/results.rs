@@ -1,6 +1,7 @@
 //! The notices of partners' control results: new findings, and their corrections and withdrawals.
 
 use std::{
+    cell::OnceCell,
     cmp::Reverse,
     hash::{DefaultHasher, Hash, Hasher},
     sync::Arc,
@@ -13,7 +14,7 @@ use precinto_protocol::{
 };
 use precinto_records::RecordType;
 use precinto_register::{
-    Audience, Concern, Finding, FindingKey, Holder, Named, Notice, ResultChange, View,
+    Audience, Concern, Finding, FindingKey, Holder, Measure, Named, Notice, ResultChange, View,
 };
 use serde::Serialize;
 use serde_json::Value;
@@ -64,11 +65,48 @@ pub(super) struct ResultNotice {
     /// The finding that holds now; absent if the result is cleared or withdrawn.
     #[serde(skip_serializing_if = "Option::is_none")]
     finding: Option<NoticedFinding>,
-    /// The finding that no longer holds; absent for a new one.
+    /// The first finding whose end the account has not dismissed; absent for a new one.
     #[serde(skip_serializing_if = "Option::is_none")]
     before: Option<NoticedFinding>,
     /// The authorizations whose holders the result names or named.
     operators: Vec<NamedHolder>,
+    /// Present if the node cannot read a replaced finding, for example after an erasure, and this member has taken measures since.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unlinked_measures: Option<UnlinkedMeasures>,
+}
+
+/// This member's standing suspensions, revocations, annulments and withholdings since a result was first recorded. The node
+/// cannot tell whether the result named any of these firms.
+#[derive(Clone, Serialize, ToSchema)]
+struct UnlinkedMeasures {
+    /// Number of the authorizations.
+    total: usize,
+    /// The first ten authorizations, in the order of the measures.
+    authorizations: Vec<MeasuredAuthorization>,
+}
+
+/// An authorization against which this member has taken a measure.
+#[derive(Clone, Serialize, ToSchema)]
+struct MeasuredAuthorization {
+    /// Id of the issuer.
+    member: String,
+    /// Authorization number.
+    number: String,
+}
+
+impl UnlinkedMeasures {
+    const LISTED: usize = 10;
+
+    fn since(from_ms: u64, all: &[Measure]) -> Option<UnlinkedMeasures> {
+        let later = &all[all.partition_point(|it| it.recorded_ms < from_ms)..];
+        let listed = later.iter().take(Self::LISTED).cloned();
+        let authorizations =
+            listed.map(|Measure { member, number, .. }| MeasuredAuthorization { member, number });
+        (!later.is_empty()).then(|| UnlinkedMeasures {
+            total: later.len(),
+            authorizations: authorizations.collect(),
+        })
+    }
 }
 
 /// One version of a result with an irregularity.
@@ -121,10 +159,18 @@ pub(super) struct OpenResult {
     is_awaited: bool,
     concerns: Vec<Concern>,
     pub(super) holders: Vec<Holder>,
+    unlinked: Option<UnlinkedMeasures>,
 }
 
 impl OpenResult {
-    fn new(notice: &Notice<'_>, view: &View<'_>, audience: &Audience) -> OpenResult {
+    /// `measures` keeps the member's measures for the other notices of a request.
+    fn new(
+        notice: &Notice<'_>,
+        view: &View<'_>,
+        audience: &Audience,
+        measures: &OnceCell<Vec<Measure>>,
+    ) -> OpenResult {
+        let since = |ms| UnlinkedMeasures::since(ms, measures.get_or_init(|| view.measures()));
         OpenResult {
             newest: notice.newest.clone(),
             before: notice.before().cloned(),
@@ -133,6 +179,7 @@ impl OpenResult {
             is_awaited: notice.is_awaited(),
             concerns: notice.concerns(view, audience).collect(),
             holders: notice.holders(view),
+            unlinked: notice.unlinked_since_ms().and_then(since),
         }
     }
 
@@ -176,6 +223,7 @@ impl OpenResult {
             finding,
             before,
             operators,
+            unlinked_measures: self.unlinked.clone(),
         }
     }
 }
@@ -204,6 +252,12 @@ impl OpenResults {
 
 pub(super) fn finding_key(finding: &Finding) -> String {
     key(&finding.key.0, &finding.key.1.to_string())
+}
+
+/// Returns the key of a dismissal that applies only to the list `findings`. A client that dismisses by time, and does not know
+/// `results`, must not hide a result that it never showed.
+pub(super) fn listed_key(finding: &Finding) -> String {
+    format!("findings:{}", finding_key(finding))
 }
 
 fn read_key(key: &str) -> Option<FindingKey> {
@@ -244,12 +298,16 @@ pub(super) async fn open_results(
             named.sort_by_key(|it| !view.monitors(it));
             on_authorizations.extend((!named.is_empty()).then(|| (linked.finding.clone(), named)));
         }
+        on_authorizations.retain(|(finding, _)| {
+            watch.findings.get(&listed_key(finding)).is_none_or(|it| *it < finding.recorded_ms)
+        });
         on_authorizations.sort_by_key(|it| Reverse((it.0.is_serious, it.0.recorded_ms)));
+        let measures = OnceCell::new();
         OpenResults {
             first: notices
                 .iter()
                 .take(limit)
-                .map(|it| OpenResult::new(it, &view, &audience))
+                .map(|it| OpenResult::new(it, &view, &audience, &measures))
                 .collect(),
             all: notices.iter().map(|it| (it.newest.clone(), it.is_awaited())).collect(),
             on_authorizations,

@@ -178,7 +178,7 @@ fn describe(change: &StatusChange) -> String {
 pub(super) fn finding_cells(it: &PartnerFinding) -> [String; 4] {
     let found =
         format!("{}{}", it.categories.join("+"), if it.serious { " (serious)" } else { "" });
-    [it.controlled_on.clone(), found, it.member.clone(), it.id.clone()]
+    [results::controlled(&it.controlled_on, it.month_only), found, it.member.clone(), it.id.clone()]
 }
 
 fn print_changes(open: &StatusChanges, further: &Further) {

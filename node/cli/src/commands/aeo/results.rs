@@ -23,11 +23,26 @@ pub(super) struct ResultNotice {
     finding: Option<Finding>,
     before: Option<Finding>,
     operators: Vec<Holder>,
+    unlinked_measures: Option<UnlinkedMeasures>,
+}
+
+#[derive(Deserialize)]
+struct UnlinkedMeasures {
+    total: usize,
+    authorizations: Vec<Measured>,
+}
+
+#[derive(Deserialize)]
+struct Measured {
+    member: String,
+    number: String,
 }
 
 #[derive(Deserialize)]
 struct Finding {
     controlled_on: String,
+    #[serde(default)]
+    month_only: bool,
     categories: Vec<String>,
     reference: Option<String>,
     subject: Option<Subject>,
@@ -56,6 +71,11 @@ struct Holder {
     former: bool,
     suspended_ms: Option<u64>,
     withheld_ms: Option<u64>,
+}
+
+/// Returns the day of a control, or only its month.
+pub(super) fn controlled(day: &str, is_month_only: bool) -> String {
+    day.rsplit_once('-').filter(|_| is_month_only).map_or(day, |it| it.0).to_owned()
 }
 
 impl Finding {
@@ -108,7 +128,7 @@ impl ResultNotice {
             change,
             self.member.clone(),
             self.name(),
-            shown.map(|it| it.controlled_on.clone()).unwrap_or_default(),
+            shown.map(|it| controlled(&it.controlled_on, it.month_only)).unwrap_or_default(),
             differing(Finding::found),
             shown
                 .and_then(|it| it.subject.as_ref())
@@ -133,7 +153,11 @@ impl ResultNotice {
         for Holder { role, authorization: it, former, suspended_ms, withheld_ms } in &self.operators
         {
             let name = it.name.as_ref().map(|it| format!("{it}, ")).unwrap_or_default();
-            let verb = if *former { "no longer counts against" } else { "names" };
+            let verb = match (former, self.finding.as_ref().and_then(|it| it.subject.as_ref())) {
+                (true, _) => "no longer counts against",
+                (false, Some(_)) => "names",
+                (false, None) => "named, before its correction,",
+            };
             let measures =
                 [("changed its status", suspended_ms), ("withheld its benefits", withheld_ms)];
             let measures = measures.into_iter().filter_map(|(measure, time_ms)| {
@@ -148,6 +172,16 @@ impl ResultNotice {
                 it.member,
                 it.standing,
                 String::from_iter(measures)
+            )));
+        }
+        if let Some(UnlinkedMeasures { total, authorizations }) = &self.unlinked_measures {
+            let listed = authorizations.iter().map(|it| format!("{} of {}", it.number, it.member));
+            let rest = total.saturating_sub(authorizations.len());
+            let listed = Vec::from_iter(listed.chain((rest > 0).then(|| format!("{rest} more"))));
+            notes.push(output::plain(&format!(
+                "This node cannot read which firms {result} named. Since that result, you have suspended, ended or withheld \
+                 {}: review any decision that rested on it",
+                listed.join(", ")
             )));
         }
         notes

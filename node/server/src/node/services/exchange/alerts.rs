@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use precinto_api::NodeError;
 use precinto_protocol::{
     agreements::{
-        Grant, Obstacle, Purpose,
+        Agreement, Grant, Obstacle, Purpose,
         grant::{Asked, covering, granted},
     },
     identity::MemberId,
@@ -41,12 +41,44 @@ impl Exchange {
         let Some(copy) = self.copy_of(version)? else { return Ok(None) };
         let subject = Subject { record_type: RecordType::ControlResult, version, newest };
         let held = agreed.held(&self.member, subject, Some(&copy))?;
-        let Some(basis) = for_alerts(&held.grants).filter(|_| held.state.is_readable()) else {
-            return Ok(None);
+        let (basis, copy) = match for_alerts(&held.grants) {
+            Some(basis) => (Some(basis), held.state.is_readable().then_some(copy)),
+            // The end of an agreement must not hide which firm a retracted finding named. The alert then shows no more than
+            // the result's own page does.
+            None if version.number != newest.number => (
+                self.former_alert_basis(agreed, version),
+                self.access(agreed, subject, copy, None)?.map(|it| it.entry),
+            ),
+            None => (None, None),
         };
+        let Some((basis, copy)) = basis.zip(copy) else { return Ok(None) };
         let document = serde_json::from_str(&copy.text).map_err(|it| internal(&it.into()))?;
         let ends_ms = basis.keep_until_ms(version).into_iter().chain(held.ends_ms).min();
         Ok(Some((basis.visible(&document, &copy.withheld).into_owned(), ends_ms)))
+    }
+
+    /// Returns an agreement that has shared a partner's version for alerts, even if it is no longer in force.
+    pub(in crate::node) fn former_alert_basis<'a>(
+        &self,
+        agreed: &'a Agreed,
+        version: &Version<Facts>,
+    ) -> Option<Basis<'a>> {
+        let record_type = RecordType::ControlResult;
+        let facts = Some(version.facts.scope(version.recorded_ms));
+        let asked = Asked { owner: &version.member, receiver: &self.member, record_type, facts };
+        let all = agreed.agreements.of(version);
+        all.iter().filter(|it| permits_alerts(it)).find_map(|agreement| {
+            let signed_ms = agreement.party(asked.owner)?.signed_ms?;
+            let signed_ms = signed_ms.max(agreement.party(asked.receiver)?.signed_ms?);
+            let began_ms = signed_ms.max(agreement.terms.valid_from.start_ms());
+            let first_ms = began_ms.max(version.recorded_ms);
+            let has_begun = agreement.terms.valid_from.start_ms() <= wall_clock_ms();
+            let then = as_at(all, first_ms);
+            let mut grants = covering(&then, &asked, first_ms).into_iter();
+            let share = agreement.terms.shares.iter().find(|it| it.record_type == record_type)?;
+            (has_begun && grants.any(|it| it.agreement.id == agreement.id))
+                .then(|| Basis::under(Grant { agreement, share }))
+        })
     }
 
     /// Returns the last version of a partner's result that an agreement shares for alerts, or else the newest.
@@ -94,14 +126,25 @@ impl Exchange {
     }
 }
 
+fn permits_alerts(agreement: &Agreement) -> bool {
+    ALERT_PURPOSES.iter().any(|it| agreement.terms.purposes.contains(it))
+}
+
+/// Returns agreements without the suspensions and departures that came after a time.
+fn as_at(agreements: &[Agreement], time_ms: u64) -> Vec<Agreement> {
+    let mut agreements = agreements.to_vec();
+    for party in agreements.iter_mut().flat_map(|it| &mut it.parties) {
+        party.suspended_ms.take_if(|it| *it > time_ms);
+        party.left_ms.take_if(|it| *it > time_ms);
+    }
+    agreements
+}
+
 /// Selects the agreement that permits alerts and withholds the fewest fields.
 fn for_alerts<'a>(grants: &[Grant<'a>]) -> Option<Basis<'a>> {
-    let permits = |grant: &&Grant<'a>| {
-        ALERT_PURPOSES.iter().any(|it| grant.agreement.terms.purposes.contains(it))
-    };
     grants
         .iter()
-        .filter(permits)
+        .filter(|it| permits_alerts(it.agreement))
         .min_by_key(|it| it.share.withheld.len())
         .copied()
         .map(Basis::under)

@@ -60,6 +60,7 @@ fn revision(
     let from_ms = wall_clock_ms().saturating_sub(ANNOUNCED_MS);
     let mut earlier = Vec::new();
     let mut ends = Vec::new();
+    let mut was_shared = false;
     let mut replaced_ms = newest.recorded_ms;
     let mut versions = agreed.ledger.earlier(Findings::TYPE, newest);
     while replaced_ms >= from_ms
@@ -71,6 +72,7 @@ fn revision(
             earlier
                 .extend(Finding::read(&version, &document).map(|it| (Arc::new(it), replaced_ms)));
             ends.extend(ends_ms);
+            was_shared = was_shared || exchange.former_alert_basis(agreed, &version).is_some();
         }
         replaced_ms = version.recorded_ms;
     }
@@ -83,6 +85,7 @@ fn revision(
         newest: Arc::new(facts),
         withdrawn: newest.withdrawn,
         is_shared: Findings::basis(exchange, agreed, newest)?.is_some(),
+        was_shared,
         first_ms: first.map_or(0, |it| it.0.recorded_ms),
         earlier,
     };
