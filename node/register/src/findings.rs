@@ -87,6 +87,8 @@ pub struct Finding {
     pub prompted_by: Option<FindingKey>,
     /// Whether the node read a document. Otherwise the finding has only the ledger's public facts.
     pub is_read: bool,
+    /// Whether the version may name firms that the node cannot read.
+    pub hides_firms: bool,
     /// The countries of the route.
     route: Box<[[u8; 2]]>,
     shipment: Shipment,
@@ -115,6 +117,7 @@ impl Finding {
             categories: facts.categories.clone(),
             prompted_by: prompted_by(document),
             is_read: !document.is_null(),
+            hides_firms: document.is_null(),
             route: countries.filter_map(|it| it.as_str()?.as_bytes().try_into().ok()).collect(),
             shipment: Shipment::read(document),
         })

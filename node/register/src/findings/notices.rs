@@ -6,7 +6,7 @@
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, BTreeSet},
-    sync::Arc,
+    sync::{Arc, OnceLock},
 };
 
 use precinto_protocol::{
@@ -32,6 +32,16 @@ pub struct Audience {
     pub dismissed: BTreeMap<FindingKey, u64>,
     /// The results whose findings the account was shown.
     pub told: BTreeSet<FindingKey>,
+    /// The member's measures. Few notices need them, so the first of those reads them from the register.
+    pub measures: OnceLock<Vec<Measure>>,
+}
+
+impl Audience {
+    /// Returns the member's standing measures from a time on, the oldest first.
+    fn measures_since(&self, from_ms: u64, view: &View<'_>) -> &[Measure] {
+        let all = self.measures.get_or_init(|| view.measures());
+        &all[all.partition_point(|it| it.recorded_ms < from_ms)..]
+    }
 }
 
 /// What happened to a result since an account last dismissed it.
@@ -161,10 +171,11 @@ impl Notice<'_> {
         read.or(self.earlier.first()).map(|it| &it.finding)
     }
 
-    /// If the node cannot read a replaced finding, returns the time from which any [`Measure`] may rest on that finding.
-    pub fn unlinked_since_ms(&self) -> Option<u64> {
-        let has_unread = self.earlier.iter().any(|it| !it.finding.is_read);
-        self.revision.filter(|_| has_unread).map(|it| it.first_ms)
+    /// Returns the measures that may rest on a replaced finding whose firms the node cannot read.
+    pub fn unlinked<'m>(&self, view: &View<'_>, audience: &'m Audience) -> &'m [Measure] {
+        let hides_firms = self.earlier.iter().any(|it| it.finding.hides_firms);
+        let revision = self.revision.filter(|_| hides_firms);
+        revision.map_or(&[], |it| audience.measures_since(it.first_ms, view))
     }
 
     fn findings(&self) -> impl Iterator<Item = &Linked> {
@@ -251,7 +262,7 @@ impl View<'_> {
     }
 
     /// Returns all standing measures of the member, the oldest first.
-    pub fn measures(&self) -> Vec<Measure> {
+    fn measures(&self) -> Vec<Measure> {
         let measure = |entry: &Entry| {
             let withheld_ms = || self.withheld_ms(&entry.present.authorization.operator);
             let recorded_ms = self.sanctioned_ms(entry).or_else(withheld_ms)?;
@@ -280,8 +291,8 @@ impl FindingLinks {
         let mut open: Vec<_> = keys.filter_map(|it| self.notice(it, view, audience)).collect();
         open.sort_by_cached_key(|it| {
             let is_serious = it.findings().any(|it| it.finding.is_serious);
-            let is_near =
-                it.concerns(view, audience).next().is_some() || it.unlinked_since_ms().is_some();
+            let is_near = it.concerns(view, audience).next().is_some()
+                || !it.unlinked(view, audience).is_empty();
             Reverse((is_near, !it.earlier.is_empty(), is_serious, it.newest.recorded_ms))
         });
         open
@@ -299,7 +310,15 @@ impl FindingLinks {
         let revised = self.revised.get(key);
         let revision = revised.map(|it| &*it.revision);
         let newest = standing.map(|it| &it.finding).or(revision.map(|it| &it.newest))?;
-        let is_told = dismissed.is_some() || audience.told.contains(key);
+        // An officer may have read an erased finding without a notice, so a measure of that period makes its end news to all.
+        let may_have_measure = |it: &Revision| {
+            let last_ms = it.earlier.last().map(|it| it.1);
+            let first = audience.measures_since(it.first_ms, view).first();
+            first.is_some_and(|it| Some(it.recorded_ms) <= last_ms)
+        };
+        let is_told = dismissed.is_some()
+            || audience.told.contains(key)
+            || (self.is_erased(key) && revision.is_some_and(may_have_measure));
         let earlier = revised.map_or(&[][..], |it| {
             let known =
                 it.revision.earlier.partition_point(|(_, ended_ms)| Some(*ended_ms) <= dismissed);

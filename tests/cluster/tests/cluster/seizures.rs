@@ -255,6 +255,10 @@ async fn the_own_measure_is_named_without_the_agreement_and_without_the_content(
         (&told["unlinked_measures"], &told["before"]["month_only"]),
         (&expected, &json!(true))
     );
+    // The supervisor has never looked at the notices.
+    let unseen = call(network, (BRAZIL, "supervisor"), "aeo/changes", Value::Null).await;
+    let unseen = unseen["results"].as_array().unwrap().iter().find(|it| it["id"] == cleared);
+    assert_eq!(unseen.expect("the supervisor is told")["unlinked_measures"], expected);
     let text = printed(network, "--at br-rfb aeo changes");
     assert!(text.contains("withheld R-1 of br-rfb") && !text.contains("2026-03-01"), "{text}");
     let feed = get(network, BRAZIL, "feed?types=finding").await;

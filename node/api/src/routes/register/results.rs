@@ -1,7 +1,6 @@
 //! The notices of partners' control results: new findings, and their corrections and withdrawals.
 
 use std::{
-    cell::OnceCell,
     cmp::Reverse,
     hash::{DefaultHasher, Hash, Hasher},
     sync::Arc,
@@ -70,7 +69,7 @@ pub(super) struct ResultNotice {
     before: Option<NoticedFinding>,
     /// The authorizations whose holders the result names or named.
     operators: Vec<NamedHolder>,
-    /// Present if the node cannot read a replaced finding, for example after an erasure, and this member has taken measures since.
+    /// Present if the node cannot read the firms of a replaced finding, for example after an erasure, and this member has taken measures since.
     #[serde(skip_serializing_if = "Option::is_none")]
     unlinked_measures: Option<UnlinkedMeasures>,
 }
@@ -97,8 +96,7 @@ struct MeasuredAuthorization {
 impl UnlinkedMeasures {
     const LISTED: usize = 10;
 
-    fn since(from_ms: u64, all: &[Measure]) -> Option<UnlinkedMeasures> {
-        let later = &all[all.partition_point(|it| it.recorded_ms < from_ms)..];
+    fn of(later: &[Measure]) -> Option<UnlinkedMeasures> {
         let listed = later.iter().take(Self::LISTED).cloned();
         let authorizations =
             listed.map(|Measure { member, number, .. }| MeasuredAuthorization { member, number });
@@ -163,14 +161,7 @@ pub(super) struct OpenResult {
 }
 
 impl OpenResult {
-    /// `measures` keeps the member's measures for the other notices of a request.
-    fn new(
-        notice: &Notice<'_>,
-        view: &View<'_>,
-        audience: &Audience,
-        measures: &OnceCell<Vec<Measure>>,
-    ) -> OpenResult {
-        let since = |ms| UnlinkedMeasures::since(ms, measures.get_or_init(|| view.measures()));
+    fn new(notice: &Notice<'_>, view: &View<'_>, audience: &Audience) -> OpenResult {
         OpenResult {
             newest: notice.newest.clone(),
             before: notice.before().cloned(),
@@ -179,7 +170,7 @@ impl OpenResult {
             is_awaited: notice.is_awaited(),
             concerns: notice.concerns(view, audience).collect(),
             holders: notice.holders(view),
-            unlinked: notice.unlinked_since_ms().and_then(since),
+            unlinked: UnlinkedMeasures::of(notice.unlinked(view, audience)),
         }
     }
 
@@ -286,6 +277,7 @@ pub(super) async fn open_results(
             .filter_map(|(key, ms)| Some((read_key(key)?, *ms)))
             .collect(),
         told: watch.told.keys().filter_map(|it| read_key(it)).collect(),
+        ..Audience::default()
     };
     let read = state.feed.findings.read(FINDINGS_WAIT, |it| {
         let view = it.view();
@@ -302,12 +294,11 @@ pub(super) async fn open_results(
             watch.findings.get(&listed_key(finding)).is_none_or(|it| *it < finding.recorded_ms)
         });
         on_authorizations.sort_by_key(|it| Reverse((it.0.is_serious, it.0.recorded_ms)));
-        let measures = OnceCell::new();
         OpenResults {
             first: notices
                 .iter()
                 .take(limit)
-                .map(|it| OpenResult::new(it, &view, &audience, &measures))
+                .map(|it| OpenResult::new(it, &view, &audience))
                 .collect(),
             all: notices.iter().map(|it| (it.newest.clone(), it.is_awaited())).collect(),
             on_authorizations,

@@ -20,6 +20,15 @@ use crate::node::{health::clock::wall_clock_ms, port::internal};
 /// The purposes that permit alerts, sorted.
 pub(super) const ALERT_PURPOSES: [Purpose; 2] = [Purpose::Recognition, Purpose::JointOperation];
 
+/// The part of a partner's version that may appear in an alert.
+pub(in crate::node) struct AlertDocument {
+    pub document: Value,
+    /// The end of the retention period.
+    pub ends_ms: Option<u64>,
+    /// Whether an agreement withholds the operators.
+    pub hides_operators: bool,
+}
+
 impl Exchange {
     /// Returns the basis for an alert from the newest version of a control result, if there is one now.
     pub(in crate::node) fn alert_basis<'a>(
@@ -30,14 +39,14 @@ impl Exchange {
         self.basis_by(agreed, (RecordType::ControlResult, version), for_alerts)
     }
 
-    /// Returns the fields of a partner's version that may appear in an alert, with the end of their retention period. The
-    /// version may be replaced or withdrawn, because the alert then says what no longer holds.
+    /// Returns the fields of a partner's version that may appear in an alert. The version may be replaced or withdrawn,
+    /// because the alert then says what no longer holds.
     pub(in crate::node) fn alert_document(
         &self,
         agreed: &Agreed,
         version: &Version<Facts>,
         newest: &Version<Facts>,
-    ) -> Result<Option<(Value, Option<u64>)>, NodeError> {
+    ) -> Result<Option<AlertDocument>, NodeError> {
         let Some(copy) = self.copy_of(version)? else { return Ok(None) };
         let subject = Subject { record_type: RecordType::ControlResult, version, newest };
         let held = agreed.held(&self.member, subject, Some(&copy))?;
@@ -54,7 +63,9 @@ impl Exchange {
         let Some((basis, copy)) = basis.zip(copy) else { return Ok(None) };
         let document = serde_json::from_str(&copy.text).map_err(|it| internal(&it.into()))?;
         let ends_ms = basis.keep_until_ms(version).into_iter().chain(held.ends_ms).min();
-        Ok(Some((basis.visible(&document, &copy.withheld).into_owned(), ends_ms)))
+        let hides_operators = basis.withheld().iter().chain(&copy.withheld).any(is_of_operators);
+        let document = basis.visible(&document, &copy.withheld).into_owned();
+        Ok(Some(AlertDocument { document, ends_ms, hides_operators }))
     }
 
     /// Returns an agreement that has shared a partner's version for alerts, even if it is no longer in force.
@@ -152,5 +163,9 @@ fn for_alerts<'a>(grants: &[Grant<'a>]) -> Option<Basis<'a>> {
 
 /// Whether an agreement withholds the operators, or a field without which a finding counts against none.
 fn hides_operators(grant: &Grant<'_>) -> bool {
-    grant.share.withheld.iter().any(|it| it.split('/').nth(1) == Some("operators"))
+    grant.share.withheld.iter().any(is_of_operators)
+}
+
+fn is_of_operators(field: impl AsRef<str>) -> bool {
+    field.as_ref().split('/').nth(1) == Some("operators")
 }

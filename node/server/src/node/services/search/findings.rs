@@ -67,11 +67,13 @@ fn revision(
         && let Some(version) = versions.next().transpose()?
     {
         if has_finding(&version) {
-            let (document, ends_ms) =
-                exchange.alert_document(agreed, &version, newest)?.unwrap_or_default();
-            earlier
-                .extend(Finding::read(&version, &document).map(|it| (Arc::new(it), replaced_ms)));
-            ends.extend(ends_ms);
+            let shown = exchange.alert_document(agreed, &version, newest)?;
+            let document = shown.as_ref().map_or(&Value::Null, |it| &it.document);
+            if let Some(mut finding) = Finding::read(&version, document) {
+                finding.hides_firms |= shown.as_ref().is_some_and(|it| it.hides_operators);
+                earlier.push((Arc::new(finding), replaced_ms));
+            }
+            ends.extend(shown.and_then(|it| it.ends_ms));
             was_shared = was_shared || exchange.former_alert_basis(agreed, &version).is_some();
         }
         replaced_ms = version.recorded_ms;
@@ -102,7 +104,10 @@ pub(super) fn document(
     let record = RecordKey { owner, id }.with(Findings::TYPE);
     let versions = agreed.ledger.numbered(&record, finding.version)?.zip(agreed.version(&record)?);
     let Some(((version, _), newest)) = versions else { return Ok(Value::Null) };
-    Ok(exchange.alert_document(agreed, &version, &newest)?.unwrap_or_default().0)
+    Ok(exchange
+        .alert_document(agreed, &version, &newest)?
+        .map(|it| it.document)
+        .unwrap_or_default())
 }
 
 impl Projection for Findings {
