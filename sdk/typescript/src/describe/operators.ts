@@ -36,8 +36,13 @@ export function eligibility(w: Words, reason: BenefitReason, scope = ""): Cell {
     : w.answer("ineligible", "ended", w.t(`reason.${reason}`));
 }
 
+/** The reference of a decision whose grounds stay at the party begins so. Its reason class is then a placeholder. */
+const NOT_PUBLISHED = "not-published";
+
 const grounds = (w: Words, it: Withholding): string =>
-  joined([w.t(`class.${it.reason}`), clip(it.reference)], ", ");
+  it.reference.startsWith(NOT_PUBLISHED)
+    ? w.t("withholding.notPublished")
+    : joined([w.t(`class.${it.reason}`), clip(it.reference)], ", ");
 
 export function withheldText(w: Words, it: Withholding): string {
   return w.t("withheld", {

@@ -426,6 +426,8 @@ def _withholding_line(it: Withholding) -> str:
     grounds = ", ".join(
         filter(None, (it.reason, it.reference, it.result and f"control result {it.result}"))
     )
+    if it.reference.startswith("not-published"):
+        grounds = "grounds not published"
     times = f"from {_time(it.effective)}, recorded at {_time(it.recorded)}"
     return f"{it.party} {verb} at its own border {times} ({grounds})"
 
