@@ -34,6 +34,7 @@ mod error;
 mod event_source;
 mod feed;
 mod file_key;
+mod grounds;
 mod http;
 mod idempotency;
 mod json_file;
@@ -61,6 +62,7 @@ pub use access::{
     sso::{Sso, SsoError, SsoSettings},
 };
 pub use file_key::FileKey;
+pub use grounds::discloses_grounds;
 pub use http::{
     channels::{Channels, FurtherChannels, Siblings},
     limits,

@@ -10,6 +10,7 @@ use tokio::sync::{Semaphore, watch};
 use crate::{
     access::{accounts::Accounts, audit::Trail, reading::FilesRead, sso::Sso},
     feed::StateFeed,
+    grounds::Grounds,
     http::{
         channels::{FurtherChannels, Siblings},
         limits::{MAX_CHECKS, MAX_EVENT_STREAMS, MAX_PREVIEWS, MAX_REQUESTS, MAX_STRANGERS},
@@ -89,6 +90,7 @@ pub(crate) struct Shared {
     pub(crate) sso: Option<Sso>,
     pub(crate) webhooks: Webhooks,
     pub(crate) feed: Arc<StateFeed>,
+    pub(crate) grounds: Arc<Grounds>,
     pub(crate) watching: Watching,
     pub(crate) spellings: Spellings,
     pub(crate) mappings: Mappings,
@@ -112,12 +114,18 @@ pub(crate) struct Shared {
 
 impl AppState {
     pub(crate) fn new(config: ApiConfig) -> AppState {
-        let feed =
-            StateFeed::new(config.node.clone(), config.search.clone(), config.records.clone());
+        let grounds = Arc::new(Grounds::new(config.saved.clone()));
+        let feed = StateFeed::new(
+            config.node.clone(),
+            config.search.clone(),
+            config.records.clone(),
+            grounds.clone(),
+        );
         let feed = Arc::new(feed);
         config.webhooks.follow(feed.clone(), config.trail.clone());
         let shared = Arc::new(Shared {
             feed,
+            grounds,
             node: config.node,
             tlog: config.tlog,
             records: config.records,

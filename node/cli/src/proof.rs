@@ -118,7 +118,18 @@ impl ProofArgs {
                  or else gets the result for the time of the proof, and for any role and type"
             ));
         }
+        warn_of_grounds([&proof.bundle]);
         self.qr.as_ref().map_or(Ok(()), |image| qr::write_proof(proof, image))
+    }
+}
+
+/// Warns if the bundles of a written proof contain the grounds of a withholding.
+pub fn warn_of_grounds<'a>(bundles: impl IntoIterator<Item = &'a ProofBundle>) {
+    if bundles.into_iter().any(precinto_api::discloses_grounds) {
+        output::notice(format_args!(
+            "warning: the file tells its recipient why a member withheld an operator's benefits, because release 0.5 recorded \
+             those grounds on the ledger. `precinto verify` shows them. The proof of a status by number has none"
+        ));
     }
 }
 

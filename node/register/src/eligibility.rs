@@ -68,7 +68,11 @@ impl Rows {
         let decisions = view.removals.withholdings().recorded();
         let decided = decisions.partition_point(|it| *it <= view.now.recorded_ms);
         let former = view.removals.former();
-        let context = Some(fingerprint(&(view.register.mras(), former, passed, aliases, decided)));
+        // A supervisor can erase the grounds of a decision without a transaction.
+        let entries = view.removals.withholdings().logs().flatten();
+        let grounds = Vec::from_iter(entries.map(|it| &it.decision.reference));
+        let context =
+            Some(fingerprint(&(view.register.mras(), former, passed, aliases, decided, grounds)));
         if std::mem::replace(&mut self.context, context) != context {
             self.stamps.clear();
         }

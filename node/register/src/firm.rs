@@ -65,6 +65,11 @@ impl Checker<'_> {
         self.join(vec![(scheme, identifier.into())], Vec::new(), party)
     }
 
+    /// Returns the firm of an operator for `party`.
+    pub fn firm_of(&self, operator: Hash, party: &str) -> Firm {
+        self.join(Vec::new(), vec![operator], party)
+    }
+
     /// Returns the other tags of an operator's firm, and those of the firms that succeed its annulled authorizations.
     pub fn related(&self, operator: Hash, party: &str) -> BTreeSet<Hash> {
         let successors =

@@ -15,12 +15,10 @@ pub struct WithholdingForm {
     /// Reason class, as for a suspension: `security`, `infringement`, `examination`, `correction` and others.
     #[schema(example = "security")]
     pub class: String,
-    /// The member's own reference for its decision: up to 64 letters, digits, dots, slashes and hyphens. Must not contain
-    /// personal data.
+    /// The member's own reference for its decision: up to 64 letters, digits, dots, slashes and hyphens.
     #[serde(default)]
     pub reference: String,
-    /// Id of the member's own control result on which the decision rests. Every member can then connect the operator with
-    /// the result's public facts.
+    /// Id of the member's own control result on which the decision rests. The result must name the operator's firm.
     pub result: Option<String>,
     /// Effective time, up to 366 days ago: a date (its first millisecond in UTC) or an RFC 3339 time. Default: now.
     pub effective: Option<String>,
@@ -39,13 +37,38 @@ pub struct WithholdingAnswer {
     pub effective_ms: u64,
     /// Ledger time of recording, Unix time in milliseconds.
     pub recorded_ms: u64,
-    /// Reason class.
+    /// Reason class. It means nothing if `grounds` is `unavailable`.
     pub class: String,
     /// The party's reference for its decision; may be empty.
     pub reference: String,
     /// Id of the party's control result on which the decision rests.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub result: Option<String>,
+    /// `private`: `class`, `reference` and `result` are not on the ledger, and only this node has them. `unavailable`: another
+    /// node has them, or they are erased; `reference` then begins with `not-published`. Absent if they are on the ledger,
+    /// where release 0.5 put them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub grounds: Option<String>,
+}
+
+/// The operator whose grounds to erase.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct GroundsForm {
+    /// Number of one of the operator's authorizations.
+    #[schema(example = "UY-OEC-0001")]
+    pub number: String,
+    /// Id of the member that granted the authorization. Required if several partners have the number.
+    pub member: Option<String>,
+}
+
+/// The result of an erasure of grounds.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct GroundsErased {
+    /// Number of decisions whose grounds this node has erased.
+    pub erased: usize,
+    /// Number of the member's decisions on the operator whose grounds stay, because release 0.5 put them on the ledger.
+    pub permanent: usize,
 }
 
 /// An authorization that a withholding concerns.

@@ -13,15 +13,14 @@ use precinto_protocol::{
     identity::Role,
 };
 use precinto_records::RecordType;
-use precinto_register::{
-    Checked, Checker, Finding, FindingLinks, Holder, Linked, Match, Named, View,
-};
+use precinto_register::{Checked, Checker, Finding, FindingLinks, Holder, Linked, Named, View};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::{
     access::auth::Caller,
     error::ApiError,
+    grounds::Grounds,
     http::limits::INDEX_WAIT,
     model::AsOf,
     ports::{port::NodePort, reader::Reader, records::RecordsPort, search::SearchPort},
@@ -111,6 +110,7 @@ pub(crate) struct Linker {
     node: Arc<dyn NodePort>,
     search: Arc<dyn SearchPort>,
     records: Arc<dyn RecordsPort>,
+    grounds: Arc<Grounds>,
     links: Mutex<FindingLinks>,
 }
 
@@ -145,8 +145,9 @@ impl Linker {
         node: Arc<dyn NodePort>,
         search: Arc<dyn SearchPort>,
         records: Arc<dyn RecordsPort>,
+        grounds: Arc<Grounds>,
     ) -> Linker {
-        Linker { node, search, records, links: Mutex::default() }
+        Linker { node, search, records, grounds, links: Mutex::default() }
     }
 
     /// Reads the current links. The caller must hold neither the register nor the names.
@@ -158,7 +159,7 @@ impl Linker {
         within: Duration,
         read: impl FnOnce(&Linking<'_>) -> T,
     ) -> Result<T, ApiError> {
-        let (party, removals) = (self.node.member(), removals(&*self.node).await?);
+        let (party, removals) = (self.node.member(), removals(&*self.node, &self.grounds).await?);
         let findings = self.search.findings(within).await?;
         let names = self.search.names(within).await?;
         let register = self.search.register().await?;
@@ -178,7 +179,7 @@ impl Linker {
         Ok(read(&Linking { links: &links, checker: &checker, party: &party, now }))
     }
 
-    /// Counts the recent serious findings on the firm of each entry, and reports them as reads. A name needs confirmation.
+    /// Counts the recent serious findings on the firm of each entry, and reports them as reads.
     pub(crate) async fn count(
         &self,
         caller: &Caller,
@@ -189,11 +190,13 @@ impl Linker {
         let counts = self.read(INDEX_WAIT, |it| {
             let count = |entry: &Checked| {
                 let mut tags = BTreeSet::new();
-                let is_certain = entry.matched != Match::Name || entry.open_name.is_some();
-                for (tag, identifier) in entry.subjects.iter().filter(|_| is_certain) {
-                    tags.insert(*tag);
-                    let firm = |of: &(_, String)| it.checker.firm(of.0, &of.1, it.party).tags;
-                    tags.extend(identifier.iter().flat_map(firm));
+                for (tag, identifier) in &entry.subjects {
+                    tags.extend(match identifier {
+                        Some((scheme, identifier)) => {
+                            it.checker.firm(*scheme, identifier, it.party).tags
+                        }
+                        None => it.checker.firm_of(*tag, it.party).tags,
+                    });
                 }
                 let found = it.links.of_firm(&tags, it.now.effective_ms);
                 read.extend(found.iter().copied().cloned());

@@ -15,6 +15,7 @@ use super::{FINDING, FeedPage, Selection, findings::Linker, items::FeedItem};
 use crate::{
     codes,
     error::ApiError,
+    grounds::Grounds,
     model::AsOf,
     ports::{feed::ChangesQuestion, port::NodePort, records::RecordsPort, search::SearchPort},
     routes::{aeo::names::Names, filters::removals, register::rows::Rows},
@@ -32,6 +33,7 @@ pub(crate) struct StateFeed {
     node: Arc<dyn NodePort>,
     search: Arc<dyn SearchPort>,
     records: Arc<dyn RecordsPort>,
+    grounds: Arc<Grounds>,
     pub(crate) findings: Linker,
     authorizations: Mutex<precinto_register::Rows>,
     /// Randomly keyed, so that a cursor is valid only for these journals.
@@ -106,10 +108,11 @@ impl StateFeed {
         node: Arc<dyn NodePort>,
         search: Arc<dyn SearchPort>,
         records: Arc<dyn RecordsPort>,
+        grounds: Arc<Grounds>,
     ) -> StateFeed {
-        let findings = Linker::new(node.clone(), search.clone(), records.clone());
+        let findings = Linker::new(node.clone(), search.clone(), records.clone(), grounds.clone());
         let (authorizations, run) = (Mutex::default(), RandomState::new());
-        StateFeed { node, search, records, findings, authorizations, run }
+        StateFeed { node, search, records, grounds, findings, authorizations, run }
     }
 
     /// Returns up to `limit` items after a cursor, and waits up to `wait` for the first.
@@ -193,7 +196,7 @@ impl StateFeed {
             return Ok(());
         }
         let (register, party) = (self.search.register().await?, self.node.member());
-        let removals = removals(&*self.node).await?;
+        let removals = removals(&*self.node, &self.grounds).await?;
         let (height, time_ms) = register.state();
         let now = AsOf::new(&*self.node, height, time_ms).present();
         let rows = Rows { names: Names::default(), removals, as_of: now };

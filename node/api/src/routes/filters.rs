@@ -5,6 +5,7 @@ use precinto_records::nearest;
 
 use crate::{
     error::{ApiError, Cause},
+    grounds::Grounds,
     ports::port::NodePort,
 };
 
@@ -17,9 +18,12 @@ pub(super) async fn members(node: &dyn NodePort) -> Result<Vec<MemberId>, ApiErr
     Ok(node.members().await?.into_iter().chain(former).map(|it| it.id).collect())
 }
 
-/// Returns the removals of members, and the withholdings. Read them after the data that they apply to, so that none is missed.
-pub(crate) async fn removals(node: &dyn NodePort) -> Result<Removals, ApiError> {
-    Ok(Removals::new(node.former_members().await?).with_withholdings(node.withholdings().await?))
+/// Returns the removals of members, and the withholdings with the member's own grounds. Read them after the data that they apply
+/// to, so that none is missed.
+pub(crate) async fn removals(node: &dyn NodePort, grounds: &Grounds) -> Result<Removals, ApiError> {
+    let former = node.former_members().await?;
+    let withholdings = grounds.restore(node.withholdings().await?, &node.member());
+    Ok(Removals::new(former).with_withholdings(withholdings))
 }
 
 /// Refuses a parameter that names neither a member nor a former member.

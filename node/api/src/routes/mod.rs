@@ -223,6 +223,7 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(register::spellings::delete))
         .routes(routes!(register::withholding::withhold))
         .routes(routes!(register::withholding::lift))
+        .routes(routes!(register::withholding::erase_grounds))
         .routes(routes!(documents::commands::revoke))
         .routes(routes!(documents::commands::cancel_movement))
         .routes(routes!(agreements::propose, agreements::list))

@@ -225,7 +225,7 @@ pub(crate) async fn search(
         let read: Vec<_> = same.iter().map(|it| it.1.clone()).collect();
         note_reads(&*state.records, Reader::of(&caller), same[0].0, &read).await?;
     }
-    let removals = filters::removals(&*state.node).await?;
+    let removals = filters::removals(&*state.node, &state.grounds).await?;
     let hit = |it| OperatorHit::new(it, &names, &removals, &state.node.member());
     Ok(Json(SearchAnswer {
         flaw: flaw.filter(|_| operators.is_empty()).map(Into::into),

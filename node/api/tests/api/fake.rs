@@ -286,7 +286,10 @@ impl NodePort for FakeNode {
         since_ms: u64,
     ) -> PortFuture<'_, (u64, Vec<precinto_protocol::state::RecordLogEntry>)> {
         let all = crate::executing::record_log(&key);
-        ready(Ok((all.len() as u64, all.into_iter().filter(|it| it.time_ms >= since_ms).collect())))
+        ready(Ok((
+            all.len() as u64,
+            all.into_iter().rev().filter(|it| it.time_ms >= since_ms).collect(),
+        )))
     }
 
     fn simulate_as(

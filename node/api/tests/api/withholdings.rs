@@ -119,6 +119,38 @@ async fn every_route_shows_a_withholding_for_its_days() {
 }
 
 #[tokio::test]
+async fn the_grounds_stay_off_the_ledger_and_leave_every_route_when_erased() {
+    let api = granted();
+    executing::withhold("uy-dna", tag(1), true, None);
+    decide(&api, "/lift", json!({ "number": "BR-1", "reference": "LIFT-1" })).await.json();
+    decide(&api, "", json!({ "number": "BR-1", "reference": "RES-7" })).await.json();
+    let refused = decide(&api, "", json!({ "number": "BR-1", "reference": "RES-8" })).await;
+    refused.problem(409, "already-withheld");
+    for entry in &executing::withholdings()[1..] {
+        let it = &entry.decision;
+        assert_eq!((it.class, it.result), (ReasonClass::Examination, None));
+        assert!(it.reference.starts_with("not-published/"), "{}", it.reference);
+    }
+    let grounds = |it: &Value| json!([it["class"], it["reference"], it["grounds"]]);
+    let row = api.get(PATH).await.json()["withholdings"][0].take();
+    assert_eq!(grounds(&row), json!(["security", "RES-7", "private"]));
+    assert_eq!(grounds(&row["earlier"][1]), json!(["security", "LIFT-1", "private"]));
+    assert_eq!(row["earlier"][0].get("grounds"), None);
+
+    let (_, cursor) = feed(&api, &Value::Null).await;
+    let (path, form) = (format!("{PATH}/erase-grounds"), json!({ "number": "BR-1" }));
+    api.post_as(AUDITOR, &path, form.clone()).await.problem(403, "role-required");
+    let erased = api.post_as(SUPERVISOR, &path, form).await.json();
+    assert_eq!(erased, json!({ "erased": 2, "permanent": 1 }));
+    let (items, _) = feed(&api, &cursor).await;
+    assert_eq!(items.len(), 1, "a copy learns of the erasure");
+    for it in decisions(&api, "2026-07-01").await.iter().chain(&items) {
+        assert_eq!([&it["reason"], &it["withheld"]["grounds"]], ["withheld", "unavailable"]);
+        assert!(!it.to_string().contains("RES-7"), "{it}");
+    }
+}
+
+#[tokio::test]
 async fn the_issuer_is_told_until_it_dismisses_that_very_decision() {
     let api = granted();
     let (_, cursor) = feed(&api, &Value::Null).await;

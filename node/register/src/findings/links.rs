@@ -6,14 +6,14 @@ use std::{
 };
 
 use precinto_protocol::{
-    aeo::{AsOf, DAY_MS},
+    aeo::{AsOf, DAY_MS, verdict::Inquiry},
     hash::Hash,
     identity::MemberId,
     records::RecordId,
 };
 
-use super::{Finding, FindingKey, Findings, Revision, Shipment};
-use crate::{Checker, Firm, Journal, fingerprint};
+use super::{ANNOUNCED_MS, Finding, FindingKey, Findings, Revision, Shipment};
+use crate::{Checker, Firm, Journal, View, fingerprint};
 
 /// Age up to which a serious finding matches a declaration of the same firm.
 const FIRM_WINDOW_MS: u64 = 90 * DAY_MS;
@@ -79,6 +79,15 @@ impl Linked {
     }
 }
 
+impl Shipment {
+    /// Whether any operator of the shipment belongs to the firm of an operator.
+    pub fn names(&self, operator: Hash, checker: &Checker<'_>, party: &str) -> bool {
+        let firm = checker.firm_of(operator, party).tags;
+        let mut named = self.operators.iter().map(|it| checker.firm(it.1, &it.2, party).tags);
+        named.any(|it| !it.is_disjoint(&firm))
+    }
+}
+
 /// A revision with the operators that its earlier findings name.
 #[derive(Debug)]
 pub(super) struct Revised {
@@ -101,6 +110,8 @@ pub struct FindingLinks {
     pub(super) revised: BTreeMap<FindingKey, Revised>,
     /// The partners' [general](Linked::is_general) findings, by the time of their recording.
     pub(super) general: BTreeSet<(u64, FindingKey)>,
+    /// The member's own serious findings that name a partner's authorization, by the time of their recording.
+    own: BTreeSet<(u64, FindingKey)>,
     pub(super) by_firm: BTreeSet<(Hash, FindingKey)>,
     by_container: BTreeSet<(String, FindingKey)>,
     /// The changes of the partners' findings and revisions.
@@ -141,6 +152,9 @@ impl FindingLinks {
         if key.0 != party && linked.is_general(party) {
             self.general.insert((*recorded_ms, key.clone()));
         }
+        if key.0 == party && *is_serious && linked.named.iter().any(|it| it.member != party) {
+            self.own.insert((*recorded_ms, key.clone()));
+        }
         self.all.insert(key.clone(), linked);
     }
 
@@ -148,6 +162,7 @@ impl FindingLinks {
         self.revised.remove(key);
         let Some(linked) = self.all.remove(key) else { return };
         self.general.remove(&(linked.finding.recorded_ms, key.clone()));
+        self.own.remove(&(linked.finding.recorded_ms, key.clone()));
         for tag in linked.tags() {
             self.by_firm.remove(&(*tag, key.clone()));
         }
@@ -175,6 +190,29 @@ impl FindingLinks {
     /// Returns the partners' results that changed after a number, each with its finding if it has one now.
     pub fn after(&self, number: u64) -> impl Iterator<Item = (u64, &FindingKey, Option<&Linked>)> {
         self.journal.after(number).map(|(number, key)| (number, key, self.all.get(key)))
+    }
+
+    /// Returns the member's recent serious findings whose exporter or importer is an eligible partner operator on which the
+    /// member has not decided since, the newest first.
+    pub fn undecided(&self, view: &View<'_>) -> Vec<(Arc<Finding>, Vec<Named>)> {
+        let from_ms = view.now.recorded_ms.saturating_sub(ANNOUNCED_MS);
+        let inquiry = Inquiry::new(view.party.into(), view.now);
+        let is_open = |named: &Named, finding: &Finding| {
+            let last = view.removals.withholdings().deciding(&named.operator, view.party, view.now);
+            let found =
+                Vec::from_iter(view.register.authorization(&named.member, &named.number, view.now));
+            let verdict = inquiry.verdict(&found, view.register.mras(), view.removals);
+            TRADERS.contains(&named.role.as_str())
+                && last.is_none_or(|it| it.recorded_ms < finding.recorded_ms)
+                && verdict.is_some_and(|it| it.is_due())
+        };
+        let recent = self.own.iter().rev().take_while(|it| it.0 >= from_ms);
+        let open = recent.filter_map(|(_, key)| {
+            let Linked { finding, named, .. } = &self.all[key];
+            let named = Vec::from_iter(named.iter().filter(|it| is_open(it, finding)).cloned());
+            (!named.is_empty()).then(|| (finding.clone(), named))
+        });
+        open.collect()
     }
 
     /// Returns the recent serious findings whose exporter or importer has one of the tags.

@@ -31,6 +31,7 @@ mod feed;
 mod founding;
 mod fsck;
 mod governance;
+mod grounds;
 mod hostile_partners;
 mod identifiers;
 mod import;

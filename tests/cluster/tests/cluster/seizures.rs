@@ -19,18 +19,18 @@ const PERU: u64 = 3;
 
 const PHOTO: &[u8] = b"\xff\xd8 the bricks behind the fan";
 
-fn words(line: &str) -> Vec<&str> {
+pub(crate) fn words(line: &str) -> Vec<&str> {
     line.split(' ').collect()
 }
 
-fn printed(network: &Network, line: &str) -> String {
+pub(crate) fn printed(network: &Network, line: &str) -> String {
     let output = run(network, &words(line));
     assert!(output.status.success(), "{line}: {}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).unwrap()
 }
 
 /// Returns a serious seizure of cocaine from Paraguay.
-fn seizure(reference: &str, exporter: &str, destination: &str) -> Value {
+pub(crate) fn seizure(reference: &str, exporter: &str, destination: &str) -> Value {
     let mut result: Value = serde_json::from_str(COCAINE).unwrap();
     result["reference"] = reference.into();
     result["place"] = "UYMVD".into();
@@ -39,7 +39,7 @@ fn seizure(reference: &str, exporter: &str, destination: &str) -> Value {
     result
 }
 
-async fn filed(network: &Network, node: u64, result: &Value) -> String {
+pub(crate) async fn filed(network: &Network, node: u64, result: &Value) -> String {
     file(&network.client(node), to_raw_value(result).unwrap()).await
 }
 
@@ -93,6 +93,7 @@ async fn a_seizure_reaches_an_officer_is_answered_and_is_retracted() {
     the_own_measure_is_named_without_the_agreement_and_without_the_content(&network, &cleared)
         .await;
     photos_travel_only_by_choice_and_are_erased(&network).await;
+    crate::grounds::a_withholding_keeps_its_grounds_private(&network).await;
 }
 
 /// Returns the id of the seizure that is bound for Brazil.

@@ -161,7 +161,7 @@ pub(crate) async fn benefit(
     let id = MraQuery { id: query.mra.clone() };
     let (mra, _): (Option<Mra>, _) = ask(&*node, "mra", &id, ConsistencyParam::Local).await?;
     let reached: Vec<_> = found.operators.into_iter().flat_map(|it| it.authorizations).collect();
-    let removals = filters::removals(&*node).await?;
+    let removals = filters::removals(&*node, &state.grounds).await?;
     let withholdings = removals.withholdings();
     let answer =
         aeo::benefit::benefit_with(&query, found.as_of, mra.as_ref(), &reached, withholdings);

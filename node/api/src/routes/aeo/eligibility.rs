@@ -1,7 +1,5 @@
 //! Eligibility of one authorization under every arrangement with its issuer.
 
-use std::sync::Arc;
-
 use axum::{Json, extract::State};
 use precinto_protocol::aeo::{
     self, Mra,
@@ -29,6 +27,7 @@ use crate::{
         filters::removals,
         register::withheld,
     },
+    state::AppState,
 };
 
 /// Maximum number of arrangements between two members that one request evaluates.
@@ -97,11 +96,12 @@ pub(crate) struct ArrangementEligibility {
     responses((status = 200, description = "The decision under each arrangement", body = EligibilityAnswer)),
 )]
 pub(crate) async fn eligibility(
-    State(node): State<Arc<dyn NodePort>>,
+    State(state): State<AppState>,
     reading: Reading,
     ApiPath((member, number)): ApiPath<(String, String)>,
     ApiQuery(params): ApiQuery<EligibilityParams>,
 ) -> Result<Json<EligibilityAnswer>, ApiError> {
+    let node = state.node.clone();
     let as_of = times::as_of(params.date.as_deref(), params.known.as_deref())?;
     let asked = json!({ "member": member, "number": number });
     let query = NumberQuery { member, number, as_of };
@@ -111,7 +111,8 @@ pub(crate) async fn eligibility(
     let as_of = aeo::AsOf { recorded_ms: as_of.recorded_ms.min(at.time_ms), ..as_of };
     let (party, issuer) = (node.member(), &standing.authorization.member);
     let question = Question::new(standing.authorization.operator, as_of);
-    let (shared, removals) = (arrangements_with(&*node, issuer).await?, removals(&*node).await?);
+    let (shared, removals) =
+        (arrangements_with(&*node, issuer).await?, removals(&*node, &state.grounds).await?);
     let evaluate =
         |mra| question.evaluate_with(mra, (&party, issuer), Some(standing.clone()), &removals);
     let arrangements = shared.iter().filter_map(evaluate).map(Into::into).collect();

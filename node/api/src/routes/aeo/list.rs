@@ -141,7 +141,7 @@ pub(crate) async fn list(
         let page;
         (page, at) = place.ask(&*node, wanted, params.consistency).await?;
         as_of = AsKnown::new(at, place.as_of.unwrap_or(at.present()));
-        removals = filters::removals(&*node).await?;
+        removals = filters::removals(&*node, &state.grounds).await?;
         items.extend(page.into_iter().filter(|it| place.wants(it, &removals, as_of)));
         calls += 1;
         if items.len() >= limit || place.after.is_empty() || calls >= MAX_LIST_CALLS {

@@ -189,7 +189,8 @@ pub(crate) async fn find(
         )
         .await;
     }
-    let (removals, as_of) = (removals(&*node).await?, AsKnown::new(at, found.as_of));
+    let (removals, as_of) =
+        (removals(&*node, &state.grounds).await?, AsKnown::new(at, found.as_of));
     let standing = |it| names.standing(it, &removals, as_of);
     let answer = FoundOperatorsAnswer {
         scheme: operator.scheme.to_string(),
@@ -304,7 +305,8 @@ pub(crate) async fn number(
         return prove_number(&*node, (format, recipient), operator, key, as_of, details).await;
     }
     let as_of = AsKnown::new(at, as_of.unwrap_or_else(|| at.present()));
-    let authorization = names.standing(authorization, &removals(&*node).await?, as_of);
+    let authorization =
+        names.standing(authorization, &removals(&*node, &state.grounds).await?, as_of);
     Ok(Json(NumberAnswer { authorization, as_of }).into_response())
 }
 

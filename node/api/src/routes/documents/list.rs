@@ -9,7 +9,7 @@ use precinto_protocol::{
         DocumentStanding, HeldQuery, ISSUED, IssuedQuery,
     },
     hash::Hash,
-    proof::ISSUER_LEFT,
+    proof::{ISSUER_LEFT, Removals},
     state::StateKey,
 };
 use precinto_records::{RecordType, Terms};
@@ -36,7 +36,7 @@ use crate::{
             calls::ask_contract,
             fields::{Wrong, named, read_limit},
         },
-        filters::{check_member, check_range, check_words, removals},
+        filters::{check_member, check_range, check_words},
         records::{
             check_reader,
             finding::{first_ms, last_ms},
@@ -119,7 +119,7 @@ pub(crate) async fn list(
     };
     let mut after = params.cursor.unwrap_or_else(|| source.start(filter.from_ms));
     let (mut documents, as_of) = (Vec::new(), AsOf::newest(&*node).await?);
-    let removals = removals(&*node).await?;
+    let removals = Removals::new(node.former_members().await?);
     for _ in 0..MAX_LIST_CALLS {
         let page;
         (page, after) = source.page(&*node, after, limit - documents.len()).await?;

@@ -34,7 +34,7 @@ use crate::{
         port::{NodePort, ProofOf},
         proof::{self, Asked, ProofParam, Recipient},
     },
-    routes::{common::calls::ask_contract, filters::removals, read_time},
+    routes::{common::calls::ask_contract, read_time},
 };
 
 /// When, and in which form.
@@ -210,13 +210,13 @@ async fn ask(
         (places, as_of) = goods(node, digest).await?;
         movements = logs::movements(node, digest, as_of.time_ms).await?;
     } else if at_ms.is_none() {
-        let view = view(current, &removals(node).await?, as_of.time_ms);
+        let view = view(current, &Removals::new(node.former_members().await?), as_of.time_ms);
         return Ok((Some(DocumentView { as_of: Some(as_of), ..view }), as_of.height));
     }
     // Logs only grow and each block has its own time, so `recorded_ms` excludes what was committed meanwhile.
     let (height, recorded_ms) = (as_of.height, as_of.time_ms);
     let history = logs::read(node, "history", digest).await?;
-    let removals = removals(node).await?;
+    let removals = Removals::new(node.former_members().await?);
     let at = |effective_ms| {
         documents::standing(&history, aeo::AsOf { effective_ms, recorded_ms })
             .map_err(|error| ApiError::undecodable("the history of a document", error))

@@ -25,22 +25,27 @@ pub(super) struct Scope<'a> {
 #[derive(Serialize, ToSchema)]
 pub(super) struct AnswerPart {
     /// The rows, with the cells of `columns`. The rows about holders repeat for each version of a record: write them once.
-    rows: Vec<Vec<String>>,
-    /// What the rows omit: `record` for a partner's record, or `selection` for the reasons for a control.
+    pub(super) rows: Vec<Vec<String>>,
+    /// What the rows omit: `record` for a partner's record, or `selection` for the reasons for a control or a withholding.
     #[serde(skip_serializing_if = "Option::is_none")]
-    left_out: Option<&'static str>,
+    pub(super) left_out: Option<&'static str>,
     /// For a partner's record: the onward transfers that its agreements permit, `with-consent` or `national-authorities`.
     /// Empty if they forbid any.
-    onward: Vec<&'static str>,
+    pub(super) onward: Vec<&'static str>,
 }
 
 impl Scope<'_> {
+    /// Whether the answer has a member's records and entries.
+    pub(super) fn includes(&self, owner: &str) -> bool {
+        owner == self.member || self.owners.contains(&owner)
+    }
+
     pub(super) fn part(&self, found: &Mentioning, state: &str, mut document: Value) -> AnswerPart {
         let Mentioning { record, notarized, newest, holders, .. } = found;
         let mut onward: Vec<_> = found.onward.iter().flatten().copied().map(Onward::name).collect();
         onward.sort_unstable();
         onward.dedup();
-        if record.owner != self.member && !self.owners.contains(&record.owner.as_str()) {
+        if !self.includes(&record.owner) {
             return AnswerPart { rows: Vec::new(), left_out: Some("record"), onward };
         }
         let reasons = document.as_object_mut().filter(|_| !self.selection);
@@ -62,7 +67,7 @@ impl Scope<'_> {
     }
 }
 
-fn time(time_ms: u64) -> String {
+pub(super) fn time(time_ms: u64) -> String {
     let time = Timestamp::from_millisecond(time_ms.try_into().unwrap_or_default());
     time.unwrap_or_default().strftime("%F %T UTC").to_string()
 }

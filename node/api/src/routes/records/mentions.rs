@@ -13,6 +13,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::{
     answering::{AnswerPart, COLUMNS, Scope},
     finding::{read, read_identifiers},
+    ledger_mentions::{self, LedgerMention},
 };
 use crate::{
     access::{auth::Caller, reading::Reading},
@@ -46,7 +47,7 @@ pub(crate) struct MentionParams {
     exclude: Option<String>,
     /// Ids of the partners, separated by commas, whose records the answer includes. By default, it has only own records.
     include_owners: Option<String>,
-    /// Whether the answer includes the reasons for which consignments were selected.
+    /// Whether the answer includes the reasons for which consignments were selected, and the grounds of withholdings.
     include_selection: Option<bool>,
     /// Pagination cursor: `next` from the previous page. Omit for the first page.
     cursor: Option<String>,
@@ -64,6 +65,9 @@ pub(crate) struct MentionsAnswer {
     /// On the first page: the saved mappings that mention the person or firm. No erasure of a record reaches them.
     #[schema(required = false)]
     mappings: Vec<MentioningMapping>,
+    /// On the first page: the ledger's entries on each firm that has one of the identifiers or the name.
+    #[schema(required = false)]
+    ledger: Vec<LedgerMention>,
     /// The headings of the rows in each document's `answer`.
     #[schema(required = false, value_type = Vec<String>)]
     columns: [&'static str; 8],
@@ -198,6 +202,10 @@ pub(crate) async fn find(
         owners: owners.collect(),
         selection: params.include_selection == Some(true),
     };
+    let ledger = match from {
+        Hash::ZERO => ledger_mentions::of_firms(&state, &firms, &scope).await?,
+        _ => Vec::new(),
+    };
     let mut records: Vec<_> = page.found.iter().map(|it| it.record.clone()).collect();
     records.sort();
     records.dedup();
@@ -220,6 +228,7 @@ pub(crate) async fn find(
     Ok(Json(MentionsAnswer {
         mentions,
         mappings,
+        ledger,
         columns: COLUMNS,
         added: firms.iter().map(|it| added(it, &operators)).filter(|it| !it.is_empty()).collect(),
         damaged: page.damaged,

@@ -12,6 +12,7 @@ pub(crate) mod filing;
 mod filter;
 pub(crate) mod finding;
 pub(crate) mod history;
+mod ledger_mentions;
 pub(crate) mod mentions;
 pub(crate) mod opening;
 pub(crate) mod proving;

@@ -80,6 +80,13 @@ pub(crate) struct ChangesAnswer {
     /// A value that changes whenever the whole list of results does. With `limit=0`, it shows news without a read.
     #[serde(skip_serializing_if = "Option::is_none")]
     results_digest: Option<String>,
+    /// For a supervisor: the member's own serious findings of the last 90 days whose exporter or importer is an eligible partner
+    /// operator, the newest first. A withholding or its lifting removes an operator. Dismiss an entry by naming it in `findings`.
+    #[schema(required = false)]
+    own_findings: Vec<FindingNotice>,
+    /// Number of those, including the ones beyond `limit`.
+    #[schema(required = false)]
+    total_own_findings: usize,
     /// The part of `results` that holds now and names an own AEO or a watched authorization: serious ones first, then the
     /// newest. This list does not say when a finding ends, so use `results` instead.
     #[schema(required = false)]
@@ -224,8 +231,9 @@ pub(crate) async fn list(
     let total_results = results.as_ref().map(|it| it.all.len());
     let results_digest = results.as_ref().map(OpenResults::digest);
     let total_findings = results.as_ref().map(|it| it.on_authorizations.len());
-    let OpenResults { first: results, on_authorizations: findings, .. } =
+    let OpenResults { first: results, on_authorizations: findings, own: own_findings, .. } =
         results.unwrap_or_default();
+    let total_own_findings = own_findings.len();
     let signed = state.search.agreements().await?;
     let unnamed = if limit == 0 { Unnamed::Always } else { Unnamed::Continue };
     let reader = Reader::new(&state, &caller, unnamed).await?;
@@ -269,7 +277,8 @@ pub(crate) async fn list(
     };
     let named =
         |all: Vec<Named>| Vec::from_iter(all.into_iter().map(Holder::from).filter_map(standing));
-    let findings = Vec::from_iter(findings.into_iter().take(limit).map(|it| (it.0, named(it.1))));
+    let [findings, own_findings] = [findings, own_findings]
+        .map(|all| Vec::from_iter(all.into_iter().take(limit).map(|it| (it.0, named(it.1)))));
     let holders =
         results.iter().map(|it| it.holders.iter().cloned().filter_map(standing).collect());
     let holders: Vec<Vec<_>> = holders.collect();
@@ -278,7 +287,7 @@ pub(crate) async fn list(
     let indexing = limit > 0 && (lacks_names || total_findings.is_none());
     let shown = open.iter().flat_map(|it| it.1.iter().chain([&it.0.authorization]));
     let shown = shown.chain(cases.iter().flat_map(Case::shown));
-    let named = findings.iter().map(|it| &it.1).chain(&holders).flatten();
+    let named = findings.iter().chain(&own_findings).map(|it| &it.1).chain(&holders).flatten();
     let (names, removals) = reader.finish(shown.chain(named.map(|it| &it.0.authorization)));
     let mut read = Vec::from_iter(results.iter().flat_map(|it| it.read()));
     let documents = if read.is_empty() {
@@ -286,7 +295,7 @@ pub(crate) async fn list(
     } else {
         state.search.alert_documents(read.clone()).await?
     };
-    read.extend(findings.iter().map(|it| it.0.clone()));
+    read.extend(findings.iter().chain(&own_findings).map(|it| it.0.clone()));
     let ids = BTreeSet::from_iter(read.iter().map(|it| it.key.1.to_string()));
     reading.record(
         names.audited(json!({ "findings": ids })),
@@ -327,9 +336,12 @@ pub(crate) async fn list(
     let results = results.map(|(it, holders)| {
         it.answer(holders.into_iter().map(operator).collect(), &mut documents)
     });
-    let findings = findings.into_iter().map(|(finding, named)| FindingNotice {
-        result: (&*finding).into(),
-        operators: named.into_iter().map(operator).collect(),
+    let [findings, own_findings] = [findings, own_findings].map(|all| {
+        let notices = all.into_iter().map(|(finding, named)| FindingNotice {
+            result: (&*finding).into(),
+            operators: named.into_iter().map(operator).collect(),
+        });
+        Vec::from_iter(notices)
     });
     Ok(Json(ChangesAnswer {
         changes: changes.collect(),
@@ -342,7 +354,9 @@ pub(crate) async fn list(
         results: results.collect(),
         total_results,
         results_digest,
-        findings: findings.collect(),
+        own_findings,
+        total_own_findings,
+        findings,
         total_findings,
         unpermitted,
         indexing,

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use axum::{
     Json,
     extract::State,
+    http::HeaderValue,
     response::{IntoResponse, Response},
 };
 use precinto_protocol::{
@@ -27,6 +28,7 @@ use crate::{
     codes,
     error::ApiError,
     feed::findings::Unpermitted,
+    grounds::discloses_grounds,
     http::extract::{ApiJson, ApiQuery},
     ports::proof::{self, ProofParam},
     routes::{
@@ -257,6 +259,9 @@ fn to_prove((entry, checked): (String, Checked), register: &Register) -> ToProve
     (row, meanings, deciding)
 }
 
+/// The header that warns of content which the proof's recipient may not be meant to read.
+const DISCLOSES: &str = "precinto-discloses";
+
 /// Responds with the proof of a list.
 async fn prove(
     state: &AppState,
@@ -300,5 +305,9 @@ async fn prove(
             ApiError::new(codes::PROOF_TOO_LARGE, detail).with_hint("Check the list in parts.")
         );
     }
-    Ok(proof::download("list", file))
+    let mut response = proof::download("list", file);
+    if list.parts.iter().any(|it| discloses_grounds(&it.bundle)) {
+        response.headers_mut().insert(DISCLOSES, HeaderValue::from_static("withholding-grounds"));
+    }
+    Ok(response)
 }

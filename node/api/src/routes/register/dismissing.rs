@@ -32,7 +32,7 @@ pub(crate) struct DismissForm {
     /// Single changes of arrangements.
     #[serde(default)]
     arrangements: Vec<DismissedArrangement>,
-    /// Single entries of `results` or `findings`.
+    /// Single entries of `results`, `findings` or `own_findings`.
     findings: Option<Vec<DismissedFinding>>,
     /// With `until_ms`: dismiss every entry of `results` that was recorded by then.
     #[serde(default)]

@@ -1,6 +1,6 @@
 //! The recent serious findings on one operator.
 
-use std::{cmp::Reverse, collections::BTreeSet};
+use std::cmp::Reverse;
 
 use axum::{Json, extract::State};
 use precinto_records::RecordType;
@@ -60,7 +60,8 @@ pub(crate) async fn list(
     let operator = fields::hash("operator", &params.operator).map_err(Wrong::parameter)?;
     let linker = &state.feed.findings;
     let read = linker.read(INDEX_WAIT, |it| {
-        let found = it.links.of_firm(&BTreeSet::from([operator]), it.now.effective_ms);
+        let found =
+            it.links.of_firm(&it.checker.firm_of(operator, it.party).tags, it.now.effective_ms);
         (Vec::from_iter(found.into_iter().cloned()), it.checker.register.state().0)
     });
     let (mut found, height) = read.await?;

@@ -99,7 +99,7 @@ impl Reader {
             names,
             members,
             countries,
-            removals: filters::removals(&*state.node).await?,
+            removals: filters::removals(&*state.node, &state.grounds).await?,
         })
     }
 

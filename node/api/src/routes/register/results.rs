@@ -9,6 +9,7 @@ use std::{
 
 use precinto_protocol::{
     aeo::verdict::Verdict,
+    identity::Role,
     records::{RecordId, WithdrawalReason},
 };
 use precinto_records::RecordType;
@@ -228,6 +229,8 @@ pub(super) struct OpenResults {
     pub(super) all: Vec<(Arc<Finding>, bool)>,
     /// The findings among them that name an own AEO or a watched authorization: serious ones first, then the newest.
     pub(super) on_authorizations: Vec<(Arc<Finding>, Vec<Named>)>,
+    /// For a supervisor: the member's own findings on eligible partner operators.
+    pub(super) own: Vec<(Arc<Finding>, Vec<Named>)>,
 }
 
 impl OpenResults {
@@ -236,6 +239,9 @@ impl OpenResults {
         let mut hasher = DefaultHasher::new();
         for (finding, is_awaited) in &self.all {
             (finding.key.1.0, finding.version, is_awaited).hash(&mut hasher);
+        }
+        for (finding, named) in &self.own {
+            (finding.key.1.0, finding.version, named.len()).hash(&mut hasher);
         }
         format!("{:016x}", hasher.finish())
     }
@@ -294,7 +300,13 @@ pub(super) async fn open_results(
             watch.findings.get(&listed_key(finding)).is_none_or(|it| *it < finding.recorded_ms)
         });
         on_authorizations.sort_by_key(|it| Reverse((it.0.is_serious, it.0.recorded_ms)));
+        let is_supervisor = caller.roles().contains(&Role::Supervisor);
+        let mut own = if is_supervisor { it.links.undecided(&view) } else { Vec::new() };
+        own.retain(|(finding, _)| {
+            audience.dismissed.get(&finding.key).is_none_or(|it| *it < finding.recorded_ms)
+        });
         OpenResults {
+            own,
             first: notices
                 .iter()
                 .take(limit)

@@ -20,6 +20,7 @@ use super::{Reader, Unnamed, rows::Rows};
 use crate::{
     access::{auth::Caller, reading::Reading},
     error::ApiError,
+    grounds::{self, Place},
     http::{
         extract::ApiQuery,
         limits::{DEFAULT_PAGE, MAX_BATCH},
@@ -123,6 +124,12 @@ impl Relatives {
 /// Returns the JSON of a decision.
 pub fn answer(entry: &RecordedWithholding) -> WithholdingAnswer {
     let it = &entry.decision;
+    let (place, reference) = grounds::locate(it);
+    let grounds = match place {
+        Place::Ledger => None,
+        Place::Private => Some("private".into()),
+        Place::Unavailable => Some("unavailable".into()),
+    };
     WithholdingAnswer {
         operator: it.operator.to_hex(),
         party: it.party.clone(),
@@ -130,8 +137,9 @@ pub fn answer(entry: &RecordedWithholding) -> WithholdingAnswer {
         effective_ms: it.effective_ms,
         recorded_ms: entry.recorded_ms,
         class: it.class.to_string(),
-        reference: it.reference.clone(),
+        reference: reference.into(),
         result: it.result.map(|it| it.to_string()),
+        grounds,
     }
 }
 

@@ -1,6 +1,6 @@
 //! Withholding a partner operator's benefits at the member's own border, and lifting that.
 
-use axum::extract::State;
+use axum::{Json, extract::State, http::request::Parts};
 use precinto_protocol::{
     aeo::{
         AsOf, CONTRACT, Mra,
@@ -13,13 +13,20 @@ use precinto_protocol::{
     records::RecordId,
 };
 use precinto_records::RecordType;
-use precinto_register::Register;
-use precinto_wire::withholdings::WithholdingForm;
+use precinto_register::{Register, Shipment};
+use precinto_wire::withholdings::{GroundsErased, GroundsForm, WithholdingForm};
+use serde_json::{Value, json};
 
+use super::{Reader, Unnamed};
 use crate::{
-    access::auth::Caller,
+    access::{
+        audit::{Act, Kind},
+        auth::Caller,
+        reading::act,
+    },
     codes,
     error::ApiError,
+    grounds::{self, PLACEHOLDER_CLASS, Place},
     http::extract::{ApiJson, ApiQuery},
     model::{TransactionAnswer, WaitParams},
     ports::port::OfficerCall,
@@ -37,8 +44,9 @@ use crate::{
 /// Withholds a partner operator's benefits at the border of the caller's member.
 ///
 /// Every answer of this member then has the reason `withheld`, under all arrangements and also after a renewal. The
-/// authorization's status and other parties' eligibility do not change. **Every member and auditor permanently learns the
-/// operator's lookup tag, the party, the times, `class`, `reference` and `result`.** Requires the role `supervisor`.
+/// authorization's status and other parties' eligibility do not change. **Every member, auditor and recipient of the operator's
+/// proofs permanently learns the operator's lookup tag, the party and the times.** Only this node stores `class`, `reference` and
+/// `result`. Requires the role `supervisor`.
 #[utoipa::path(
     post, path = "/v1/aeo/withholdings", operation_id = "withhold_benefits", tag = "aeo", params(WaitParams), request_body = WithholdingForm,
     responses(
@@ -91,29 +99,89 @@ async fn decide(
         let detail = "this channel's aeo contract cannot withhold benefits: it needs an upgrade to release 0.5";
         return Err(ApiError::new(codes::CONTRACT_OUTDATED, detail));
     }
-    let result = match &form.result {
-        Some(id) => Some(own_result(state, id).await?),
-        None => None,
-    };
     let register = state.search.register().await?;
     let (operator, mra) = operator(&register, &node.member(), form.member.as_deref(), &number)?;
     drop(register);
-    let args =
-        ChangeWithholding { operator, mra, effective_ms, class, reference, result, follows: None };
+    let result = match &form.result {
+        Some(id) => Some(own_result(state, caller, id, operator).await?),
+        None => None,
+    };
+    // Blocks retain the arguments of a call, so the grounds are replaced before the node signs.
+    let placeholder = state.grounds.keep(operator, class, reference, result)?;
+    let args = ChangeWithholding {
+        operator,
+        mra,
+        effective_ms,
+        class: PLACEHOLDER_CLASS,
+        reference: placeholder.clone(),
+        result: None,
+        follows: None,
+    };
     let call =
         OfficerCall { contract: CONTRACT.into(), method: method.into(), args: cbor::encode(&args) };
-    run(node, supervisor, wait, call).await
+    let answer = run(node, supervisor, wait, call).await;
+    // After a failure of the node, the transaction may still be committed.
+    if answer.as_ref().is_err_and(|it| !it.is_of_node()) {
+        state.grounds.discard(&placeholder)?;
+    }
+    answer
 }
 
-/// Reads the id of a control result that the node's member has filed and not withdrawn.
-async fn own_result(state: &AppState, id: &str) -> Result<RecordId, ApiError> {
+/// Erases the grounds of the member's decisions on an operator's benefits.
+///
+/// The node erases the reasons, the references and the links to control results for good. The decisions stay in force. Erase the
+/// grounds at the node that recorded them. Requires the role `supervisor`. The audit trail records the erasure.
+#[utoipa::path(
+    post, path = "/v1/aeo/withholdings/erase-grounds", operation_id = "erase_withholding_grounds", tag = "aeo", request_body = GroundsForm,
+    responses((status = 200, description = "The numbers of erased and permanent grounds", body = GroundsErased)),
+)]
+pub(crate) async fn erase_grounds(
+    State(state): State<AppState>,
+    caller: Caller,
+    parts: Parts,
+    ApiJson(form): ApiJson<GroundsForm>,
+) -> Result<Json<GroundsErased>, ApiError> {
+    caller.require(Role::Supervisor)?;
+    let number = aeo::fields::number(&form.number)?;
+    let party = state.node.member();
+    let register = state.search.register().await?;
+    let (operator, _) = operator(&register, &party, form.member.as_deref(), &number)?;
+    drop(register);
+    let ledger = state.node.withholdings().await?;
+    let decisions = ledger.logs().flatten().map(|it| &it.decision);
+    let own = decisions.filter(|it| it.operator == operator && it.party == party);
+    let permanent = own.filter(|it| grounds::locate(it).0 == Place::Ledger).count();
+    let asked = json!({ "operator": operator.to_hex() });
+    state.trail.record(Act { asked, ..act(&parts, &caller, Kind::Account) })?;
+    Ok(Json(GroundsErased { erased: state.grounds.erase(operator)?, permanent }))
+}
+
+/// Reads the id of a control result that the node's member has filed and not withdrawn, and that names an operator's firm.
+async fn own_result(
+    state: &AppState,
+    caller: &Caller,
+    id: &str,
+    operator: Hash,
+) -> Result<RecordId, ApiError> {
     let id = id.parse().map_err(|error| ApiError::field("result", error))?;
-    let record =
-        RecordRef { owner: state.node.member(), record_type: RecordType::ControlResult, id };
-    match state.records.show(record, None).await? {
-        Some(found) if found.version.withdrawn.is_none() => Ok(id),
-        Some(_) => Err(ApiError::field("result", "is the id of a withdrawn control result")),
-        None => Err(ApiError::field("result", "is not the id of one of your own control results")),
+    let party = state.node.member();
+    let record = RecordRef { owner: party.clone(), record_type: RecordType::ControlResult, id };
+    let refusal = |rule: &str| ApiError::field("result", rule);
+    let found = state.records.show(record, None).await?;
+    let found = found.ok_or_else(|| refusal("is not the id of one of your own control results"))?;
+    if found.version.withdrawn.is_some() {
+        return Err(refusal("is the id of a withdrawn control result"));
+    }
+    let document: Option<Value> = found.document.and_then(|it| serde_json::from_str(&it).ok());
+    let document =
+        document.ok_or_else(|| refusal("is the id of a result whose document this node lacks"))?;
+    let reader = Reader::new(state, caller, Unnamed::Fail).await?;
+    match reader.with_checker(|checker| Shipment::read(&document).names(operator, checker, &party))
+    {
+        true => Ok(id),
+        false => {
+            Err(refusal("is the id of a control result that does not name this operator's firm"))
+        }
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use clap::Args;
 use precinto_client::{
     Client, Request,
-    types::{PartnerFinding, StatusChange, StatusChanges},
+    types::{FindingNotice, PartnerFinding, StatusChange, StatusChanges},
 };
 
 use precinto_wire::withholdings::WithholdingRow;
@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 
 use super::{
     check::yes_or_no,
+    own_findings,
     results::{self, ResultNotice},
     withholding,
 };
@@ -43,6 +44,8 @@ struct Further {
     agreements: Vec<AgreementNotice>,
     results: Vec<ResultNotice>,
     total_results: Option<usize>,
+    own_findings: Vec<FindingNotice>,
+    total_own_findings: usize,
 }
 
 #[derive(Deserialize)]
@@ -96,7 +99,7 @@ impl Changes {
             output::notice(format_args!(
                 "Dismissed {}{}",
                 output::counted(changes, "change"),
-                and_results(further.results.len())
+                and_results(further.results.len(), further.own_findings.len())
             ));
         }
         Ok(())
@@ -111,10 +114,13 @@ async fn dismiss_further(client: &Client, further: &Further) -> anyhow::Result<(
     );
     let agreements = further.agreements.iter();
     let agreements = agreements.map(|it| json!({ "agreement": it.agreement, "partner": it.partner, "changed_ms": it.changed_ms }));
+    let own = further.own_findings.iter().map(|it| &it.result);
+    let own =
+        own.map(|it| json!({ "member": it.member, "id": it.id, "recorded_ms": it.recorded_ms }));
     let lists = [
         ("withholdings", Vec::from_iter(withholdings)),
         ("agreements", agreements.collect()),
-        ("findings", further.results.iter().map(ResultNotice::dismissal).collect()),
+        ("findings", further.results.iter().map(ResultNotice::dismissal).chain(own).collect()),
     ];
     // An earlier node refuses the name of a list that it never sends.
     let form = BTreeMap::from_iter(lists.into_iter().filter(|it| !it.1.is_empty()));
@@ -140,12 +146,10 @@ pub(super) fn warn_of_unpermitted(response: &Value) {
     }
 }
 
-fn and_results(count: usize) -> String {
-    if count == 0 {
-        String::new()
-    } else {
-        format!("; {}", output::counted(count, "partner result"))
-    }
+fn and_results(of_partners: usize, own: usize) -> String {
+    let counts = [(of_partners, "partner result"), (own, "own finding")];
+    let counts = counts.into_iter().filter(|it| it.0 > 0);
+    counts.map(|(count, noun)| format!("; {}", output::counted(count, noun))).collect()
 }
 
 /// Says what an authorization lost or gained, and why.
@@ -235,11 +239,13 @@ fn print_changes(open: &StatusChanges, further: &Further) {
             output::time(*changed_ms)
         ));
     }
+    own_findings::print(&further.own_findings);
     results::print(&further.results);
     let results = further.total_results.unwrap_or(0);
     let rest = if open.changes.len() < open.total
         || further.withholdings.len() < further.total_withholdings
         || further.results.len() < results
+        || further.own_findings.len() < further.total_own_findings
     {
         "; more are available: use --limit or --dismiss"
     } else {
@@ -255,7 +261,7 @@ fn print_changes(open: &StatusChanges, further: &Further) {
             "change"
         ),
         open.watched,
-        and_results(results)
+        and_results(results, further.total_own_findings)
     ));
     if open.indexing {
         output::notice(format_args!("The node is still indexing names, so they are missing"));

@@ -11,6 +11,7 @@ pub mod find;
 pub mod import;
 pub mod list;
 pub mod mra;
+mod own_findings;
 mod results;
 pub mod scheduled;
 pub mod show;
@@ -73,6 +74,9 @@ pub enum AeoCommand {
     Lift(withholding::Decision),
     /// List the operators whose benefits a member withholds
     Withholdings(withholding::List),
+    /// Erase the reasons, references and results of your member's withholdings of an operator's benefits, permanently. The
+    /// decisions stay in force. Needs the role supervisor
+    EraseGrounds(withholding::EraseGrounds),
     /// List your member's proposals that are waiting for approval by another person
     Pending,
     /// Approve another person's proposal
@@ -123,6 +127,7 @@ pub async fn run(command: AeoCommand, target: &Target, json: bool) -> anyhow::Re
         AeoCommand::Withhold(decision) => decision.run(&client, true, json).await,
         AeoCommand::Lift(decision) => decision.run(&client, false, json).await,
         AeoCommand::Withholdings(list) => list.run(&client, json).await,
+        AeoCommand::EraseGrounds(erase) => erase.run(&client, json).await,
         AeoCommand::Pending => change::pending(&client, json).await,
         AeoCommand::Approve(decide) => decide.run(&client, true, json).await,
         AeoCommand::Decline(decide) => decide.run(&client, false, json).await,

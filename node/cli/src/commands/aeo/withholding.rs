@@ -4,7 +4,8 @@ use clap::Args;
 use precinto_client::{Client, Request, types::TransactionAnswer};
 use precinto_protocol::aeo::{Date, ReasonClass};
 use precinto_wire::withholdings::{
-    WithheldAuthorization, WithholdingAnswer, WithholdingForm, WithholdingRow, WithholdingsAnswer,
+    GroundsErased, GroundsForm, WithheldAuthorization, WithholdingAnswer, WithholdingForm,
+    WithholdingRow, WithholdingsAnswer,
 };
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -25,8 +26,8 @@ const OTHER_IDENTIFIER: &str = "under another identifier of the same firm";
 const PATH: [&str; 3] = ["v1", "aeo", "withholdings"];
 
 /// What `aeo withhold --help` says about the consequences.
-pub(super) const DISCLOSURE: &str = "Every member and auditor permanently learns the operator, your member, the times, the \
-    reason, the reference and the id of the control result. The authorization's status stays the issuer's.";
+pub(super) const DISCLOSURE: &str = "Every member, auditor and recipient of the operator's proofs permanently learns the \
+    operator, your member and the times. The reason, the reference and the control result stay at your node. The authorization's status stays the issuer's.";
 
 /// `aeo withhold` and `aeo lift`.
 #[derive(Debug, Args)]
@@ -39,10 +40,10 @@ pub struct Decision {
     /// Reason for the decision
     #[arg(long, value_parser = Named(ReasonClass::ALL, ReasonClass::name))]
     reason: ReasonClass,
-    /// Your own reference for the decision; must not contain personal data
+    /// Your own reference for the decision
     #[arg(long, default_value = "", hide_default_value = true)]
     reference: String,
-    /// Id of your control result on which the decision rests
+    /// Id of your control result on which the decision rests; it must name the operator's firm
     #[arg(long, value_name = "ID")]
     result: Option<String>,
     /// Effective time, up to 366 days ago: a date (start of that day in UTC) or a time; default: now
@@ -66,6 +67,35 @@ impl Decision {
             let open = read(client, Some(&own), false).await?;
             let is_new = |it: &&WithholdingRow| Some(it.last.recorded_ms) == answer.time_ms;
             open.iter().filter(is_new).for_each(warn_of_uncovered);
+        }
+        Ok(())
+    }
+}
+
+/// `aeo erase-grounds`.
+#[derive(Debug, Args)]
+pub struct EraseGrounds {
+    /// Number of one of the operator's authorizations
+    number: String,
+    /// Member that granted the authorization, if several partners have the number
+    #[arg(long, value_name = "MEMBER")]
+    issuer: Option<String>,
+}
+
+impl EraseGrounds {
+    /// Erases the grounds of the member's decisions on the operator.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let form = GroundsForm { number: self.number, member: self.issuer };
+        let path = [&PATH[..], &["erase-grounds"]].concat();
+        let request = client.call(Request::Post(&form), &path, &()).received();
+        let done: Received<GroundsErased> = OPERATORS.shown(client, request).await?;
+        let erased = output::counted(done.erased, "decision");
+        output::result(json, &done, format_args!("This node erased the grounds of {erased}"));
+        if done.permanent > 0 {
+            output::notice(format_args!(
+                "warning: the grounds of {} stay on the ledger, where release 0.5 recorded them",
+                output::counted(done.permanent, "decision")
+            ));
         }
         Ok(())
     }
@@ -134,12 +164,13 @@ pub(super) fn print(rows: &[WithholdingRow], earlier: bool) {
         let authorizations = Vec::from_iter(row.authorizations.iter().map(title)).join(", ");
         let name = row.authorizations.iter().find_map(|it| it.name.as_deref());
         for it in row.earlier.iter().filter(|_| earlier).chain([&row.last]).cloned() {
+            let (class, reference) = shown_grounds(&it);
             table.row([
                 output::time(it.effective_ms),
                 it.action,
                 it.party,
-                it.class,
-                it.reference,
+                class,
+                reference,
                 it.result.unwrap_or_default(),
                 authorizations.clone(),
                 output::plain(name.unwrap_or("-")),
@@ -148,6 +179,14 @@ pub(super) fn print(rows: &[WithholdingRow], earlier: bool) {
     }
     if !table.is_empty() {
         output::table(&table);
+    }
+}
+
+/// Returns the reason and the reference of a decision. The placeholders on the ledger mean nothing.
+fn shown_grounds(it: &WithholdingAnswer) -> (String, String) {
+    match it.grounds.as_deref() {
+        Some("unavailable") => ("grounds not published".into(), String::new()),
+        _ => (it.class.clone(), it.reference.clone()),
     }
 }
 
@@ -188,10 +227,10 @@ pub(super) async fn warn_of_firm(client: &Client, operator: &str) {
 /// Describes a decision in words.
 pub(crate) fn describe(it: &WithholdingAnswer) -> String {
     let verb = if it.action == "lift" { "lifted its withholding" } else { "withheld the benefits" };
-    let reference = Some(&it.reference).filter(|it| !it.is_empty());
+    let (class, reference) = shown_grounds(it);
+    let reference = Some(reference).filter(|it| !it.is_empty());
     let result = it.result.as_ref().map(|id| format!("control result {id}"));
-    let grounds =
-        Vec::from_iter([it.class.clone()].into_iter().chain(reference.cloned()).chain(result));
+    let grounds = Vec::from_iter([class].into_iter().chain(reference).chain(result));
     let (since, grounds) = (output::time(it.effective_ms), output::plain(&grounds.join(", ")));
     format!("{} {verb} from {since} UTC ({grounds})", it.party)
 }

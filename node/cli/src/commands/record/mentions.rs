@@ -11,6 +11,7 @@ use precinto_client::{
     Client, Request,
     types::{self, Mention},
 };
+use serde::Deserialize;
 use serde_json::{Value, from_value, json};
 
 use crate::{
@@ -46,7 +47,7 @@ pub struct Mentions {
     /// Add this partner's records to the answer, after the partner has consented; separate several with commas
     #[arg(long, value_name = "MEMBER", requires = "output")]
     include_owner: Option<String>,
-    /// Add the reasons for which consignments were selected to the answer
+    /// Add the reasons for which consignments were selected, and the grounds of withholdings, to the answer
     #[arg(long, requires = "output")]
     include_selection: bool,
 }
@@ -69,6 +70,7 @@ impl Mentions {
         let mut found = Vec::new();
         let mut added = BTreeSet::<Vec<String>>::new();
         let (mut mappings, mut columns) = (Vec::<Value>::new(), Vec::<String>::new());
+        let mut ledger = Vec::<Value>::new();
         let mut damaged = 0;
         let mut cursor = None;
         let mut progress = Progress::new("Searching", None, !json);
@@ -83,6 +85,8 @@ impl Mentions {
             progress.add(page.mentions.len());
             added.extend(from_value::<Vec<_>>(sent["added"].take())?);
             mappings.extend(from_value::<Vec<_>>(sent["mappings"].take())?);
+            // A node before release 0.6 does not search the ledger.
+            ledger.extend(from_value::<Option<Vec<_>>>(sent["ledger"].take())?.unwrap_or_default());
             if columns.is_empty() {
                 columns = from_value(sent["columns"].take())?;
             }
@@ -106,24 +110,26 @@ impl Mentions {
         found.sort_by_cached_key(|it| {
             (it.record_type.clone(), it.member.clone(), it.id.clone(), it.version)
         });
-        let rows = rows(&found)?;
+        let parts = Vec::from_iter(found.iter().map(|it| &it.json).chain(&ledger));
+        let rows = rows(&parts)?;
         if let Some(file) = self.output.as_ref().filter(|_| damaged == 0) {
             write(file, &columns, &rows)?;
             output::notice(format_args!(
                 "Wrote {}. Remove other people's data before you send it",
                 file.display()
             ));
-            notify_left_out(&found);
+            notify_left_out(&parts);
         }
         output::notice(format_args!(
             "The search omits the fields of partners' records that an agreement withholds"
         ));
         if json {
             output::json(
-                &json!({ "mentions": found, "added": added, "mappings": mappings, "damaged": damaged }),
+                &json!({ "mentions": found, "ledger": ledger, "added": added, "mappings": mappings, "damaged": damaged }),
             );
         } else {
             print(&found, &rows);
+            print_ledger(Vec::deserialize(Value::Array(ledger))?);
             for it in &mappings {
                 let (name, kind) = (&it["name"], &it["kind"]);
                 output::line(format_args!(
@@ -156,22 +162,28 @@ fn state(it: &Mention) -> String {
 }
 
 /// Returns the rows of the answer, each once.
-fn rows(found: &[Received<Mention>]) -> serde_json::Result<Vec<Vec<String>>> {
+fn rows(found: &[&Value]) -> serde_json::Result<Vec<Vec<String>>> {
     let (mut rows, mut seen) = (Vec::<Vec<String>>::new(), BTreeSet::new());
     for it in found {
-        rows.extend(from_value::<Vec<_>>(it.json["answer"]["rows"].clone())?);
+        rows.extend(from_value::<Vec<_>>(it["answer"]["rows"].clone())?);
     }
     rows.retain(|it| seen.insert(it.clone()));
     Ok(rows)
 }
 
-fn notify_left_out(found: &[Received<Mention>]) {
+fn notify_left_out(found: &[&Value]) {
     let mut counts = BTreeMap::new();
     for it in found {
-        let (owner, answer) = (&it.member, &it.json["answer"]);
+        let (owner, answer) = (it["member"].as_str().unwrap_or_default(), &it["answer"]);
         let rules = answer["onward"].as_array().into_iter().flatten().filter_map(Value::as_str);
         let rule = Some(Vec::from_iter(rules).join(", ")).filter(|it| !it.is_empty());
         let what = match answer["left_out"].as_str() {
+            Some("record") if it["kind"].is_string() => {
+                format!("the ledger entries of {owner}. --include-owner {owner} adds them")
+            }
+            Some(_) if it["kind"].is_string() => {
+                "the grounds of withholdings. --include-selection adds them".into()
+            }
             Some("record") => format!(
                 "the records of {owner} (onward transfer: {}). Consult {owner} before you add --include-owner {owner}",
                 rule.as_deref().unwrap_or("not allowed")
@@ -220,6 +232,45 @@ fn print(found: &[Received<Mention>], rows: &[Vec<String>]) {
         found.len(),
         if found.len() == 1 { "document" } else { "documents" }
     ));
+}
+
+/// One member's entries on a firm.
+#[derive(Deserialize)]
+struct LedgerMention {
+    kind: String,
+    member: String,
+    issuer: String,
+    number: String,
+    entries: usize,
+    recorded_ms: u64,
+    erasable_grounds: bool,
+}
+
+fn print_ledger(found: Vec<LedgerMention>) {
+    if found.is_empty() {
+        return;
+    }
+    output::line(format_args!(
+        "\nThe ledger has these entries on the firms, which cannot be erased:"
+    ));
+    let mut table = Table::new(["KIND", "RECORDED BY", "AUTHORIZATION", "ENTRIES", "LAST (UTC)"]);
+    for it in &found {
+        let authorization = format!("{} of {}", it.number, it.issuer);
+        let last = output::time(it.recorded_ms);
+        table.row([
+            it.kind.clone(),
+            it.member.clone(),
+            authorization,
+            it.entries.to_string(),
+            last,
+        ]);
+    }
+    output::table(&table);
+    for LedgerMention { number, issuer, .. } in found.iter().filter(|it| it.erasable_grounds) {
+        output::line(format_args!(
+            "This node keeps the grounds of your decisions on {number}. To erase them, run: precinto aeo erase-grounds {number} --issuer {issuer}"
+        ));
+    }
 }
 
 fn print_added(firms: &BTreeSet<Vec<String>>) {

@@ -305,5 +305,6 @@ async fn write_proof(
         "Wrote {name} ({} bytes). To check it, run: precinto verify {name}",
         bytes.len()
     ));
+    crate::proof::warn_of_grounds(proof.parts.iter().map(|it| &it.bundle));
     Ok(())
 }

@@ -1,0 +1,216 @@
+//! The grounds of the member's withholdings: the reason, the reference and the control result.
+//!
+//! Blocks and proofs are permanent, and a proof goes to traders and banks. A ledger entry therefore has a placeholder, and this
+//! node keeps the grounds in a file, from which a supervisor can erase them. The placeholder ends in a random number, which
+//! ties the grounds to exactly one entry even if two supervisors decide at the same moment.
+
+use std::{
+    collections::BTreeMap,
+    fs::DirBuilder,
+    os::unix::fs::DirBuilderExt,
+    path::PathBuf,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+
+use precinto_protocol::{
+    aeo::{
+        ReasonClass,
+        withholding::{RecordedWithholding, Withholding, Withholdings, read_log},
+    },
+    hash::Hash,
+    proof::ProofBundle,
+    records::RecordId,
+};
+use serde::{Deserialize, Serialize};
+
+use crate::{access::accounts::random_bytes, codes, error::ApiError, json_file};
+
+/// The class of a placeholder. Released verifiers require a class that they know.
+pub(crate) const PLACEHOLDER_CLASS: ReasonClass = ReasonClass::Examination;
+
+/// The start of a placeholder's reference.
+const NOT_PUBLISHED: &str = "not-published";
+
+/// Precedes a reference that [`Grounds::restore`] has put in. No reference on the ledger can have a colon.
+const RESTORED: &str = "private:";
+
+/// Decisions whose grounds one channel keeps.
+const MAX_KEPT: usize = 100_000;
+
+/// The place where the grounds of a decision are.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Place {
+    /// The entry has them, because a node of release 0.5 recorded it.
+    Ledger,
+    /// This node keeps them.
+    Private,
+    /// Another node keeps them, or they are erased.
+    Unavailable,
+}
+
+/// Returns the place of a decision's grounds, and the reference to show.
+pub(crate) fn locate(decision: &Withholding) -> (Place, &str) {
+    match decision.reference.strip_prefix(RESTORED) {
+        Some(reference) => (Place::Private, reference),
+        None if decision.reference.starts_with(NOT_PUBLISHED) => {
+            (Place::Unavailable, &decision.reference)
+        }
+        None => (Place::Ledger, &decision.reference),
+    }
+}
+
+/// Whether a proof contains the grounds of a withholding, which its recipient can read.
+pub fn discloses_grounds(bundle: &ProofBundle) -> bool {
+    let logs = bundle.listings().flat_map(|it| it.records()).filter_map(read_log);
+    logs.flatten().any(|it| locate(&it.decision).0 == Place::Ledger)
+}
+
+/// The grounds of one decision, as the file has them.
+#[derive(Clone, Serialize, Deserialize)]
+struct Kept {
+    /// Lookup tag of the operator, in hexadecimal.
+    operator: String,
+    class: String,
+    reference: String,
+    result: Option<String>,
+}
+
+impl Kept {
+    fn put_into(&self, decision: &Withholding) -> Option<Withholding> {
+        Some(Withholding {
+            class: self.class.parse().ok()?,
+            reference: format!("{RESTORED}{}", self.reference),
+            result: self.result.as_deref().map(str::parse).transpose().ok()?,
+            ..decision.clone()
+        })
+    }
+}
+
+/// The grounds of one channel.
+pub(crate) struct Grounds {
+    directory: PathBuf,
+    /// The last result of [`Grounds::restore`]. The lock is also held from reading the file to replacing it.
+    restored: Mutex<Option<Arc<Withholdings>>>,
+}
+
+impl Grounds {
+    pub(crate) fn new(directory: PathBuf) -> Grounds {
+        Grounds { directory, restored: Mutex::default() }
+    }
+
+    /// Stores the grounds of a decision that is about to be submitted, and returns the reference of its placeholder.
+    pub(crate) fn keep(
+        &self,
+        operator: Hash,
+        class: ReasonClass,
+        reference: String,
+        result: Option<RecordId>,
+    ) -> Result<String, ApiError> {
+        let placeholder = format!("{NOT_PUBLISHED}/{}", hex::encode(random_bytes::<8>()));
+        let kept = Kept {
+            operator: operator.to_hex(),
+            class: class.to_string(),
+            reference,
+            result: result.map(|it| it.to_string()),
+        };
+        self.change(|all| {
+            if all.len() >= MAX_KEPT {
+                let detail = format!("a node keeps the grounds of up to {MAX_KEPT} decisions");
+                return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)
+                    .with_hint("Erase the grounds of old withholdings first."));
+            }
+            all.insert(placeholder.clone(), kept);
+            Ok(())
+        })?;
+        Ok(placeholder)
+    }
+
+    /// Erases the grounds of a decision that was refused.
+    pub(crate) fn discard(&self, placeholder: &str) -> Result<(), ApiError> {
+        self.change(|all| {
+            all.remove(placeholder);
+            Ok(())
+        })
+    }
+
+    /// Erases the grounds of all decisions on an operator, and returns their number.
+    pub(crate) fn erase(&self, operator: Hash) -> Result<usize, ApiError> {
+        let operator = operator.to_hex();
+        self.change(|all| {
+            let before = all.len();
+            all.retain(|_, it| it.operator != operator);
+            Ok(before - all.len())
+        })
+    }
+
+    /// Returns the ledger's decisions with the grounds that this node keeps for those of `party`.
+    pub(crate) fn restore(&self, ledger: Arc<Withholdings>, party: &str) -> Arc<Withholdings> {
+        let mut restored = self.lock();
+        // The ledger's list only grows, so a longer one from a concurrent request is at least as new.
+        if let Some(known) =
+            restored.as_ref().filter(|it| it.recorded().len() >= ledger.recorded().len())
+        {
+            return known.clone();
+        }
+        // The decisions must hold even if the file is damaged. The failure is logged, and each later request tries again.
+        let Ok(all) = self.read() else { return ledger };
+        let with_grounds = |entry: &RecordedWithholding| {
+            let it = &entry.decision;
+            let kept = all.get(&it.reference);
+            let kept =
+                kept.filter(|kept| it.party == party && kept.operator == it.operator.to_hex());
+            let decision = kept.and_then(|kept| kept.put_into(it)).unwrap_or_else(|| it.clone());
+            RecordedWithholding { recorded_ms: entry.recorded_ms, decision }
+        };
+        let mut entries = Vec::from_iter(ledger.logs().flatten().map(with_grounds));
+        entries.sort_by_key(|it| it.recorded_ms);
+        restored.insert(Arc::new(entries.into_iter().collect())).clone()
+    }
+
+    /// Applies a change to the grounds by placeholder, and returns its result once the file is on disk.
+    fn change<T>(
+        &self,
+        change: impl FnOnce(&mut BTreeMap<String, Kept>) -> Result<T, ApiError>,
+    ) -> Result<T, ApiError> {
+        let mut restored = self.lock();
+        let mut all = self.read()?;
+        let result = change(&mut all)?;
+        let path = self.path();
+        let created = DirBuilder::new().recursive(true).mode(0o700).create(&self.directory);
+        *restored = None;
+        created
+            .and_then(|()| json_file::write(&path, &all))
+            .map_err(|it| json_file::failure(&path, &it))?;
+        Ok(result)
+    }
+
+    fn read(&self) -> Result<BTreeMap<String, Kept>, ApiError> {
+        let path = self.path();
+        Ok(json_file::read(&path).map_err(|it| json_file::failure(&path, &it))?.unwrap_or_default())
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Option<Arc<Withholdings>>> {
+        self.restored.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn path(&self) -> PathBuf {
+        self.directory.join("grounds.json")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use base64ct::{Base64, Encoding};
+    use precinto_protocol::proof::question::ProofFile;
+    use serde_json::Value;
+
+    use super::*;
+
+    #[test]
+    fn a_proof_with_an_entry_of_release_0_5_discloses_its_grounds() {
+        let vectors = include_str!("../../../schemas/vectors/withholding.json");
+        let vectors: Value = serde_json::from_str(vectors).unwrap();
+        let file = Base64::decode_vec(vectors["answers"][0]["file"].as_str().unwrap()).unwrap();
+        assert!(discloses_grounds(&ProofFile::decode(&file).unwrap().bundle));
+    }
+}

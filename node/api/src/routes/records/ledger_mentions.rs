@@ -1,0 +1,166 @@
+//! The ledger's entries on the firms that a person's request has found: their authorizations, and the withholdings of their benefits.
+
+use std::collections::BTreeSet;
+
+use precinto_protocol::{
+    aeo::{AsOf, Authorization, CONTRACT, HISTORY, Transition, withholding::RecordedWithholding},
+    cbor,
+};
+use precinto_register::Firm;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::answering::{AnswerPart, Scope, time};
+use crate::{
+    error::ApiError,
+    grounds::{self, Place},
+    routes::filters::removals,
+    state::AppState,
+};
+
+/// One member's entries on an operator. No erasure reaches the ledger.
+#[derive(Serialize, ToSchema)]
+pub(super) struct LedgerMention {
+    /// `authorization`, with its changes; or `withholding`, for a member's decisions on the operator's benefits.
+    #[schema(example = "withholding")]
+    kind: &'static str,
+    /// Id of the member that recorded the entries.
+    member: String,
+    /// Id of the member that granted the authorization.
+    issuer: String,
+    /// Number of the authorization. For a withholding, it is one of the operator's authorizations.
+    number: String,
+    /// Number of entries.
+    entries: usize,
+    /// Time at which the ledger recorded the last entry, Unix time in milliseconds.
+    recorded_ms: u64,
+    /// Whether this node keeps grounds of the decisions outside the ledger. A supervisor can erase those.
+    erasable_grounds: bool,
+    /// The entries' part of the answer to a request for access.
+    answer: AnswerPart,
+}
+
+/// The facts of one entry, each as an item and its value.
+type Facts = Vec<(&'static str, String)>;
+
+/// Returns the entries on some firms.
+pub(super) async fn of_firms(
+    state: &AppState,
+    firms: &[Firm],
+    scope: &Scope<'_>,
+) -> Result<Vec<LedgerMention>, ApiError> {
+    let tags = BTreeSet::from_iter(firms.iter().flat_map(|it| &it.tags));
+    if tags.is_empty() {
+        return Ok(Vec::new());
+    }
+    let register = state.search.register().await?;
+    let time_ms = register.state().1;
+    let now = AsOf { effective_ms: time_ms, recorded_ms: time_ms };
+    let held = tags.iter().flat_map(|it| register.of_operator(it, now));
+    let authorizations = Vec::from_iter(held.map(|it| it.authorization));
+    drop(register);
+    let mut found = Vec::new();
+    for authorization in &authorizations {
+        found.push(history(state, authorization, scope).await?);
+    }
+    let removals = removals(&*state.node, &state.grounds).await?;
+    for log in removals.withholdings().logs() {
+        let first = &log[0].decision;
+        let is_withheld =
+            |it: &&Authorization| it.operator == first.operator && it.member != first.party;
+        found.extend(authorizations.iter().find(is_withheld).map(|it| decisions(log, it, scope)));
+    }
+    Ok(found)
+}
+
+async fn history(
+    state: &AppState,
+    of: &Authorization,
+    scope: &Scope<'_>,
+) -> Result<LedgerMention, ApiError> {
+    let key = [HISTORY, of.operator.as_bytes(), of.member.as_bytes(), of.number.as_bytes()];
+    let (_, mut log) = state.node.record_log(CONTRACT, key.map(<[u8]>::to_vec).into(), 0).await?;
+    log.reverse();
+    let mut entries = Vec::new();
+    for entry in log {
+        let change: Transition = cbor::decode(&entry.payload)
+            .map_err(|error| ApiError::undecodable("the history of an authorization", error))?;
+        entries.push((entry.time_ms, change_facts(&change)));
+    }
+    Ok(mention("authorization", &of.member, of, entries, scope))
+}
+
+fn change_facts(change: &Transition) -> Facts {
+    let Authorization { valid_from, terms, .. } = &change.authorization;
+    let identifier = terms.identifier.as_ref().map(|it| format!("{} {}", it.scheme, it.value));
+    vec![
+        ("change", change.action.name().into()),
+        ("effective", time(change.effective_ms)),
+        ("reason", change.class.map(|it| it.to_string()).unwrap_or_default()),
+        ("reference", change.reference.clone()),
+        ("types", Vec::from_iter(terms.types.iter().map(|it| it.name())).join(", ")),
+        ("roles", Vec::from_iter(terms.roles.iter().map(|it| it.name())).join(", ")),
+        ("valid from", valid_from.to_string()),
+        ("valid until", terms.valid_until.map(|it| it.to_string()).unwrap_or_default()),
+        ("consent", terms.consent.to_string()),
+        ("published identifier", identifier.unwrap_or_default()),
+    ]
+}
+
+/// The grounds can reveal an investigation, so the answer has them only together with the reasons for selection.
+fn decisions(log: &[RecordedWithholding], of: &Authorization, scope: &Scope<'_>) -> LedgerMention {
+    let mut entries = Vec::new();
+    let mut places = Vec::new();
+    for RecordedWithholding { recorded_ms, decision } in log {
+        let action = if decision.is_withheld { "withhold" } else { "lift" };
+        let mut facts =
+            vec![("decision", action.into()), ("effective", time(decision.effective_ms))];
+        let (place, reference) = grounds::locate(decision);
+        if scope.selection && place != Place::Unavailable {
+            facts.push(("reason", decision.class.to_string()));
+            facts.push(("reference", reference.into()));
+            facts.extend(decision.result.map(|it| ("control result", it.to_string())));
+        }
+        entries.push((*recorded_ms, facts));
+        places.push(place);
+    }
+    let mut mention = mention("withholding", &log[0].decision.party, of, entries, scope);
+    mention.erasable_grounds = places.contains(&Place::Private);
+    if !scope.selection && places.iter().any(|it| *it != Place::Unavailable) {
+        mention.answer.left_out.get_or_insert("selection");
+    }
+    mention
+}
+
+fn mention(
+    kind: &'static str,
+    member: &str,
+    of: &Authorization,
+    entries: Vec<(u64, Facts)>,
+    scope: &Scope<'_>,
+) -> LedgerMention {
+    let mut rows = Vec::new();
+    for (version, (recorded_ms, facts)) in (1u32..).zip(&entries) {
+        let start = [kind, member, &of.number, &version.to_string(), "ledger", &time(*recorded_ms)];
+        let start = start.map(str::to_owned);
+        let stated = facts.iter().filter(|it| !it.1.is_empty());
+        rows.extend(
+            stated.map(|(item, value)| [&start[..], &[(*item).into(), value.clone()]].concat()),
+        );
+    }
+    let is_included = scope.includes(member);
+    LedgerMention {
+        kind,
+        member: member.into(),
+        issuer: of.member.clone(),
+        number: of.number.clone(),
+        entries: entries.len(),
+        recorded_ms: entries.last().map_or(0, |it| it.0),
+        erasable_grounds: false,
+        answer: AnswerPart {
+            rows: if is_included { rows } else { Vec::new() },
+            left_out: (!is_included).then_some("record"),
+            onward: Vec::new(),
+        },
+    }
+}
