@@ -59,8 +59,10 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
   await step("the own finding stands beside the verdict, and leads to a backdated withholding", async () => {
     await isOnFirstScreen(party, "Eligible for MRA benefits.");
     await isOnFirstScreen(party, "1 serious finding in the last 90 days");
-    await press(party, "Withhold for this finding…");
-    await see(party, "Every member and auditor permanently learns");
+    await go(party, "/");
+    const own = party.getByRole("table", { name: "Our serious findings" }).getByRole("row", { name: number });
+    await own.getByRole("link", { name: "Withhold for this finding…" }).click();
+    await see(party, "The reason, the reference and the control result stay at your node.");
     await party.getByLabel("Reference of the decision").fill("RES-7");
     await inspect(party, "withhold-form");
     await confirm(party, "Withhold benefits", inDays(-1));
@@ -91,10 +93,10 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
   });
 
   await step("the issuer is told, and a third party is affected only by the suspension", async () => {
-    await see(third.getByRole("region", { name: "History" }), "Security, RES-7");
+    await see(third.getByRole("region", { name: "History" }), "grounds not published");
     await see(third, /Eligible for MRA benefits\./);
     await see(notice, "Benefits withheld by Peru");
-    await notice.getByRole("link", { name: "Control result" }).waitFor();
+    assert.doesNotMatch(await notice.innerText(), /Security|Examination|RES-7|Control result/);
     await notice.getByRole("link", { name: "Suspend…" }).click();
     await confirm(issuer, "Suspend", inDays(-1));
     await see(issuer, "Benefits withheld by Peru");
@@ -115,6 +117,12 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
     await press(party, "Lift the withholding");
     await confirm(party, "Lift the withholding");
     await see(party, /Eligible for MRA benefits\./);
+    const history = party.getByRole("table", { name: "Withholdings of benefits" });
+    await history.getByRole("link", { name: "Control result" }).waitFor();
+    await press(party, "Erase the grounds");
+    await press(party.getByRole("dialog"), "Erase the grounds");
+    await see(history, "grounds not published");
+    assert.doesNotMatch(await history.innerText(), /RES-7|Control result/);
     await go(issuer, "/");
     await see(notice, "Withholding lifted by Peru");
     await press(issuer, /^Dismiss all/);

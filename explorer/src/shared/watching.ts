@@ -50,5 +50,11 @@ export const countOf = ({
   agreements = [],
   total_results,
   total_withholdings,
+  total_own_findings = 0,
 }: Notices): number =>
-  total + arrangements.length + agreements.length + (total_results ?? 0) + (total_withholdings ?? 0);
+  total +
+  arrangements.length +
+  agreements.length +
+  (total_results ?? 0) +
+  (total_withholdings ?? 0) +
+  total_own_findings;

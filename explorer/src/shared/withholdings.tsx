@@ -31,8 +31,11 @@ export function useWithholdings(filters: {
 
 /** Returns a function that gives a decision's reason class and reference. */
 export function useGrounds(): (of: Decision) => string {
-  const t = useText("operators");
-  return (it) => [t.code("class", it.class), it.reference].filter(Boolean).join(", ");
+  const t = useText("withholding", "operators");
+  return (it) =>
+    it.grounds === "unavailable"
+      ? t("notPublished")
+      : [t.code("class", it.class), it.reference].filter(Boolean).join(", ");
 }
 
 /** Returns a function that says who decided what, from which day, and why. */
@@ -65,6 +68,18 @@ export function useRefusalText(): (of: { reason: string; withheld?: Decision | n
     [!(withheld && reason === "withheld") && t.code("reason", reason), withheld && text(withheld)]
       .filter(Boolean)
       .join(" ");
+}
+
+/** A list's proof, and whether it contains the grounds of a withholding. */
+export interface ListProof {
+  file: ArrayBuffer;
+  disclosesGrounds: boolean;
+}
+
+export async function listProof(body: Schemas["CheckForm"]): Promise<ListProof> {
+  const request = api.POST("/v1/aeo/check/proof", { params: { query: { names: true } }, body, parseAs: "arrayBuffer" });
+  const file = await ok(request);
+  return { file, disclosesGrounds: (await request).response.headers.has("precinto-discloses") };
 }
 
 /** The link to the control result on which a decision rests, if the account may open it. */

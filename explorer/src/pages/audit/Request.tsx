@@ -21,6 +21,7 @@ import { Day, Hash, Member, useMembers, Verdict } from "../../ui/marks";
 import { Outdated } from "../../ui/Outdated";
 import { Table } from "../../ui/tables";
 import css from "./audit.module.css";
+import { LedgerMentions } from "./LedgerMentions";
 import { answerRows, findMentions, type Found, LIMITS, type Mention, type Person, recordOf } from "./mentions";
 
 const KEY = "mentions";
@@ -149,16 +150,18 @@ function Added({ firms, onExclude }: { firms: string[][]; onExclude: (firm: stri
 type Searched = { found: Found; person: Person; onStart: (person: Person) => void };
 
 /** What the answer leaves out, unless the supervisor includes it. A choice repeats the search. */
-function LeftOut({ found: { mentions }, person, onStart }: Searched): ReactElement {
+function LeftOut({ found: { mentions, ledger }, person, onStart }: Searched): ReactElement {
   const t = useText("request");
   const sharing = useText("sharing");
   const format = useFormat();
   const members = useMembers();
   const { member } = useSession();
   const { owners = [], selection = false } = person;
-  const partners = [...new Set(mentions.map((it) => it.member))].filter((it) => it !== member);
+  const parts = [...mentions, ...ledger];
+  const partners = [...new Set(parts.map((it) => it.member))].filter((it) => it !== member);
   function label(owner: string): string {
     const own = mentions.filter((it) => it.member === owner);
+    if (own.length === 0) return t("includeEntries", { owner: members.name(owner) });
     const rules = new Set(own.flatMap(({ answer }) => (answer.onward.length > 0 ? answer.onward : ["none"])));
     const rule = format.list([...rules].map((it) => sharing.code("onward", it)));
     return t("includeOwner", { count: own.length, owner: members.name(owner), rule });
@@ -175,7 +178,7 @@ function LeftOut({ found: { mentions }, person, onStart }: Searched): ReactEleme
           onChange={(is) => onStart({ ...person, owners: choose(it, is) })}
         />
       ))}
-      {(selection || mentions.some((it) => it.answer.left_out === "selection")) && (
+      {(selection || parts.some((it) => it.answer.left_out === "selection")) && (
         <Check
           label={t("includeSelection")}
           checked={selection}
@@ -213,21 +216,24 @@ function Result(props: Searched & { onErased: () => void; children: ReactNode })
       {damaged > 0 && <Note tone="ended">{t("damaged", { count: damaged })}</Note>}
       {recovering && <Note tone="suspended">{t("recovering")}</Note>}
       {mentions.length > 0 && (
+        <div className={css.mentions}>
+          <Table
+            label={t("documents")}
+            rows={mentions.slice(0, shown)}
+            empty=""
+            columns={[
+              { title: c("record"), cell: (it) => <Record of={it} /> },
+              { title: c("version"), cell: (it) => <Version of={it} /> },
+              { title: t("fields"), cell: (it) => <Matches of={it} /> },
+              { title: t("holders"), cell: (it) => <Holders of={it} /> },
+              can("supervisor") && { title: c("actions"), cell: (it) => <Erase of={it} onErased={onErased} /> },
+            ]}
+          />
+        </div>
+      )}
+      {found.ledger.length > 0 && <LedgerMentions rows={found.ledger} onErased={onErased} />}
+      {mentions.length + found.ledger.length > 0 && (
         <>
-          <div className={css.mentions}>
-            <Table
-              label={t("documents")}
-              rows={mentions.slice(0, shown)}
-              empty=""
-              columns={[
-                { title: c("record"), cell: (it) => <Record of={it} /> },
-                { title: c("version"), cell: (it) => <Version of={it} /> },
-                { title: t("fields"), cell: (it) => <Matches of={it} /> },
-                { title: t("holders"), cell: (it) => <Holders of={it} /> },
-                can("supervisor") && { title: c("actions"), cell: (it) => <Erase of={it} onErased={onErased} /> },
-              ]}
-            />
-          </div>
           {damaged === 0 && <Note tone="suspended">{t("others")}</Note>}
           <LeftOut {...props} />
           <Actions>

@@ -12,6 +12,7 @@ export interface Found extends Kept {
   /** The identifiers that the node has added, by firm. */
   added: string[][];
   mappings: Schemas["MentioningMapping"][];
+  ledger: Schemas["LedgerMention"][];
   /** The headings of the answer. */
   columns: string[];
   /** The number of documents that the node could not examine. */
@@ -37,6 +38,7 @@ export async function findMentions(
     mentions: [],
     added: [],
     mappings: [],
+    ledger: [],
     columns: [],
     damaged: 0,
     recovering: await isRecovering(),
@@ -45,6 +47,7 @@ export async function findMentions(
     const body = { ...person, include_owners: owners?.join(), include_selection: selection, cursor };
     const page = await ok(api.POST("/v1/mentions", { body, signal }));
     found.mappings.push(...(page.mappings ?? []));
+    found.ledger.push(...(page.ledger ?? []));
     found.columns = page.columns ?? [];
     found.damaged += page.damaged;
     found.added = page.added ?? [];
@@ -63,7 +66,9 @@ export async function findMentions(
 }
 
 /** Returns the headings and the rows of the answer, each once. */
-export function answerRows({ columns, mentions }: Found): Cell[][] {
-  const rows = new Map(mentions.flatMap((it) => it.answer.rows).map((row) => [JSON.stringify(row), row]));
+export function answerRows({ columns, mentions, ledger }: Found): Cell[][] {
+  const rows = new Map(
+    [...mentions, ...ledger].flatMap((it) => it.answer.rows).map((row) => [JSON.stringify(row), row]),
+  );
   return [columns, ...rows.values()];
 }

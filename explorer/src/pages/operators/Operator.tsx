@@ -1,7 +1,7 @@
 /** One authorization: is this company an AEO, and is it eligible for our MRA benefits? */
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import type { Proven } from "precinto";
-import type { ReactElement } from "react";
+import { type ReactElement, useState } from "react";
 import { api, ok, type Schemas } from "../../api/client";
 import { usePerson, useSession } from "../../api/session";
 import { Seal } from "../../proof/Seal";
@@ -9,7 +9,7 @@ import { OperatorResults } from "../../records/OperatorResults";
 import { Approvals } from "../../shared/AuthorizationApprovals";
 import { Download } from "../../shared/ledger";
 import { toneOf, useKeptText } from "../../shared/operators";
-import { useDecisionText } from "../../shared/withholdings";
+import { listProof, useDecisionText } from "../../shared/withholdings";
 import { DAY_MS, isoDay, useFormat, useText } from "../../text";
 import { Loaded, Note } from "../../ui/feedback";
 import { Button, DayInput } from "../../ui/fields";
@@ -166,14 +166,23 @@ function EligibilityProof({ state: { authorization, asOf } }: { state: State }):
   const [t, members, { member, number }] = [useText("operators"), useMembers(), authorization];
   const rows = [{ number, country: members.find(member)?.country }];
   const body = { rows, date: String(asOf.effective_ms), known: String(asOf.time_ms) };
-  const params = { query: { names: true } };
+  const withholding = useText("withholding");
+  const [disclosesGrounds, setDisclosesGrounds] = useState(false);
+  async function load(): Promise<ArrayBuffer> {
+    const proof = await listProof(body);
+    setDisclosesGrounds(proof.disclosesGrounds);
+    return proof.file;
+  }
   return (
-    <Download
-      outlined
-      label={t("eligibilityProof")}
-      name={`${member}-${number}-${isoDay(asOf.effective_ms)}.precinto`}
-      load={() => ok(api.POST("/v1/aeo/check/proof", { params, body, parseAs: "arrayBuffer" }))}
-    />
+    <>
+      <Download
+        outlined
+        label={t("eligibilityProof")}
+        name={`${member}-${number}-${isoDay(asOf.effective_ms)}.precinto`}
+        load={load}
+      />
+      <div role="status">{disclosesGrounds && <Note tone="suspended">{withholding("proofDiscloses")}</Note>}</div>
+    </>
   );
 }
 

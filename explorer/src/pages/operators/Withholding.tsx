@@ -3,6 +3,7 @@ import { type ReactElement, useState } from "react";
 import { api, committed, ok, type Schemas, WAIT } from "../../api/client";
 import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
+import { EraseGrounds } from "../../shared/EraseGrounds";
 import { useFoundText } from "../../shared/findings";
 import { UncoveredLink } from "../../shared/operators";
 import {
@@ -45,8 +46,16 @@ export function Concerns({ authorization, name, isToday, offered }: Props): Reac
   const query = useWithholdings({ operator, lifted: true });
   const ofFirm = useWithholdings({ same_firm: operator });
   const relatives = ofFirm.data?.filter((it) => isToday && it.uncovered.some((other) => other.operator === operator));
-  const [form, setForm] = useState<{ action: Action; result?: string }>();
+  const [opened, setForm] = useState<{ action: Action; result?: string }>();
   const action = isToday && can("supervisor") ? offered : undefined;
+  // Today links to the form for one finding.
+  const filters = useFilters("withhold_for");
+  const linked = action === "withhold" && !findings.isPending ? filters.value.withhold_for : undefined;
+  const form = opened ?? (linked ? { action: "withhold" as const, result: linked } : undefined);
+  function close(): void {
+    setForm(undefined);
+    if (filters.value.withhold_for) filters.set({ withhold_for: "" });
+  }
   const open = query.data?.filter((it) => isToday && it.action === "withhold") ?? [];
   const uncovered = open.flatMap((it) => it.uncovered.map((other) => ({ ...other, since: it.effective_ms })));
   return (
@@ -78,7 +87,7 @@ export function Concerns({ authorization, name, isToday, offered }: Props): Reac
         <Decide
           {...{ ...form, authorization, name }}
           findings={findings.data?.findings.filter((it) => it.member === member) ?? []}
-          onClose={() => setForm(undefined)}
+          onClose={close}
         />
       )}
     </>
@@ -125,7 +134,7 @@ function Decide({ action, result = "", authorization, name, findings, onClose }:
     const { reference, effective, result } = draft.value;
     const body = {
       ...{ member, number, class: draft.value.class, reference: reference.trim(), effective: effective || undefined },
-      // A restored draft must not publish a link that the form no longer shows.
+      // A restored draft must not store a link that the form no longer shows.
       result: results.find((it) => it.id === result)?.id,
     };
     const path = action === "lift" ? "/v1/aeo/withholdings/lift" : "/v1/aeo/withholdings";
@@ -137,7 +146,7 @@ function Decide({ action, result = "", authorization, name, findings, onClose }:
     <FormDialog title={`${t(action)}: ${name}`} submit={t(action)} draft={draft} onSubmit={submit} onClose={onClose}>
       <p>{t(`effect.${action}`)}</p>
       <Select label={t("reason")} options={t.options("class")} required {...draft.bind("class")} />
-      <Input label={t("reference")} hint={t("referenceHint")} optional maxLength={64} {...draft.bind("reference")} />
+      <Input label={t("reference")} hint={t("ownReferenceHint")} optional maxLength={64} {...draft.bind("reference")} />
       <Input
         type="date"
         label={t("effective")}
@@ -167,27 +176,35 @@ export function Decisions({ operator }: { operator: string }): ReactElement | fa
   const grounds = useGrounds();
   const { data = [] } = useWithholdings({ operator, lifted: true });
   const rows = data.flatMap((it): Decision[] => [it, ...it.earlier.toReversed()]);
+  const erasable = data.find((row) => [row, ...row.earlier].some((it) => it.grounds === "private"))?.authorizations[0];
   return (
     rows.length > 0 && (
-      <Table
-        label={t("decisions")}
-        rows={rows.sort((one, other) => other.recorded_ms - one.recorded_ms)}
-        empty=""
-        columns={[
-          { title: t("decision"), text: (it) => t.code("action", it.action) },
-          { title: t("administration"), cell: (it) => <Member id={it.party} /> },
-          { title: t("effective"), cell: (it) => <Day at={it.effective_ms} /> },
-          {
-            title: t("reason"),
-            cell: (it) => (
-              <>
-                {grounds(it)} <ResultLink of={it} />
-              </>
-            ),
-          },
-          { title: t("recorded"), cell: (it) => <Time at={it.recorded_ms} /> },
-        ]}
-      />
+      <>
+        <Table
+          label={t("decisions")}
+          rows={rows.sort((one, other) => other.recorded_ms - one.recorded_ms)}
+          empty=""
+          columns={[
+            { title: t("decision"), text: (it) => t.code("action", it.action) },
+            { title: t("administration"), cell: (it) => <Member id={it.party} /> },
+            { title: t("effective"), cell: (it) => <Day at={it.effective_ms} /> },
+            {
+              title: t("reason"),
+              cell: (it) => (
+                <>
+                  {grounds(it)} <ResultLink of={it} />
+                </>
+              ),
+            },
+            { title: t("recorded"), cell: (it) => <Time at={it.recorded_ms} /> },
+          ]}
+        />
+        {erasable && (
+          <Actions>
+            <EraseGrounds member={erasable.member} number={erasable.number} />
+          </Actions>
+        )}
+      </>
     )
   );
 }

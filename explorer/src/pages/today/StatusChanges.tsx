@@ -13,6 +13,7 @@ import { AgreementNotices } from "./AgreementNotices";
 import { ArrangementNotices } from "./ArrangementNotices";
 import { ChangeTable } from "./ChangeTable";
 import { everything, useDismiss, useNotices } from "./notices";
+import { OwnFindings } from "./OwnFindings";
 import { ResultTable } from "./ResultTable";
 import css from "./today.module.css";
 import { WithholdingTable } from "./Withholdings";
@@ -49,15 +50,19 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
       total_results,
       withholdings = [],
       total_withholdings = 0,
+      own_findings = [],
+      total_own_findings = 0,
     } = notices;
     const [count, isPending] = [countOf(notices), total_results === undefined];
-    // The node dismisses only the withholdings that the request names.
-    const dismissable = count - total_withholdings + withholdings.length;
+    // The node dismisses only the withholdings and the own findings that the request names.
+    const dismissable = count - total_withholdings + withholdings.length - total_own_findings + own_findings.length;
     return (
       <>
         {count === 0 && (
           <Empty>{t(isPending || notPermitted || !can(...READERS) ? "noStatusChanges" : "noChanges")}</Empty>
         )}
+        {own_findings.length > 0 && <OwnFindings rows={own_findings} dismiss={dismiss} />}
+        {more(own_findings.length, total_own_findings)}
         {withholdings.length > 0 && <WithholdingTable rows={withholdings} dismiss={dismiss} />}
         {more(withholdings.length, total_withholdings)}
         {arrangements.length > 0 && <ArrangementNotices rows={arrangements} dismiss={dismiss} />}

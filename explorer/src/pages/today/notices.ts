@@ -67,6 +67,12 @@ export const dismissalOf = ({
   awaited,
 });
 
+export const ownDismissal = ({ member, id, recorded_ms }: Schemas["FindingNotice"]): Schemas["DismissedFinding"] => ({
+  member,
+  id,
+  recorded_ms,
+});
+
 export const agreementDismissal = ({ change, ...notice }: Schemas["AgreementNotice"]): Schemas["DismissedAgreement"] =>
   notice;
 
@@ -79,7 +85,8 @@ export function everything(notices: Notices): Dismissal {
     withholdings: notices.withholdings?.map(noticeOf),
     agreements: notices.agreements?.map(agreementDismissal),
     // A time would also cover a result that arrived after the page's last read.
-    ...(results.length === total_results ? { findings: results.map(dismissalOf) } : { all_results: true }),
+    all_results: results.length !== total_results,
+    findings: [...results.map(dismissalOf), ...(notices.own_findings ?? []).map(ownDismissal)],
     changes: changes
       .filter(isLater)
       .map(({ authorization: { member, number }, changed_ms }) => ({ member, number, changed_ms })),

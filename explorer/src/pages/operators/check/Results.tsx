@@ -108,11 +108,13 @@ function Files({ checked, columnsRead }: { checked: Checked; columnsRead: string
   const { rows, question, effective_ms, known_ms, names, unnamed } = checked;
   const operators = useMemo(() => [...new Set(rows.flatMap((it) => it.authorization?.operator ?? []))], [rows]);
   const name = `list-check-${isoDay(effective_ms)}`;
+  const withholding = useText("withholding");
   const proof = useMutation({
     async mutationFn() {
-      const file = await proofOf(checked);
-      if (!file) throw new Error(t("proofDiffers"));
-      download(`${name}.precinto`, file);
+      const made = await proofOf(checked);
+      if (!made) throw new Error(t("proofDiffers"));
+      download(`${name}.precinto`, made.file);
+      return made.disclosesGrounds;
     },
   });
   const watch = useMutation({
@@ -172,6 +174,7 @@ function Files({ checked, columnsRead }: { checked: Checked; columnsRead: string
         </Button>
       </Actions>
       {error && <ErrorNote error={error} />}
+      <div role="status">{proof.data && <Note tone="suspended">{withholding("proofDiscloses")}</Note>}</div>
       {(!names || unnamed > 0) && rows.some(isUnnamed) && (
         <Note tone="suspended">
           {names ? t("unnamed", { count: unnamed }) : t(checked.cut_off ? "namesCutOff" : "noNames")}

@@ -2,6 +2,7 @@
 import { api, cutOffSince, type Kept, ok, queries, type Schemas } from "../../../api/client";
 import type { Upload } from "../../../import/reading";
 import type { Authorization } from "../../../shared/operators";
+import { type ListProof, listProof } from "../../../shared/withholdings";
 
 export const MAX_ENTRIES = 10_000;
 
@@ -155,12 +156,10 @@ export async function decide(checked: Checked, row: Row, decision: Decision): Pr
 }
 
 /** Returns the proof of the results at their own times; undefined if the node no longer gives these results. */
-export async function proofOf(checked: Checked): Promise<ArrayBuffer | undefined> {
+export async function proofOf(checked: Checked): Promise<ListProof | undefined> {
   const [{ rows }, then] = [checked, repeated(checked)];
   const body = { ...then, rows: rows.map(sent) };
-  const proof = await ok(
-    api.POST("/v1/aeo/check/proof", { params: { query: { names: true } }, body, parseAs: "arrayBuffer" }),
-  );
+  const proof = await listProof(body);
   // The times fix the ledger, but a private record can arrive or go in the meantime.
   const unfixed = rows.filter(
     (it) => (it.match !== "identifier" && it.match !== "number") || sent(it).name || it.evidence?.includes("name"),

@@ -1,0 +1,46 @@
+/** The ledger's entries on the firms that a person's request has found. */
+import type { ReactElement } from "react";
+import { Link } from "wouter";
+import type { Schemas } from "../../api/client";
+import { EraseGrounds } from "../../shared/EraseGrounds";
+import { operatorPath } from "../../shared/operators";
+import { useText } from "../../text";
+import { Section } from "../../ui/layout";
+import { Day, Member } from "../../ui/marks";
+import { Table } from "../../ui/tables";
+
+export function LedgerMentions(props: { rows: Schemas["LedgerMention"][]; onErased: () => void }): ReactElement {
+  const t = useText("request", "common");
+  return (
+    <Section title={t("ledger")}>
+      <p>{t("ledgerHint")}</p>
+      <Table
+        label={t("ledger")}
+        rows={props.rows}
+        empty=""
+        columns={[
+          {
+            title: t("ledgerEntries"),
+            text: (it) => t(it.kind === "withholding" ? "decisions" : "changes", { count: it.entries }),
+          },
+          {
+            title: t("ledgerOperator"),
+            cell: ({ issuer, number }) => <Link href={operatorPath({ member: issuer, number })}>{number}</Link>,
+          },
+          { title: t("administration"), cell: (it) => <Member id={it.member} /> },
+          { title: t("lastEntry"), cell: (it) => <Day at={it.recorded_ms} /> },
+          props.rows.some((it) => it.erasable_grounds) && {
+            title: t("ownGrounds"),
+            cell: (it) =>
+              it.erasable_grounds && (
+                <>
+                  <p>{t("groundsKept")}</p>
+                  <EraseGrounds member={it.issuer} number={it.number} onErased={props.onErased} />
+                </>
+              ),
+          },
+        ]}
+      />
+    </Section>
+  );
+}

@@ -1,0 +1,45 @@
+/** The supervisor's action that erases the grounds of the member's decisions on one operator. */
+import { type ReactElement, useState } from "react";
+import { api, ok } from "../api/client";
+import { refresh } from "../api/live";
+import { useSession } from "../api/session";
+import { useText } from "../text";
+import { announce } from "../ui/feedback";
+import { Button } from "../ui/fields";
+import { FormDialog } from "../ui/forms";
+
+interface Props {
+  /** The issuer of one of the operator's authorizations. */
+  member: string;
+  number: string;
+  onErased?: () => void;
+}
+
+export function EraseGrounds({ member, number, onErased }: Props): ReactElement | false {
+  const t = useText("withholding");
+  const [isOpen, setOpen] = useState(false);
+  async function submit(): Promise<void> {
+    await ok(api.POST("/v1/aeo/withholdings/erase-grounds", { body: { member, number } }));
+    announce(t("groundsErased"));
+    await refresh("aeo", "withholdings");
+    onErased?.();
+  }
+  return (
+    useSession().can("supervisor") && (
+      <>
+        <Button onClick={() => setOpen(true)}>{t("eraseGrounds")}</Button>
+        {isOpen && (
+          <FormDialog
+            title={`${t("eraseGrounds")}: ${number}`}
+            submit={t("eraseGrounds")}
+            danger
+            onSubmit={submit}
+            onClose={() => setOpen(false)}
+          >
+            <p>{t("eraseGroundsHint")}</p>
+          </FormDialog>
+        )}
+      </>
+    )
+  );
+}
