@@ -38,12 +38,16 @@ pub const DETAIL_COLUMNS: [&str; 3] = ["name", "city", "country"];
 /// Columns that the export of a former member adds: the status that `issuer-left` replaces, and its time.
 pub const OWN_STATUS_COLUMNS: [&str; 2] = ["own_status", "own_status_since"];
 
+/// The column that the export of another member's authorizations adds: the time since which the exporting member withholds the
+/// holder's benefits. An import does not read it.
+pub const WITHHELD_COLUMN: &str = "withheld_since";
+
 /// Number of [`COLUMNS`] and [`OPERATOR`].
 pub const WIDTH: usize = COLUMNS.len() + 1;
 
 /// Every field with its other headings in English, Spanish, Portuguese and French, folded. "Número" is absent
 /// because it often counts the rows.
-const FIELDS: [(&str, &str); 18] = [
+const FIELDS: [(&str, &str); 19] = [
     ("scheme", "identifierscheme esquema tipodeidentificador typedidentifiant"),
     ("identifier", "identificador identifiant"),
     (
@@ -77,6 +81,7 @@ const FIELDS: [(&str, &str); 18] = [
     (OPERATOR, ""),
     (OWN_STATUS_COLUMNS[0], ""),
     (OWN_STATUS_COLUMNS[1], ""),
+    (WITHHELD_COLUMN, ""),
 ];
 
 /// Headings that match a field only if no other column suggests that they mean something else.
@@ -102,7 +107,8 @@ pub(super) const NUMBER_RIVALS: Rivals =
 
 /// Returns the fields that a person may assign to columns, and whether each is required.
 pub fn fields() -> Vec<(String, bool)> {
-    let offered = FIELDS.iter().filter(|it| !OWN_STATUS_COLUMNS.contains(&it.0));
+    let offered =
+        FIELDS.iter().filter(|it| !OWN_STATUS_COLUMNS.contains(&it.0) && it.0 != WITHHELD_COLUMN);
     offered.map(|(name, _)| ((*name).to_owned(), COLUMNS.contains(name))).collect()
 }
 

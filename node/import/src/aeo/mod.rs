@@ -28,8 +28,8 @@ pub mod wco;
 mod wire;
 
 pub use columns::{
-    COLUMNS, DETAIL_COLUMNS, OPERATOR, OWN_STATUS_COLUMNS, STATUS_COLUMNS, WIDTH, field, fields,
-    likely_field,
+    COLUMNS, DETAIL_COLUMNS, OPERATOR, OWN_STATUS_COLUMNS, STATUS_COLUMNS, WIDTH, WITHHELD_COLUMN,
+    field, fields, likely_field,
 };
 pub use details::{Address, Holder};
 pub use difference::{Amendment, Change, FirstDay, Recorded, Verdict};

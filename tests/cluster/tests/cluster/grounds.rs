@@ -65,6 +65,12 @@ pub(crate) async fn a_withholding_keeps_its_grounds_private(network: &Network) {
     assert_eq!(own_findings(network, "supervisor").await, json!([]));
     let own = printed(network, "--at br-rfb aeo withholdings");
     assert!([REFERENCE, "criminal-procedure", &result].iter().all(|it| own.contains(it)), "{own}");
+    for list in ["list --mra sur", "find UY-431"] {
+        let text = printed(network, &format!("--at br-rfb aeo {list}"));
+        assert!(text.contains("valid, BENEFITS WITHHELD"), "{text}");
+    }
+    let exported = cli(network, &words("--at br-rfb aeo export --member uy-dna"));
+    assert!(exported["withheld_since"].is_string(), "{exported}");
 
     let proof = network.root().join("trader.precinto");
     let show = format!("aeo show duns {FIRM} --linearizable --proof {}", proof.display());

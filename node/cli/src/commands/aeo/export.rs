@@ -15,7 +15,8 @@ use precinto_client::{
 use precinto_import::{
     Error,
     aeo::{
-        COLUMNS, DETAIL_COLUMNS, Holder, OPERATOR, OWN_STATUS_COLUMNS, STATUS_COLUMNS, WIDTH, wco,
+        COLUMNS, DETAIL_COLUMNS, Holder, OPERATOR, OWN_STATUS_COLUMNS, STATUS_COLUMNS, WIDTH,
+        WITHHELD_COLUMN, wco,
     },
 };
 use precinto_protocol::{aeo::Scheme, proof::ISSUER_LEFT};
@@ -24,7 +25,7 @@ use self::{
     holders::{Exported, Holders},
     recorded::{to_recorded, unknown_value},
 };
-use super::list::Pages;
+use super::{list::Pages, withholding::withheld_ms};
 use crate::{
     cut_off,
     exit::Failure,
@@ -113,6 +114,8 @@ impl Export {
         let source = Source { client, member: &member, holders };
         let has_left = former(client).await?.iter().any(|it| it.id == member);
         let own = |it: &Exported| has_left.then(|| own_status(&it.standing)).into_iter().flatten();
+        let is_partners = member != node.member;
+        let withheld = |it: &Exported| withheld_ms(&it.standing.json, &node.member).map(time);
         let xlsx = self.format == Some(Format::Xlsx);
         let (destination, mut out) = Destination::open(self.output.as_deref(), xlsx)?;
         let mut result = serde_json::json!({});
@@ -125,6 +128,9 @@ impl Export {
                 for (name, value) in OWN_STATUS_COLUMNS.into_iter().zip(own(it)) {
                     line[name] = value.into();
                 }
+                if is_partners {
+                    line[WITHHELD_COLUMN] = withheld(it).into();
+                }
                 cut_off::marked(&line).unwrap_or(line)
             };
             self.each(source, |it| Ok(writeln!(out, "{}", line(it))?)).await?;
@@ -133,8 +139,13 @@ impl Export {
             let headings =
                 COLUMNS.into_iter().chain([OPERATOR]).chain(STATUS_COLUMNS).chain(DETAIL_COLUMNS);
             let headings = headings.chain(OWN_STATUS_COLUMNS.into_iter().filter(|_| has_left));
+            let headings = headings.chain(is_partners.then_some(WITHHELD_COLUMN));
             let mut table = TableWriter::new(out, xlsx, headings.map(|it| (it, false)))?;
-            self.each(source, |it| table.row(columns(it).into_iter().chain(own(it)))).await?;
+            let row = |it: &Exported| {
+                let withheld = is_partners.then(|| withheld(it).unwrap_or_default());
+                table.row(columns(it).into_iter().chain(own(it)).chain(withheld))
+            };
+            self.each(source, row).await?;
             table.finish()?;
         }
         destination.publish()?;

@@ -5,14 +5,15 @@ use std::collections::BTreeSet;
 use clap::Args;
 use precinto_client::{
     Client, ClientError, Consistency,
-    types::{Asked, DetailedNumber, DetailedSearch, EligibilityAnswer, OperatorHit, SearchAnswer},
+    types::{Asked, DetailedNumber, DetailedSearch, EligibilityAnswer, OperatorHit},
 };
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{
     args::{Times, normal_number},
     scheduled::Schedule,
     show::print_as_known,
+    withholding::marked_status,
 };
 use crate::{
     exit::Failure,
@@ -58,7 +59,7 @@ impl Find {
         if found.indexing && found.operators.is_empty() {
             return Err(still_indexing());
         }
-        print_matches(&text, &found.operators);
+        print_matches(&text, &found.operators, &search.json["operators"]);
         print_suggestions(&search);
         print_former(
             client,
@@ -88,7 +89,8 @@ fn still_indexing() -> anyhow::Error {
     Failure::retry("indexing", message, hint).into()
 }
 
-fn print_matches(text: &str, matches: &[OperatorHit]) {
+/// `sent` has the matches as the node sent them, possibly among others.
+fn print_matches(text: &str, matches: &[OperatorHit], sent: &Value) {
     if matches.is_empty() {
         return output::line(format_args!("No authorization matches {text:?}"));
     }
@@ -96,13 +98,16 @@ fn print_matches(text: &str, matches: &[OperatorHit]) {
     for OperatorHit { member, number, standing, name, identifier } in matches.iter().cloned() {
         let identifier = identifier.map(|it| format!("{} {}", it.scheme, it.value));
         let [name, identifier] = [name, identifier].map(|it| it.unwrap_or_else(|| "-".into()));
-        table.row([member, number, output::plain(&name), identifier, standing]);
+        let is_same = |it: &&Value| it["member"] == member && it["number"] == number;
+        let sent = sent.as_array().into_iter().flatten().find(is_same);
+        let status = marked_status(&standing, sent.is_some_and(|it| it["withheld"].is_object()));
+        table.row([member, number, output::plain(&name), identifier, status]);
     }
     output::table(&table);
 }
 
 /// Prints the flaw of a mistyped identifier, and the similar names.
-fn print_suggestions(search: &DetailedSearch) {
+fn print_suggestions(search: &Received<DetailedSearch>) {
     if let Some(flaw) = &search.flaw {
         output::line(format_args!(
             "The text may be mistyped: {} [{}]",
@@ -112,7 +117,7 @@ fn print_suggestions(search: &DetailedSearch) {
     }
     if !search.similar.is_empty() {
         output::line(format_args!("Similar names, which may be those of other companies:"));
-        print_matches("", &search.similar);
+        print_matches("", &search.similar, &search.json["similar"]);
     }
 }
 
@@ -144,15 +149,17 @@ impl Eligibility {
         let mut results = Vec::new();
         // A number needs no names, so an officer at the border does not wait for them.
         let number = normal_number(&text);
-        let is_partial = |DetailedSearch { matches, .. }: &DetailedSearch| {
+        let is_partial = |search: &Received<DetailedSearch>| {
+            let matches = &search.matches;
             matches.indexing && matches.operators.iter().all(|it| it.number != number)
         };
-        let request = || client.search_in_detail(&text, MAX_MATCHES);
+        let request = || client.search_in_detail(&text, MAX_MATCHES).received();
         let mut search = OPERATORS.when_complete(client, request, is_partial).await?;
-        search.similar.retain(|it| self.member.as_ref().is_none_or(|member| *member == it.member));
-        for hit in
-            of_one_operator(client, (&text, &search.matches), self.member.as_deref(), json).await?
-        {
+        search
+            .value
+            .similar
+            .retain(|it| self.member.as_ref().is_none_or(|member| *member == it.member));
+        for hit in of_one_operator(client, (&text, &search), self.member.as_deref(), json).await? {
             let found = match client
                 .aeo_number_with_names(&hit.member, &hit.number, &asked)
                 .received()
@@ -199,7 +206,7 @@ impl Eligibility {
             print_former(client, issuers.collect()).await?;
             print_as_known(as_of);
         } else {
-            print_matches(&text, &[]);
+            print_matches(&text, &[], &Value::Null);
             print_suggestions(&search);
         }
         crate::cut_off::verdict(self.check, due)
@@ -209,10 +216,11 @@ impl Eligibility {
 /// Returns the matching authorizations, or lists them and fails if they belong to several operators.
 async fn of_one_operator(
     client: &Client,
-    (text, found): (&str, &SearchAnswer),
+    (text, search): (&str, &Received<DetailedSearch>),
     member: Option<&str>,
     json: bool,
 ) -> anyhow::Result<Vec<OperatorHit>> {
+    let found = &search.matches;
     let mut hits = found.operators.clone();
     hits.retain(|it| member.is_none_or(|member| member == it.member));
     let number = normal_number(text);
@@ -237,7 +245,7 @@ async fn of_one_operator(
     if json {
         output::json(&json!({ "candidates": hits }));
     } else if !hits.is_empty() {
-        print_matches(text, &hits);
+        print_matches(text, &hits, &search.json["operators"]);
     }
     let hint = "specify the authorization number, and its issuer with --member";
     let message = format!("{text:?} matches several operators");

@@ -114,7 +114,10 @@ impl List {
             output::json(&list);
             return Ok(());
         }
-        output::table(&standings(found.iter()));
+        let own = client.status().await?.member;
+        let is_withheld =
+            |at: usize| super::withholding::withheld_ms(&found.json[at], &own).is_some();
+        output::table(&standings(found.iter(), is_withheld));
         print_former(client, found.iter().map(|it| &it.public.authorization.member).collect())
             .await?;
         let rest = if more { "; more are available: use --limit or --all" } else { "" };

@@ -167,7 +167,7 @@ impl Shown<'_> {
                  identifier, run: precinto aeo find TEXT"
             )),
             Some(as_of) => {
-                output::table(&standings(found.iter()));
+                output::table(&standings(found.iter(), |_| false));
                 schedules.iter().for_each(Schedule::print);
                 print_as_known(as_of);
                 print_withholdings(&found.json);
@@ -220,7 +220,7 @@ fn print_found(answer: &DetailedFound, schedules: &[Schedule]) {
             "Other schemes and authorization numbers were not searched; to search them, run: precinto aeo find TEXT"
         ));
     } else {
-        output::table(&standings(authorizations(answer)));
+        output::table(&standings(authorizations(answer), |_| false));
         schedules.iter().for_each(Schedule::print);
     }
     for operator in &answer.operators {
@@ -242,8 +242,11 @@ fn print_withholdings(authorizations: &serde_json::Value) {
     }
 }
 
-/// Authorizations as a table.
-pub fn standings<'a>(all: impl Iterator<Item = &'a Detailed>) -> Table {
+/// Returns a table of authorizations. `is_withheld` says of each position whether to mark its status.
+pub fn standings<'a>(
+    all: impl Iterator<Item = &'a Detailed>,
+    is_withheld: impl Fn(usize) -> bool,
+) -> Table {
     let headings = [
         "ISSUED BY",
         "AUTHORIZATION NO.",
@@ -257,7 +260,7 @@ pub fn standings<'a>(all: impl Iterator<Item = &'a Detailed>) -> Table {
         "UNTIL (UTC)",
     ];
     let mut table = Table::new(headings);
-    for Detailed { public: standing, details } in all {
+    for (at, Detailed { public: standing, details }) in all.enumerate() {
         let authorization = &standing.authorization;
         let terms = &authorization.terms;
         let operator = terms.identifier.as_ref().map_or_else(
@@ -271,7 +274,7 @@ pub fn standings<'a>(all: impl Iterator<Item = &'a Detailed>) -> Table {
             operator,
             terms.types.join("+"),
             terms.roles.join("+"),
-            standing.standing.clone(),
+            withholding::marked_status(&standing.standing, is_withheld(at)),
             output::status_since(&standing.standing, standing.since_ms),
             authorization.valid_from.clone(),
             terms.valid_until.clone().unwrap_or_else(|| "-".to_owned()),

@@ -235,6 +235,17 @@ pub(crate) fn describe(it: &WithholdingAnswer) -> String {
     format!("{} {verb} from {since} UTC ({grounds})", it.party)
 }
 
+/// Returns the time since which `party` withholds the benefits of an authorization's holder, from the authorization's JSON.
+pub(super) fn withheld_ms(authorization: &Value, party: &str) -> Option<u64> {
+    let all = authorization["withheld_by"].as_array()?;
+    all.iter().find(|it| it["party"] == party)?["effective_ms"].as_u64()
+}
+
+/// Returns the issuer's status for a list, with a mark if this node's member withholds the benefits.
+pub(super) fn marked_status(standing: &str, is_withheld: bool) -> String {
+    if is_withheld { format!("{standing}, BENEFITS WITHHELD") } else { standing.into() }
+}
+
 /// Describes the withholdings that a decision on eligibility names.
 pub(super) fn describe_in(decision: &Value) -> Vec<String> {
     let partners = decision["withheld_by"].as_array().into_iter().flatten();
