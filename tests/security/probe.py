@@ -109,7 +109,7 @@ class Node:
                     case "lookup_tags" | "link_firms":
                         body["identifiers"] = [{it: VALUES[it] for it in ("scheme", "identifier")}]
                     case "compare_agreement":
-                        body["terms"].update(purposes=["joint-operation"], shares=[])
+                        body["terms"].update(purposes=["joint-operation"], shares=[], valid_from="2026-01-01")
                     case "check_list":
                         body["entries"] = ["probe"]
                     case "check_declarations":
