@@ -119,9 +119,13 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
     await see(party, /Eligible for MRA benefits\./);
     const history = party.getByRole("table", { name: "Withholdings of benefits" });
     await history.getByRole("link", { name: "Control result" }).waitFor();
+    await party.emulateMedia({ media: "print" });
+    await see(history, "grounds not published");
+    assert.doesNotMatch(await party.locator("main").innerText(), /RES-7/);
+    await party.emulateMedia({ media: null });
     await press(party, "Erase the grounds");
     await press(party.getByRole("dialog"), "Erase the grounds");
-    await see(history, "grounds not published");
+    await see(history, "grounds erased");
     assert.doesNotMatch(await history.innerText(), /RES-7|Control result/);
     await go(issuer, "/");
     await see(notice, "Withholding lifted by Peru");

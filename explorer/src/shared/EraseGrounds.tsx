@@ -4,7 +4,7 @@ import { api, ok } from "../api/client";
 import { refresh } from "../api/live";
 import { useSession } from "../api/session";
 import { useText } from "../text";
-import { announce } from "../ui/feedback";
+import { announce, Note } from "../ui/feedback";
 import { Button } from "../ui/fields";
 import { FormDialog } from "../ui/forms";
 
@@ -12,10 +12,12 @@ interface Props {
   /** The issuer of one of the operator's authorizations. */
   member: string;
   number: string;
+  /** Whether the ledger has grounds of other decisions on the operator. */
+  hasPermanent: boolean;
   onErased?: () => void;
 }
 
-export function EraseGrounds({ member, number, onErased }: Props): ReactElement | false {
+export function EraseGrounds({ member, number, hasPermanent, onErased }: Props): ReactElement | false {
   const t = useText("withholding");
   const [isOpen, setOpen] = useState(false);
   async function submit(): Promise<void> {
@@ -37,6 +39,7 @@ export function EraseGrounds({ member, number, onErased }: Props): ReactElement 
             onClose={() => setOpen(false)}
           >
             <p>{t("eraseGroundsHint")}</p>
+            {hasPermanent && <Note tone="suspended">{t("groundsStay")}</Note>}
           </FormDialog>
         )}
       </>

@@ -7,6 +7,7 @@ import { useSession } from "../api/session";
 import { recordPath } from "../records/paths";
 import { useFormat, useText } from "../text";
 import { useMembers } from "../ui/marks";
+import { usePrinting } from "../ui/printing";
 import { allPages } from "../ui/tables";
 
 export type Decision = Schemas["WithholdingAnswer"];
@@ -29,13 +30,16 @@ export function useWithholdings(filters: {
   });
 }
 
-/** Returns a function that gives a decision's reason class and reference. */
+/** Returns a function that gives a decision's reason class and reference. A printed sheet goes to outsiders, and has none. */
 export function useGrounds(): (of: Decision) => string {
   const t = useText("withholding", "operators");
-  return (it) =>
-    it.grounds === "unavailable"
-      ? t("notPublished")
-      : [t.code("class", it.class), it.reference].filter(Boolean).join(", ");
+  const { member } = useSession();
+  const isPrinting = usePrinting();
+  return (it) => {
+    if (isPrinting) return t("notPublished");
+    if (it.grounds === "unavailable") return t(it.party === member ? "notHere" : "notPublished");
+    return [t.code("class", it.class), it.reference].filter(Boolean).join(", ");
+  };
 }
 
 /** Returns a function that says who decided what, from which day, and why. */
@@ -87,5 +91,5 @@ export function ResultLink({ of: { party, result } }: { of: Decision }): ReactEl
   const t = useText("withholding");
   const session = useSession();
   const href = result && recordPath(session, { type: "control-result", member: party, id: result });
-  return href ? <Link href={href}>{t("result")}</Link> : null;
+  return !usePrinting() && href ? <Link href={href}>{t("result")}</Link> : null;
 }

@@ -14,12 +14,16 @@ use std::{
 
 use precinto_protocol::{
     aeo::{
-        ReasonClass,
-        withholding::{RecordedWithholding, Withholding, Withholdings, read_log},
+        CONTRACT, ReasonClass,
+        withholding::{
+            ChangeWithholding, RecordedWithholding, Withholding, Withholdings, read_log,
+        },
     },
+    cbor,
     hash::Hash,
-    proof::ProofBundle,
+    proof::{Claim, ProofBundle},
     records::RecordId,
+    statement::Statement,
 };
 use serde::{Deserialize, Serialize};
 
@@ -62,7 +66,19 @@ pub(crate) fn locate(decision: &Withholding) -> (Place, &str) {
 /// Whether a proof contains the grounds of a withholding, which its recipient can read.
 pub fn discloses_grounds(bundle: &ProofBundle) -> bool {
     let logs = bundle.listings().flat_map(|it| it.records()).filter_map(read_log);
-    logs.flatten().any(|it| locate(&it.decision).0 == Place::Ledger)
+    let listed = logs.flatten().map(|it| it.decision.reference);
+    let mut references = listed.chain(bundle.claims.iter().filter_map(called_reference));
+    references.any(|it| !it.starts_with(NOT_PUBLISHED))
+}
+
+/// Returns the reference in the arguments of a proven transaction that withholds or lifts.
+fn called_reference(claim: &Claim) -> Option<String> {
+    let Claim::Transaction(claim) = claim else { return None };
+    let statement = Statement::decode(&claim.statement).ok()?;
+    let call = statement.call();
+    let is_decision = call.contract == CONTRACT && ["withhold", "lift"].contains(&&*call.method);
+    let args: ChangeWithholding = cbor::decode(&call.args).ok().filter(|_| is_decision)?;
+    Some(args.reference)
 }
 
 /// The grounds of one decision, as the file has them.
@@ -133,13 +149,12 @@ impl Grounds {
         })
     }
 
-    /// Erases the grounds of all decisions on an operator, and returns their number.
-    pub(crate) fn erase(&self, operator: Hash) -> Result<usize, ApiError> {
+    /// Erases the grounds of all decisions on an operator.
+    pub(crate) fn erase(&self, operator: Hash) -> Result<(), ApiError> {
         let operator = operator.to_hex();
         self.change(|all| {
-            let before = all.len();
             all.retain(|_, it| it.operator != operator);
-            Ok(before - all.len())
+            Ok(())
         })
     }
 

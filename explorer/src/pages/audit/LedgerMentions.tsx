@@ -11,6 +11,7 @@ import { Table } from "../../ui/tables";
 
 export function LedgerMentions(props: { rows: Schemas["LedgerMention"][]; onErased: () => void }): ReactElement {
   const t = useText("request", "common");
+  const withholding = useText("withholding");
   return (
     <Section title={t("ledger")}>
       <p>{t("ledgerHint")}</p>
@@ -29,15 +30,24 @@ export function LedgerMentions(props: { rows: Schemas["LedgerMention"][]; onEras
           },
           { title: t("administration"), cell: (it) => <Member id={it.member} /> },
           { title: t("lastEntry"), cell: (it) => <Day at={it.recorded_ms} /> },
-          props.rows.some((it) => it.erasable_grounds) && {
+          props.rows.some((it) => it.erasable_grounds || it.permanent_grounds) && {
             title: t("ownGrounds"),
-            cell: (it) =>
-              it.erasable_grounds && (
-                <>
-                  <p>{t("groundsKept")}</p>
-                  <EraseGrounds member={it.issuer} number={it.number} onErased={props.onErased} />
-                </>
-              ),
+            cell: (it) => (
+              <>
+                {it.permanent_grounds && <p>{withholding("groundsStay")}</p>}
+                {it.erasable_grounds && (
+                  <>
+                    <p>{t("groundsKept")}</p>
+                    <EraseGrounds
+                      member={it.issuer}
+                      number={it.number}
+                      hasPermanent={it.permanent_grounds}
+                      onErased={props.onErased}
+                    />
+                  </>
+                )}
+              </>
+            ),
           },
         ]}
       />

@@ -181,7 +181,11 @@ function EligibilityProof({ state: { authorization, asOf } }: { state: State }):
         name={`${member}-${number}-${isoDay(asOf.effective_ms)}.precinto`}
         load={load}
       />
-      <div role="status">{disclosesGrounds && <Note tone="suspended">{withholding("proofDiscloses")}</Note>}</div>
+      {disclosesGrounds && (
+        <div role="alert" className={css.belowActions}>
+          <Note tone="suspended">{withholding("proofDiscloses")}</Note>
+        </div>
+      )}
     </>
   );
 }

@@ -176,7 +176,10 @@ export function Decisions({ operator }: { operator: string }): ReactElement | fa
   const grounds = useGrounds();
   const { data = [] } = useWithholdings({ operator, lifted: true });
   const rows = data.flatMap((it): Decision[] => [it, ...it.earlier.toReversed()]);
-  const erasable = data.find((row) => [row, ...row.earlier].some((it) => it.grounds === "private"))?.authorizations[0];
+  const { member } = useSession();
+  const own = data.find((it) => it.party === member);
+  const places = own ? [own, ...own.earlier].map((it) => it.grounds ?? "ledger") : [];
+  const erasable = places.includes("private") ? own?.authorizations[0] : undefined;
   return (
     rows.length > 0 && (
       <>
@@ -201,7 +204,7 @@ export function Decisions({ operator }: { operator: string }): ReactElement | fa
         />
         {erasable && (
           <Actions>
-            <EraseGrounds member={erasable.member} number={erasable.number} />
+            <EraseGrounds member={erasable.member} number={erasable.number} hasPermanent={places.includes("ledger")} />
           </Actions>
         )}
       </>

@@ -7,6 +7,7 @@ import { useControlledText, useFoundText } from "../../shared/findings";
 import { operatorPath } from "../../shared/operators";
 import { useText } from "../../text";
 import { Button } from "../../ui/fields";
+import { Issuer } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { Holder } from "./Holder";
 import { type Dismiss, ownDismissal } from "./notices";
@@ -20,7 +21,7 @@ function Operators({ of }: { of: Notice }): ReactElement[] {
   const holders = new Map(of.operators.map((it) => [operatorPath(it.authorization), it]));
   return [...holders].map(([path, it]) => (
     <div key={path} className={css.firm}>
-      <Holder {...it} />
+      <Holder {...it} /> <Issuer id={it.authorization.member} />
       <div>
         <Link href={`${path}?withhold_for=${of.id}`}>{t("fromFinding")}</Link>
       </div>

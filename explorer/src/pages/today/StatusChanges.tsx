@@ -61,14 +61,14 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
         {count === 0 && (
           <Empty>{t(isPending || notPermitted || !can(...READERS) ? "noStatusChanges" : "noChanges")}</Empty>
         )}
-        {own_findings.length > 0 && <OwnFindings rows={own_findings} dismiss={dismiss} />}
-        {more(own_findings.length, total_own_findings)}
         {withholdings.length > 0 && <WithholdingTable rows={withholdings} dismiss={dismiss} />}
         {more(withholdings.length, total_withholdings)}
         {arrangements.length > 0 && <ArrangementNotices rows={arrangements} dismiss={dismiss} />}
         {agreements.length > 0 && <AgreementNotices rows={agreements} dismiss={dismiss} />}
         {changes.length > 0 && <ChangeTable rows={changes} dismiss={dismiss} />}
         {more(changes.length, total)}
+        {own_findings.length > 0 && <OwnFindings rows={own_findings} dismiss={dismiss} />}
+        {more(own_findings.length, total_own_findings)}
         {results.length > 0 && <ResultTable rows={results} dismiss={dismiss} />}
         {more(results.length, total_results ?? 0)}
         {isPending && <Note tone="suspended">{t("findingsPending")}</Note>}

@@ -84,6 +84,14 @@ pub(crate) async fn a_withholding_keeps_its_grounds_private(network: &Network) {
     }
     assert_eq!(files_with_reference(&network.directory()), ["grounds.json"]);
 
+    // The ledger refuses a second withholding, and the client does not wait for that.
+    let again = json!({ "number": "UY-431", "class": "security", "reference": "REFUSED-1" });
+    call(network, (BRAZIL, "supervisor"), "aeo/withholdings", again).await;
+    let file = network.node(BRAZIL).directory().join("saved/grounds.json");
+    let is_discarded =
+        async || (!fs::read_to_string(&file).unwrap().contains("REFUSED-1")).then_some(());
+    eventually("the erasure of the refused grounds", PATIENCE, is_discarded).await;
+
     the_firms_request_lists_the_entries(network);
     printed(network, &format!("{SUPERVISOR} aeo erase-grounds UY-431"));
     assert_eq!(files_with_reference(&network.directory()), [""; 0]);
@@ -126,7 +134,7 @@ fn the_firms_request_lists_the_entries(network: &Network) {
     assert!(!text.contains(REFERENCE) && !has(&text, &["authorization", "UY-431"]), "{text}");
     let (_, text) = answer(&["--include-selection", "--include-owner", "uy-dna"]);
     assert!(
-        text.contains(REFERENCE) && has(&text, &["authorization", "UY-431", "certify"]),
+        has(&text, &["private", REFERENCE]) && has(&text, &["authorization", "UY-431", "certify"]),
         "{text}"
     );
 }

@@ -36,12 +36,23 @@ pub(super) struct LedgerMention {
     recorded_ms: u64,
     /// Whether this node keeps grounds of the decisions outside the ledger. A supervisor can erase those.
     erasable_grounds: bool,
+    /// Whether the ledger has grounds of the decisions, which release 0.5 put there.
+    permanent_grounds: bool,
     /// The entries' part of the answer to a request for access.
     answer: AnswerPart,
 }
 
-/// The facts of one entry, each as an item and its value.
+/// Facts, each as an item and its value.
 type Facts = Vec<(&'static str, String)>;
+
+/// One entry of the ledger.
+struct Entry {
+    recorded_ms: u64,
+    /// The facts that the ledger has.
+    public: Facts,
+    /// The facts that only this node keeps.
+    private: Facts,
+}
 
 /// Returns the entries on some firms.
 pub(super) async fn of_firms(
@@ -85,7 +96,11 @@ async fn history(
     for entry in log {
         let change: Transition = cbor::decode(&entry.payload)
             .map_err(|error| ApiError::undecodable("the history of an authorization", error))?;
-        entries.push((entry.time_ms, change_facts(&change)));
+        entries.push(Entry {
+            recorded_ms: entry.time_ms,
+            public: change_facts(&change),
+            private: Vec::new(),
+        });
     }
     Ok(mention("authorization", &of.member, of, entries, scope))
 }
@@ -113,19 +128,22 @@ fn decisions(log: &[RecordedWithholding], of: &Authorization, scope: &Scope<'_>)
     let mut places = Vec::new();
     for RecordedWithholding { recorded_ms, decision } in log {
         let action = if decision.is_withheld { "withhold" } else { "lift" };
-        let mut facts =
+        let mut public =
             vec![("decision", action.into()), ("effective", time(decision.effective_ms))];
+        let mut private = Vec::new();
         let (place, reference) = grounds::locate(decision);
         if scope.selection && place != Place::Unavailable {
+            let facts = if place == Place::Ledger { &mut public } else { &mut private };
             facts.push(("reason", decision.class.to_string()));
             facts.push(("reference", reference.into()));
             facts.extend(decision.result.map(|it| ("control result", it.to_string())));
         }
-        entries.push((*recorded_ms, facts));
+        entries.push(Entry { recorded_ms: *recorded_ms, public, private });
         places.push(place);
     }
     let mut mention = mention("withholding", &log[0].decision.party, of, entries, scope);
     mention.erasable_grounds = places.contains(&Place::Private);
+    mention.permanent_grounds = places.contains(&Place::Ledger);
     if !scope.selection && places.iter().any(|it| *it != Place::Unavailable) {
         mention.answer.left_out.get_or_insert("selection");
     }
@@ -136,17 +154,20 @@ fn mention(
     kind: &'static str,
     member: &str,
     of: &Authorization,
-    entries: Vec<(u64, Facts)>,
+    entries: Vec<Entry>,
     scope: &Scope<'_>,
 ) -> LedgerMention {
     let mut rows = Vec::new();
-    for (version, (recorded_ms, facts)) in (1u32..).zip(&entries) {
-        let start = [kind, member, &of.number, &version.to_string(), "ledger", &time(*recorded_ms)];
-        let start = start.map(str::to_owned);
-        let stated = facts.iter().filter(|it| !it.1.is_empty());
-        rows.extend(
-            stated.map(|(item, value)| [&start[..], &[(*item).into(), value.clone()]].concat()),
-        );
+    for (version, entry) in (1u32..).zip(&entries) {
+        for (state, facts) in [("ledger", &entry.public), ("private", &entry.private)] {
+            let start =
+                [kind, member, &of.number, &version.to_string(), state, &time(entry.recorded_ms)];
+            let start = start.map(str::to_owned);
+            let stated = facts.iter().filter(|it| !it.1.is_empty());
+            rows.extend(
+                stated.map(|(item, value)| [&start[..], &[(*item).into(), value.clone()]].concat()),
+            );
+        }
     }
     let is_included = scope.includes(member);
     LedgerMention {
@@ -155,8 +176,9 @@ fn mention(
         issuer: of.member.clone(),
         number: of.number.clone(),
         entries: entries.len(),
-        recorded_ms: entries.last().map_or(0, |it| it.0),
+        recorded_ms: entries.last().map_or(0, |it| it.recorded_ms),
         erasable_grounds: false,
+        permanent_grounds: false,
         answer: AnswerPart {
             rows: if is_included { rows } else { Vec::new() },
             left_out: (!is_included).then_some("record"),

@@ -1,5 +1,7 @@
 //! Withholding a partner operator's benefits at the member's own border, and lifting that.
 
+use std::time::Duration;
+
 use axum::{Json, extract::State, http::request::Parts};
 use precinto_protocol::{
     aeo::{
@@ -11,6 +13,7 @@ use precinto_protocol::{
     hash::Hash,
     identity::Role,
     records::RecordId,
+    transaction::TransactionId,
 };
 use precinto_records::RecordType;
 use precinto_register::{Register, Shipment};
@@ -28,18 +31,23 @@ use crate::{
     error::ApiError,
     grounds::{self, PLACEHOLDER_CLASS, Place},
     http::extract::{ApiJson, ApiQuery},
+    idempotency::{Reply, submit_one},
     model::{TransactionAnswer, WaitParams},
-    ports::port::OfficerCall,
+    ports::port::{OfficerCall, Wait},
     routes::{
         aeo::{self, forms::reference, guarding::revision},
         common::{
-            calls::{Answer, run},
+            calls::{Answer, command_outcome},
             fields,
             times::{TimeForm, takes_effect},
         },
+        filters::removals,
     },
     state::AppState,
 };
+
+/// Longest wait for the refusal of a decision whose client may have left.
+const OUTCOME_WAIT: Duration = Duration::from_secs(60);
 
 /// Withholds a partner operator's benefits at the border of the caller's member.
 ///
@@ -92,6 +100,7 @@ async fn decide(
 ) -> Answer {
     let node = &*state.node;
     let supervisor = caller.acting_as(Role::Supervisor, &node.channel())?;
+    let limit = wait.limit()?;
     let number = aeo::fields::number(&form.number)?;
     let (class, reference) = (fields::named("class", &form.class)?, reference(form.reference)?);
     let effective_ms = takes_effect(form.effective.map(TimeForm::Text).as_ref())?;
@@ -119,12 +128,23 @@ async fn decide(
     };
     let call =
         OfficerCall { contract: CONTRACT.into(), method: method.into(), args: cbor::encode(&args) };
-    let answer = run(node, supervisor, wait, call).await;
+    let submitted = submit_one(node, supervisor, call, Reply::Transaction).await;
     // After a failure of the node, the transaction may still be committed.
-    if answer.as_ref().is_err_and(|it| !it.is_of_node()) {
+    if submitted.as_ref().is_err_and(|it| !it.is_of_node()) {
         state.grounds.discard(&placeholder)?;
     }
-    answer
+    let id = submitted?;
+    tokio::spawn(discard_if_refused(state.clone(), id, placeholder));
+    command_outcome(node, id, limit).await
+}
+
+/// Erases the grounds of a decision once the ledger refuses it, whether or not the client waits for that.
+async fn discard_if_refused(state: AppState, id: TransactionId, placeholder: String) {
+    let views = state.node.wait(vec![id], Wait { attested: false, within: OUTCOME_WAIT }).await;
+    if views.iter().flatten().any(|it| ApiError::of_transaction(it).is_some()) {
+        // The failure is logged, and an erasure of the operator's grounds still removes these.
+        state.grounds.discard(&placeholder).ok();
+    }
 }
 
 /// Erases the grounds of the member's decisions on an operator's benefits.
@@ -147,13 +167,15 @@ pub(crate) async fn erase_grounds(
     let register = state.search.register().await?;
     let (operator, _) = operator(&register, &party, form.member.as_deref(), &number)?;
     drop(register);
-    let ledger = state.node.withholdings().await?;
-    let decisions = ledger.logs().flatten().map(|it| &it.decision);
+    let removals = removals(&*state.node, &state.grounds).await?;
+    let decisions = removals.withholdings().logs().flatten().map(|it| &it.decision);
     let own = decisions.filter(|it| it.operator == operator && it.party == party);
-    let permanent = own.filter(|it| grounds::locate(it).0 == Place::Ledger).count();
+    let places = Vec::from_iter(own.map(|it| grounds::locate(it).0));
+    let count = |place| places.iter().filter(|it| **it == place).count();
     let asked = json!({ "operator": operator.to_hex() });
     state.trail.record(Act { asked, ..act(&parts, &caller, Kind::Account) })?;
-    Ok(Json(GroundsErased { erased: state.grounds.erase(operator)?, permanent }))
+    state.grounds.erase(operator)?;
+    Ok(Json(GroundsErased { erased: count(Place::Private), permanent: count(Place::Ledger) }))
 }
 
 /// Reads the id of a control result that the node's member has filed and not withdrawn, and that names an operator's firm.
@@ -214,7 +236,7 @@ fn operator(
             Err(ApiError::new(codes::UNKNOWN_AUTHORIZATION, detail))
         }
         [] => {
-            let rule = "is your own authorization: suspend it, which stops its benefits everywhere";
+            let rule = "is your own authorization, and withholdings concern only those of partners; to stop its benefits everywhere, suspend it";
             Err(ApiError::field("number", rule))
         }
         several => {

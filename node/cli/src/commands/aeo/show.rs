@@ -465,6 +465,9 @@ impl Benefit {
             if let Some(since_ms) = answer.since_ms {
                 output::line(format_args!("Since {} UTC", output::time(since_ms)));
             }
+            for words in withholding::describe_in(&answer.json) {
+                output::line(format_args!("{words}"));
+            }
             if let Some(it) = &answer.authorization {
                 Schedule::read(client, &it.authorization, &answer.as_of).await?.print();
             }

@@ -174,6 +174,7 @@ fn rows(found: &[&Value]) -> serde_json::Result<Vec<Vec<String>>> {
 fn notify_left_out(found: &[&Value]) {
     let mut counts = BTreeMap::new();
     for it in found {
+        let noun = if it["kind"].is_string() { "matches on the ledger" } else { "documents" };
         let (owner, answer) = (it["member"].as_str().unwrap_or_default(), &it["answer"]);
         let rules = answer["onward"].as_array().into_iter().flatten().filter_map(Value::as_str);
         let rule = Some(Vec::from_iter(rules).join(", ")).filter(|it| !it.is_empty());
@@ -191,10 +192,10 @@ fn notify_left_out(found: &[&Value]) {
             Some(_) => "the reasons for selection. --include-selection adds them".into(),
             None => continue,
         };
-        *counts.entry(what).or_insert(0) += 1;
+        *counts.entry((noun, what)).or_insert(0) += 1;
     }
-    for (what, count) in counts {
-        output::notice(format_args!("Left out, in {count} of the documents: {what}"));
+    for ((noun, what), count) in counts {
+        output::notice(format_args!("Left out, in {count} of the {noun}: {what}"));
     }
 }
 
@@ -244,6 +245,7 @@ struct LedgerMention {
     entries: usize,
     recorded_ms: u64,
     erasable_grounds: bool,
+    permanent_grounds: bool,
 }
 
 fn print_ledger(found: Vec<LedgerMention>) {
@@ -266,9 +268,14 @@ fn print_ledger(found: Vec<LedgerMention>) {
         ]);
     }
     output::table(&table);
+    for LedgerMention { member, number, .. } in found.iter().filter(|it| it.permanent_grounds) {
+        output::line(format_args!(
+            "The ledger also has grounds of {member}'s decisions on {number}, which release 0.5 recorded there."
+        ));
+    }
     for LedgerMention { number, issuer, .. } in found.iter().filter(|it| it.erasable_grounds) {
         output::line(format_args!(
-            "This node keeps the grounds of your decisions on {number}. To erase them, run: precinto aeo erase-grounds {number} --issuer {issuer}"
+            "This node keeps grounds of your decisions on {number} outside the ledger. To erase them, run: precinto aeo erase-grounds {number} --issuer {issuer}"
         ));
     }
 }
