@@ -80,9 +80,9 @@ mod tests {
 
     const RECORDS: u64 = 2000;
 
-    /// More than the records themselves: a fifth, and 200 bytes for each.
+    /// More than the records themselves: a fifth, and 350 bytes for each, mostly for its search terms.
     const fn room_for(documents: u64) -> u64 {
-        documents + documents / 5 + RECORDS * 200
+        documents + documents / 5 + RECORDS * 350
     }
 
     #[test]
