@@ -9,7 +9,11 @@ const id = unique();
 const [reference, answer] = [`UY-S-${id}`, `BR-A-${id}`].map((it) => it.toUpperCase());
 const exporter = String(7e8 + (parseInt(id, 36) % 9e7));
 
-const PHOTO = { name: "bricks.png", mimeType: "image/png", buffer: readFileSync("../docs/images/sharing.png") };
+const PHOTO = {
+  name: "bricks.png",
+  mimeType: "image/png",
+  buffer: readFileSync("../docs/guides/images/share-records.png"),
+};
 
 const seizure = {
   ...JSON.parse(readFileSync("../schemas/records/control-result/examples/good/cocaine-in-reefer.json", "utf8")),

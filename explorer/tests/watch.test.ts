@@ -148,7 +148,7 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     assert(lines[2]?.startsWith(`2,"box 1","'=${word}`), lines[2]);
     assert.match(lines[0] ?? "", /"Eligible","Serious findings \(90 days\)"/);
     assert.match(lines[1] ?? "", /"Yes",0,/);
-    assert.match(lines[2] ?? "", /"Yes",0,/);
+    assert.match(lines[2] ?? "", /"Yes",1,.*"Name only"/);
     assert.match(lines[64] ?? "", /"Yes",1,/);
     const [proven] = (await cli("verify", await saved(brazil, "Download the proof"))).proves;
     assert.deepEqual([proven.rows.length, proven.rows[0].eligible], [64, true]);
