@@ -121,7 +121,6 @@ pub struct PartnerFinding {
     #[serde(default)]
     pub controlled_on: String,
     /// Whether the time is withheld, so that only the month of `controlled_on` is known.
-    #[doc(hidden)]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub month_only: bool,
     /// Whether an irregularity is serious.

@@ -12,6 +12,8 @@ const NEEDED: &[&str] = &[
     "precinto_client::types::AuthorizationVersions.kept ",
     "precinto_client::types::KeptStatus",
     "precinto_client::types::PlannedRow.kept ",
+    // Applications that show a finding must not give the first of a month as the day of a control whose time is withheld.
+    "precinto_client::types::PartnerFinding.month_only ",
 ];
 
 type Api = BTreeSet<String>;
