@@ -80,7 +80,9 @@ export function Approvals(props: Props): ReactElement {
 }
 
 function Review({ subject: { type, section }, filing, content: Document, of, onClose }: DialogProps): ReactElement {
-  const [t, c, session] = [useText("records", "erasure"), useText("common"), useSession()];
+  const t = useText("records", "erasure");
+  const c = useText("common");
+  const session = useSession();
   const { account, can } = session;
   const document = documentOf(of);
   const [action, hint] = erasesReplaced(of)

@@ -49,7 +49,10 @@ export async function ofConsignment(props: Props): Promise<Row[]> {
 }
 
 export function SameConsignment(props: Props): ReactElement | null {
-  const [t, c, format, session] = [useText("resultLinks"), useText("common"), useFormat(), useSession()];
+  const t = useText("resultLinks");
+  const c = useText("common");
+  const format = useFormat();
+  const session = useSession();
   const { type, at } = props;
   if (usable(props).length === 0 || !recordPath(session, { type, member: "", id: "" })) return null;
   const ofScans = type === "reference-data";

@@ -22,7 +22,9 @@ export interface OutlineWords {
 const SHOWN = 2;
 
 export function useOutlineWords(): OutlineWords {
-  const [t, format, words] = [useText("resultLinks"), useFormat(), useWords()];
+  const t = useText("resultLinks");
+  const format = useFormat();
+  const words = useWords();
   const value = (field: string, code?: string | null): string => words.value(`/irregularities/0/${field}`, code);
   const goods: OutlineWords["goods"] = (it) => value("drug/type", it.drug) || value("type", it.type);
   const quantity: OutlineWords["quantity"] = (it) =>

@@ -5,7 +5,8 @@ import { GROUPS } from "./fieldGroups";
 
 /** Returns a function that names some fields of a record type. All fields of a group are named as that group. */
 export function useFieldNames(): (type: string, fields: string[]) => string[] {
-  const [t, words] = [useText("sharing"), useWords()];
+  const t = useText("sharing");
+  const words = useWords();
   return (type, fields) => {
     const whole = (GROUPS[type] ?? []).filter((group) => group.fields.every((it) => fields.includes(it)));
     const rest = fields.filter((it) => !whole.some((group) => group.fields.includes(it)));

@@ -27,7 +27,8 @@ export function Bars({
   measure?: string;
   bars: Bar[];
 }): ReactElement | null {
-  const [t, format] = [useText("controls", "common"), useFormat()];
+  const t = useText("controls", "common");
+  const format = useFormat();
   if (sum(bars) === 0) return null;
   const shown = bars.slice(0, MAX_BARS);
   const figure = ({ count, of, text }: Bar): string =>

@@ -22,12 +22,10 @@ const COUNTING_MS = 1_000;
 const COLOURS = { targeted: "var(--action)", random: "var(--suspended)" };
 
 export default function Charts(): ReactElement {
-  const [t, c, members, filters] = [
-    useText("resultCharts"),
-    useText("common"),
-    useMembers(),
-    useFilters("member", "from", "until"),
-  ];
+  const t = useText("resultCharts");
+  const c = useText("common");
+  const members = useMembers();
+  const filters = useFilters("member", "from", "until");
   const format = useFormat();
   const query = useQuery({
     queryKey: ["controls", "summary", filters.value],

@@ -44,7 +44,8 @@ export function Photos({ document, ...of }: Owned & { document: JsonObject }): R
 }
 
 function Photo({ photo, number, id, member }: Owned & { photo: Json; number: number }): ReactElement {
-  const [t, [hasFailed, setFailed]] = [useText("resultFields", "resultEntry", "common"), useState(false)];
+  const t = useText("resultFields", "resultEntry", "common");
+  const [hasFailed, setFailed] = useState(false);
   const address = (query: Record<string, string>): string =>
     `${baseUrl}/v1/records/${type}/${id}/files/${textAt(photo, "/sha256")}?${new URLSearchParams({ ...(member && { member }), ...query })}`;
   const name = textAt(photo, "/caption") || t("entry.photos", { n: number });
@@ -69,7 +70,8 @@ function Photo({ photo, number, id, member }: Owned & { photo: Json; number: num
 }
 
 export function PhotoFields(): ReactElement {
-  const [t, editor] = [useText("resultEntry", "resultFields", "common"), useEditor()];
+  const t = useText("resultEntry", "resultFields", "common");
+  const editor = useEditor();
   // The user may go on typing during an upload.
   const latest = useRef(editor);
   useEffect(() => void (latest.current = editor));

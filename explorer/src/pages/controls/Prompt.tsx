@@ -9,8 +9,11 @@ import { Note } from "../../ui/feedback";
 import { useMembers } from "../../ui/marks";
 
 export function Prompt({ document }: { document: JsonObject }): ReactElement | false {
-  const [t, members, session] = [useText("resultLinks"), useMembers(), useSession()];
-  const [member, id] = [textAt(document, "/prompted_by/member"), textAt(document, "/prompted_by/id")];
+  const t = useText("resultLinks");
+  const members = useMembers();
+  const session = useSession();
+  const member = textAt(document, "/prompted_by/member");
+  const id = textAt(document, "/prompted_by/id");
   const isOwn = member === session.member;
   return (
     /^[a-z0-9-]+\/[0-9a-f]{32}$/.test(`${member}/${id}`) && (

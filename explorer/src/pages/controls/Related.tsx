@@ -24,8 +24,11 @@ async function find(query: { identifier?: string; prompted_by?: string; limit?: 
 }
 
 export function Related({ of, document }: { of: Id; document: JsonObject }): ReactElement {
-  const [t, c, format] = [useText("resultLinks", "controls", "codes"), useText("common"), useFormat()];
-  const [{ member }, outline] = [useSession(), useOutlineWords()];
+  const t = useText("resultLinks", "controls", "codes");
+  const c = useText("common");
+  const format = useFormat();
+  const { member } = useSession();
+  const outline = useOutlineWords();
   const consignment = {
     type,
     identifiers: listAt(document, "/identifiers"),

@@ -59,7 +59,8 @@ export function Results(): ReactElement {
   const c = useText("common");
   const l = useText("resultLinks");
   const members = useMembers();
-  const [words, countries] = [useWords(), useCountries()];
+  const words = useWords();
+  const countries = useCountries();
   const [filters, schemes] = [useFilters(...FILTERS, "subjects"), useSchemeOptions()];
   const { identifier, operator, hs, withdrawn, subjects, ...others } = filters.value;
   // Other lists always include withdrawn results.

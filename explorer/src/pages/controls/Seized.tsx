@@ -15,7 +15,9 @@ type Quantity = Schemas["SeizedQuantity"];
 const kindOf = (it: Quantity): string => [it.type, it.drug, it.unit].filter(Boolean).join(".");
 
 export function Seized({ summary }: { summary: Schemas["ControlSummary"] }): ReactElement {
-  const [t, words, filters] = [useText("resultCharts", "resultFields"), useOutlineWords(), useFilters("goods")];
+  const t = useText("resultCharts", "resultFields");
+  const words = useOutlineWords();
+  const filters = useFilters("goods");
   const { seized_by_route: routes = [], seized_by_concealment: methods = [], seized_unknown: unknown = 0 } = summary;
   const results = (kind: Quantity): number => sum(routes.filter((it) => kindOf(it) === kindOf(kind)));
   const largestFirst = routes.toSorted((a, b) => Number(b.amount) - Number(a.amount));

@@ -30,7 +30,10 @@ export function useFindings(operator: string): FindingsQuery {
 /** `onWithhold` receives the id of an own control result. A printed sheet goes to outsiders, and omits the findings. */
 export function Findings(props: { query: FindingsQuery; onWithhold?: (result: string) => void }): ReactElement {
   const [{ query, onWithhold }, { member }] = [props, useSession()];
-  const [t, controlled, members, found] = [useText("withholding"), useControlledText(), useMembers(), useFoundText()];
+  const t = useText("withholding");
+  const controlled = useControlledText();
+  const members = useMembers();
+  const found = useFoundText();
   const [{ findings = [], total = 0 } = {}, notPermitted] = [query.data, useNotPermitted(query.data)];
   return (
     <div className={css.findings}>

@@ -13,7 +13,9 @@ import { useDraft } from "../../ui/state";
 import { Table } from "../../ui/tables";
 
 export function WatchedFirms(): ReactElement {
-  const [t, format, query] = [useText("watch", "common"), useFormat(), useQuery(WATCHED_FIRMS)];
+  const t = useText("watch", "common");
+  const format = useFormat();
+  const query = useQuery(WATCHED_FIRMS);
   const [isAdding, setAdding] = useState(false);
   const { mutate, error } = useMutation({
     mutationFn: (operator: string) => changeWatchList({ remove: [operator] }),
@@ -57,7 +59,8 @@ export function WatchedFirms(): ReactElement {
 }
 
 function AddFirm({ onClose }: { onClose: () => void }): ReactElement {
-  const [t, schemes] = [useText("watch"), useSchemeOptions()];
+  const t = useText("watch");
+  const schemes = useSchemeOptions();
   const draft = useDraft("watch-firm", { scheme: useHome().scheme, identifier: "" });
   async function submit(): Promise<void> {
     await changeWatchList({ add_firms: [draft.value] });

@@ -23,7 +23,9 @@ import { ProposedChanges } from "./TermChanges";
 const DEFAULT_RULES: Record<string, Rule> = { "control-result": { withheld: NOTES } };
 
 export function Propose(): ReactElement {
-  const [t, { can, member }, filters] = [useText("sharing", "common"), useSession(), useFilters("replaces")];
+  const t = useText("sharing", "common");
+  const { can, member } = useSession();
+  const filters = useFilters("replaces");
   const query = useQuery(AGREEMENTS);
   function form(all: Agreement[]): ReactElement {
     const replaceable = all.filter((it) => partyOf(it, member));

@@ -17,7 +17,9 @@ interface Props {
 }
 
 function SharedFields({ type, rule, onChange }: Props): ReactElement {
-  const [t, format, names] = [useText("sharing"), useFormat(), useFieldNames()];
+  const t = useText("sharing");
+  const format = useFormat();
+  const names = useFieldNames();
   const groups = GROUPS[type] ?? [];
   const withheld = rule.withheld ?? [];
   const shared = groups.filter((group) => !group.fields.every((it) => isWithheld(withheld, it)));
@@ -52,7 +54,8 @@ function SharedFields({ type, rule, onChange }: Props): ReactElement {
 
 export function RuleFields(props: Props): ReactElement {
   const { type, rule, onChange } = props;
-  const [t, aeoOptions] = [useText("sharing", "codes"), useText("operators").options];
+  const t = useText("sharing", "codes");
+  const aeoOptions = useText("operators").options;
   const checks = (key: Exclude<keyof Rule, "chapters" | "withheld" | "photos">, choices: Options): ReactElement => (
     <Checks
       label={t(`rule.${key}`)}

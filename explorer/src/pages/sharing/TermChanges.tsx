@@ -13,8 +13,11 @@ type Change = Schemas["TermChange"];
 const EFFECTS = ["adds", "removes", "omits", "changes"] as const;
 
 function useChangeText(old: string): (change: Change) => string {
-  const [t, aeo, format] = [useText("sharing", "codes", "common"), useText("operators"), useFormat()];
-  const [members, fieldNames] = [useMembers(), useFieldNames()];
+  const t = useText("sharing", "codes", "common");
+  const aeo = useText("operators");
+  const format = useFormat();
+  const members = useMembers();
+  const fieldNames = useFieldNames();
   const entries: Record<string, (value: string) => string> = {
     parties: members.name,
     purposes: (it) => t.code("purpose", it),
@@ -44,7 +47,8 @@ function useChangeText(old: string): (change: Change) => string {
 }
 
 export function TermChanges({ old, changes }: { old: string; changes: Change[] }): ReactElement {
-  const [t, text] = [useText("sharing"), useChangeText(old)];
+  const t = useText("sharing");
+  const text = useChangeText(old);
   const lines = (effect: string): ReactElement[] | false => {
     const own = changes.filter((it) => it.effect === effect);
     return own.length > 0 && own.map((it, at) => <p key={at}>{text(it)}</p>);

@@ -9,7 +9,8 @@ import { agreementDismissal, type Dismiss } from "./notices";
 import css from "./today.module.css";
 
 export function AgreementNotices(props: { rows: Schemas["AgreementNotice"][]; dismiss: Dismiss }): ReactElement {
-  const [t, members] = [useText("watch"), useMembers()];
+  const t = useText("watch");
+  const members = useMembers();
   return (
     <ul className={css.matters}>
       {props.rows.map((it) => {

@@ -37,8 +37,12 @@ const APPROVAL_PAGES: Record<string, string> = {
 
 /** A change or a finding may need a decision too, so with `hasNotices` the page does not say that nothing awaits one. */
 export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement {
-  const [t, c, format] = [useText("today"), useText("common"), useFormat()];
-  const [{ account, member, can }, members, proposalText] = [useSession(), useMembers(), useProposalText()];
+  const t = useText("today");
+  const c = useText("common");
+  const format = useFormat();
+  const { account, member, can } = useSession();
+  const members = useMembers();
+  const proposalText = useProposalText();
   const [open, setOpen] = useState<{ title: string; proposal: RecordProposal }>();
   const enabled = can("supervisor");
   const aeo = useQuery({ ...AEO_PROPOSALS, enabled: can("supervisor", "officer") });

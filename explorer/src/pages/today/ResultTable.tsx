@@ -25,12 +25,15 @@ const shownOf = ({ finding, before }: Notice): Finding | undefined =>
   (finding?.subject ? finding : undefined) ?? before ?? finding ?? undefined;
 
 function useFindingText(): (of: Finding) => string {
-  const [outline, categories] = [useOutlineWords(), useFoundText()];
+  const outline = useOutlineWords();
+  const categories = useFoundText();
   return (it) => (it.subject && outline.found(it.subject)) || categories(it);
 }
 
 function Found({ of }: { of: Notice }): ReactElement {
-  const [t, records, text] = [useText("watch"), useText("records"), useFindingText()];
+  const t = useText("watch");
+  const records = useText("records");
+  const text = useFindingText();
   const { member } = useSession();
   const words = useWords();
   const { finding, before, change } = of;
@@ -63,7 +66,9 @@ function Found({ of }: { of: Notice }): ReactElement {
 }
 
 function Route({ of }: { of: Notice }): ReactElement {
-  const [t, outline, subject] = [useText("watch"), useOutlineWords(), shownOf(of)?.subject];
+  const t = useText("watch");
+  const outline = useOutlineWords();
+  const subject = shownOf(of)?.subject;
   return (
     <>
       {subject && outline.route(subject)}{" "}
@@ -84,7 +89,10 @@ function holders({ operators }: Notice): [Named, ...Named[]][] {
 }
 
 function NamedHolder({ of, holds }: { of: [Named, ...Named[]]; holds: boolean }): ReactElement {
-  const [t, fields, format, { member }] = [useText("watch"), useText("resultFields"), useFormat(), useSession()];
+  const t = useText("watch");
+  const fields = useText("resultFields");
+  const format = useFormat();
+  const { member } = useSession();
   const roles = of.flatMap(({ role }) => (role ? fields.code("role", role) : []));
   const [it] = of;
   return (
@@ -116,7 +124,8 @@ function Unlinked({ of: { total, authorizations } }: { of: Schemas["UnlinkedMeas
 }
 
 function Firms({ of }: { of: Notice }): ReactElement {
-  const [t, format] = [useText("watch"), useFormat()];
+  const t = useText("watch");
+  const format = useFormat();
   const identifiers = (it?: Finding | null): string[] => [...new Set(it?.subject?.operators.map(format.identifier))];
   const now = identifiers(shownOf(of));
   const earlier = identifiers(of.before).filter((it) => !now.includes(it));
@@ -136,7 +145,9 @@ function Firms({ of }: { of: Notice }): ReactElement {
 }
 
 export function ResultTable({ rows, dismiss }: { rows: Notice[]; dismiss: Dismiss }): ReactElement {
-  const [t, fields, text] = [useText("watch", "common"), useText("resultFields"), useFindingText()];
+  const t = useText("watch", "common");
+  const fields = useText("resultFields");
+  const text = useFindingText();
   const controlled = useControlledText();
   return (
     <>

@@ -53,7 +53,8 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
       own_findings = [],
       total_own_findings = 0,
     } = notices;
-    const [count, isPending] = [countOf(notices), total_results === undefined];
+    const count = countOf(notices);
+    const isPending = total_results === undefined;
     // The node dismisses only the withholdings and the own findings that the request names.
     const dismissable = count - total_withholdings + withholdings.length - total_own_findings + own_findings.length;
     return (

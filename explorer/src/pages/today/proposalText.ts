@@ -12,8 +12,12 @@ import type { RecordProposal } from "./queries";
 const SEVERITY = "/irregularities/0/severity";
 
 export function useProposalText(): (proposal: RecordProposal) => string {
-  const [t, c, ledger] = [useText("today"), useText("common"), useText("ledger")];
-  const [person, words, outline] = [usePerson(), useWords(), useOutlineWords()];
+  const t = useText("today");
+  const c = useText("common");
+  const ledger = useText("ledger");
+  const person = usePerson();
+  const words = useWords();
+  const outline = useOutlineWords();
 
   /** Names the most severe irregularity, or else the result code. */
   function outcome(result: JsonObject): string {

@@ -159,7 +159,8 @@ impl Linker {
         within: Duration,
         read: impl FnOnce(&Linking<'_>) -> T,
     ) -> Result<T, ApiError> {
-        let (party, removals) = (self.node.member(), removals(&*self.node, &self.grounds).await?);
+        let party = self.node.member();
+        let removals = removals(&*self.node, &self.grounds).await?;
         let findings = self.search.findings(within).await?;
         let names = self.search.names(within).await?;
         let register = self.search.register().await?;

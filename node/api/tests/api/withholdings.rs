@@ -138,7 +138,8 @@ async fn the_grounds_stay_off_the_ledger_and_leave_every_route_when_erased() {
     assert_eq!(row["earlier"][0].get("grounds"), None);
 
     let (_, cursor) = feed(&api, &Value::Null).await;
-    let (path, form) = (format!("{PATH}/erase-grounds"), json!({ "number": "BR-1" }));
+    let path = format!("{PATH}/erase-grounds");
+    let form = json!({ "number": "BR-1" });
     api.post_as(AUDITOR, &path, form.clone()).await.problem(403, "role-required");
     let erased = api.post_as(SUPERVISOR, &path, form).await.json();
     assert_eq!(erased, json!({ "erased": 2, "permanent": 1 }));

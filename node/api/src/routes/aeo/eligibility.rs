@@ -111,8 +111,8 @@ pub(crate) async fn eligibility(
     let as_of = aeo::AsOf { recorded_ms: as_of.recorded_ms.min(at.time_ms), ..as_of };
     let (party, issuer) = (node.member(), &standing.authorization.member);
     let question = Question::new(standing.authorization.operator, as_of);
-    let (shared, removals) =
-        (arrangements_with(&*node, issuer).await?, removals(&*node, &state.grounds).await?);
+    let shared = arrangements_with(&*node, issuer).await?;
+    let removals = removals(&*node, &state.grounds).await?;
     let evaluate =
         |mra| question.evaluate_with(mra, (&party, issuer), Some(standing.clone()), &removals);
     let arrangements = shared.iter().filter_map(evaluate).map(Into::into).collect();

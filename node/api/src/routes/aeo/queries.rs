@@ -189,8 +189,8 @@ pub(crate) async fn find(
         )
         .await;
     }
-    let (removals, as_of) =
-        (removals(&*node, &state.grounds).await?, AsKnown::new(at, found.as_of));
+    let removals = removals(&*node, &state.grounds).await?;
+    let as_of = AsKnown::new(at, found.as_of);
     let standing = |it| names.standing(it, &removals, as_of);
     let answer = FoundOperatorsAnswer {
         scheme: operator.scheme.to_string(),

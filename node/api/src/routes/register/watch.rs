@@ -87,7 +87,8 @@ pub(crate) async fn change(
     let tags = |name, texts: &[String]| {
         texts.iter().map(|it| fields::hash(name, it)).collect::<Result<Vec<_>, _>>()
     };
-    let (add, mut remove) = (tags("add", &form.add)?, tags("remove", &form.remove)?);
+    let add = tags("add", &form.add)?;
+    let mut remove = tags("remove", &form.remove)?;
     check_firms(form.add_firms.len().max(form.remove_firms.len()))?;
     for firm in &form.remove_firms {
         remove.push(read_firm(&state, firm)?.0);

@@ -175,7 +175,8 @@ fn notify_left_out(found: &[&Value]) {
     let mut counts = BTreeMap::new();
     for it in found {
         let noun = if it["kind"].is_string() { "matches on the ledger" } else { "documents" };
-        let (owner, answer) = (it["member"].as_str().unwrap_or_default(), &it["answer"]);
+        let owner = it["member"].as_str().unwrap_or_default();
+        let answer = &it["answer"];
         let rules = answer["onward"].as_array().into_iter().flatten().filter_map(Value::as_str);
         let rule = Some(Vec::from_iter(rules).join(", ")).filter(|it| !it.is_empty());
         let what = match answer["left_out"].as_str() {

@@ -68,8 +68,8 @@ impl Indexes {
         exchange: Arc<Exchange>,
         controls: Arc<follower::Live<Controls>>,
     ) -> Arc<Indexes> {
-        let (names, findings) =
-            (Live::new(exchange.clone()), follower::Live::new(exchange.clone()));
+        let names = Live::new(exchange.clone());
+        let findings = follower::Live::new(exchange.clone());
         let indexes = Arc::new(Indexes {
             exchange,
             names,
