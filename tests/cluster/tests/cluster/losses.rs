@@ -188,6 +188,8 @@ async fn partners_return_what_they_hold_in_full_and_references_keep_their_ids() 
     network.boot(NEW);
     await_losses(&owner, &lost).await;
     assert_eq!(file(&owner, finding("LATE", "Otra vez.")).await, late);
+    // The vault is deleted again below, and this version can return only from the partner.
+    document(&partner, (TYPE, &late, 3)).await;
     let second = file(&owner, finding("LOST", "From the national system.")).await;
     assert_ne!(second, lost);
 
