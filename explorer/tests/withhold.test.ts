@@ -92,6 +92,26 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
     await see(party.getByRole("table", { name: "Authorizations" }), "Withheld by us since");
   });
 
+  await step("the supervisor is told of an extension, and releases that operator", async () => {
+    const other = { scheme: "aeo", identifier: number.replace("-H-", "L").replace("-", "") };
+    const linked = number.replace("-H-", "-L-");
+    await post(issuer, `/v1/aeo/authorizations?${COMMITTED}`, { ...other, number: linked, ...terms });
+    const alias = { alias: other, operator: { scheme: "duns", identifier: duns }, mode: "sender" };
+    await post(issuer, `/v1/aeo/aliases?${COMMITTED}`, alias);
+    await go(party, "/");
+    const told = party
+      .getByRole("table", { name: "Extensions of our withholdings" })
+      .getByRole("row", { name: linked });
+    await see(told, `Linked with the withheld operator: ${number}`);
+    await told.getByRole("link", { name: linked }).click();
+    await see(party, /Not eligible for MRA benefits\. Withheld by us since .* \(together with a linked operator\)\./);
+    await inspect(party, "withhold-extension");
+    await press(party, "Release this operator");
+    await confirm(party, "Release this operator");
+    await see(party, /Eligible for MRA benefits\./);
+    await post(issuer, `/v1/aeo/aliases/retire?${COMMITTED}`, { alias: alias.alias, operator: alias.operator });
+  });
+
   await step("the issuer is told, and a third party is affected only by the suspension", async () => {
     await see(third.getByRole("region", { name: "History" }), "grounds not published");
     await see(third, /Eligible for MRA benefits\./);

@@ -169,6 +169,9 @@ def main() -> int:
     for it in withholding["joined"]:
         if it["reason"] != "due":
             withheld += relabelled(it["bundle"], (it["effective_ms"], it["known_ms"]))
+    for it in withholding["released"]:
+        rows = tuple(at for at, reason in enumerate(it["reasons"]) if reason == "withheld")
+        withheld += relabelled(it["file"], rows=rows)
     # The positive control: files without a withholding, relabelled and read by the same code.
     due = cases("due", benefit["proofs"][:1], question["accepted"], lists["accepted"][0])
     controls = {it.label: it for it in due if it.label in LABELS}

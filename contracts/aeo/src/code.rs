@@ -7,7 +7,8 @@ pub const NUMBER_TAKEN: &str = "number-taken";
 pub const UNKNOWN_AUTHORIZATION: &str = "unknown-authorization";
 /// The member granted as many authorizations to this operator as it may.
 pub const TOO_MANY_AUTHORIZATIONS: &str = "too-many-authorizations";
-/// The authorization was changed as often as it may be: what ends or suspends it is still possible.
+/// The authorization was changed as often as it may be: what ends or suspends it is still possible. Also a withholding with
+/// as many extensions as it may have.
 pub const HISTORY_FULL: &str = "history-full";
 /// The authorization is revoked, withdrawn or annulled, for ever; or will be when the change takes effect.
 pub const TERMINAL_STATUS: &str = "terminal-status";

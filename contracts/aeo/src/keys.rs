@@ -119,6 +119,11 @@ pub(crate) fn ever_withheld(operator: &Hash) -> Key {
     withholdings().with(operator.as_bytes())
 }
 
+/// Prefix of the index of the operators to which a party's open withholding was extended.
+pub(crate) fn extensions(source: &Hash, party: &str) -> Key {
+    Key::new(b"x").with(source.as_bytes()).with(party)
+}
+
 /// The record log which marks that an alias joins an operator with a withheld one.
 pub(crate) fn joined(operator: &Hash) -> Key {
     Key::new(HISTORY).with(operator.as_bytes()).with("-").with(JOINED)

@@ -27,7 +27,7 @@
 //! decision to give one operator no benefits).
 //!
 //! Methods: `certify`, `amend`, `suspend`, `reinstate`, `withdraw`, `revoke`, `annul`, `approve`, `decline`,
-//! `declare-alias`, `retire-alias`, `propose-mra`, `accept-mra`, `leave-mra`, `withhold`, `lift`. Queries: `find`,
+//! `declare-alias`, `retire-alias`, `propose-mra`, `accept-mra`, `leave-mra`, `withhold`, `extend`, `lift`. Queries: `find`,
 //! `number`, `history`, `list`, `aliases`, `pending`, `mra`, `mras`, `benefit`, `revision`. Arguments and results are
 //! defined in [`precinto_protocol::aeo`], rejection codes in [`code`].
 //!
@@ -35,7 +35,8 @@
 //! * A member writes only its own authorizations, aliases and withholdings, and arrangements to which it is a party. Its
 //!   id is part of the key and comes from the author, never from the arguments. The endorsement policy requires an officer.
 //! * Every stored field was validated here, so partners read only well-formed values.
-//! * Only proposals that await four-eyes approval are ever deleted. An end is final. A member uses a number once.
+//! * Only proposals that await four-eyes approval, and the index of extensions, are ever deleted. An end is final.
+//!   A member uses a number once.
 //! * A member can add only a bounded cost to a query, so it cannot make another member's query fail.
 //!
 //! # What this crate must never depend on
@@ -64,12 +65,11 @@ pub use methods::MAX_PER_OPERATOR;
 pub use mra::{MAX_ACTIVATIONS, MAX_PARTIES};
 pub use queries::MAX_MRA_PAGE;
 pub use record::MAX_TRANSITIONS;
-pub use withholding::MAX_DECISIONS;
 
 use alloc::vec::Vec;
 
 use precinto_contract::{Contract, Host, Rejection, Result, encode_result};
-use precinto_protocol::aeo::{Action, withholding::WITHHOLDING_REVISION};
+use precinto_protocol::aeo::{Action, withholding::EXTENDING_REVISION};
 
 /// The contract.
 pub struct Aeo;
@@ -92,6 +92,7 @@ impl Contract for Aeo {
             "accept-mra" => mra::accept(host, args),
             "leave-mra" => mra::leave(host, args),
             "withhold" => withholding::change(host, true, args),
+            "extend" => withholding::extend(host, args),
             "lift" => withholding::change(host, false, args),
             other => Err(Rejection::unknown_method(other)),
         }
@@ -108,7 +109,7 @@ impl Contract for Aeo {
             "mra" => queries::mra(host, args),
             "mras" => queries::mras(host, args),
             "benefit" => queries::benefit(host, args),
-            "revision" => encode_result(&WITHHOLDING_REVISION),
+            "revision" => encode_result(&EXTENDING_REVISION),
             other => Err(Rejection::unknown_method(other)),
         }
     }

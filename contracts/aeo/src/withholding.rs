@@ -1,4 +1,4 @@
-//! The methods `withhold` and `lift`: a party stops a partner operator's benefits at its own border, or restores them.
+//! The methods `withhold`, `extend` and `lift`: a party stops a partner operator's benefits at its own border, or restores them.
 
 use alloc::{collections::BTreeSet, format, vec::Vec};
 
@@ -7,17 +7,15 @@ use precinto_contract::{
 };
 use precinto_protocol::{
     aeo::{
-        Alias, AsOf, Date, Person,
-        withholding::{ChangeWithholding, RecordedWithholding, Withholding},
+        Alias, Date, Person,
+        withholding::{
+            ChangeWithholding, ExtendWithholding, MAX_EXTENSIONS, RecordedWithholding, Withholding,
+        },
     },
     hash::Hash,
 };
 
 use crate::{code, fields, keys, mra};
-
-/// Number of a party's decisions on one operator after which only a withholding is recorded. The bound limits the size of
-/// the operator's proofs.
-pub const MAX_DECISIONS: u64 = 64;
 
 /// Records a decision of the author's member.
 pub(crate) fn change(host: &mut dyn Host, is_withheld: bool, args: &[u8]) -> Result<Vec<u8>> {
@@ -26,54 +24,126 @@ pub(crate) fn change(host: &mut dyn Host, is_withheld: bool, args: &[u8]) -> Res
     fields::check_reference(&reference)?;
     let context = host.context();
     let signer = author(&context)?;
-    let now_ms = context.time_ms;
-    let effective_ms = effective_ms.unwrap_or(now_ms);
-    fields::check_distance(now_ms, effective_ms)?;
-    if effective_ms > now_ms {
+    let is_dated = effective_ms.is_some();
+    let effective_ms = effective_ms.unwrap_or(context.time_ms);
+    fields::check_distance(context.time_ms, effective_ms)?;
+    if effective_ms > context.time_ms {
         let message = "a withholding or its lifting cannot be scheduled: omit the effective time";
         return Err(Rejection::new(code::EFFECTIVE_TIME_OUT_OF_RANGE, message));
     }
     let party = signer.member.clone();
     let by = Person::of(signer);
-    let key = keys::withheld(&operator, &party);
-    if follows.is_some_and(|seen| u64::from(seen) != host.log_len(&key)) {
-        let message = format!("{party} has made another decision on this operator meanwhile");
-        return Err(Rejection::new(code::NOT_NEWEST, message));
-    }
-    let open = deciding(host, &key, AsOf { effective_ms: now_ms, recorded_ms: now_ms })?
-        .filter(|it| it.decision.is_withheld)
-        .map(|it| Date::of_ms(it.decision.effective_ms));
-    match (is_withheld, open) {
-        (true, None) => check_partner(host, &party, &operator, mra.as_deref())?,
-        (true, Some(since)) => {
-            let message = format!("{party} already withholds these benefits, since {since}");
-            return Err(Rejection::new(code::ALREADY_WITHHELD, message));
-        }
-        (false, None) => {
-            let message = format!("{party} does not withhold this operator's benefits");
-            return Err(Rejection::new(code::NOT_WITHHELD, message));
-        }
-        (false, Some(since)) => check_lift(host, &key, since, effective_ms)?,
-    }
+    check_follows(host, &operator, &party, follows)?;
     let decision =
         Withholding { operator, party, is_withheld, effective_ms, class, reference, result, by };
-    host.append(&key, &decision);
-    host.append(&keys::withholdings(), &decision);
-    host.publish(if is_withheld { "aeo.withheld" } else { "aeo.lifted" }, &decision);
+    match is_withheld {
+        true => withhold(host, &decision, mra.as_deref())?,
+        false => lift(host, decision, is_dated)?,
+    }
+    encode_result(&())
+}
+
+/// A supervisor may also withhold an operator that an extension covers, so that it stays withheld when the extension ends.
+fn withhold(host: &mut dyn Host, decision: &Withholding, mra: Option<&str>) -> Result<()> {
+    let open = Open::read(host, &decision.operator, &decision.party)?;
+    if let Some(last) = open.last().filter(|it| !it.is_automatic() || decision.is_automatic()) {
+        return Err(already_withheld(last));
+    }
+    check_partner(host, &decision.party, &decision.operator, mra)?;
+    record(host, decision)
+}
+
+/// Lifts a supervisor's withholding with its extensions, or releases one operator from an extension.
+fn lift(host: &mut dyn Host, mut decision: Withholding, is_dated: bool) -> Result<()> {
+    let open = Open::read(host, &decision.operator, &decision.party)?;
+    let last = open.last().ok_or_else(|| not_withheld(&decision.party))?;
+    let since = Date::of_ms(last.effective_ms);
+    if decision.effective_ms < since.start_ms() {
+        let message = format!("the withholding began on {since}, so it cannot end before that day");
+        return Err(Rejection::new(code::EFFECTIVE_TIME_OUT_OF_RANGE, message));
+    }
+    if last.is_automatic() && !is_dated {
+        decision.effective_ms = last.effective_ms.max(open.lifted_ms);
+    }
+    record(host, &decision)?;
+    lift_extensions(host, &decision)
+}
+
+fn lift_extensions(host: &mut dyn Host, lifting: &Withholding) -> Result<()> {
+    for (key, _) in scan::all(host, &keys::extensions(&lifting.operator, &lifting.party)) {
+        host.remove(&key);
+        let Some(operator) = last_tag(&key) else { continue };
+        let open = Open::read(host, &operator, &lifting.party)?;
+        let is_extension = |it: &Withholding| it.source() == Some(lifting.operator);
+        let effective_ms = lifting.effective_ms.max(open.lifted_ms);
+        let end = Withholding { effective_ms, ..lifting.extended_to(operator) };
+        if open.last().is_some_and(is_extension) {
+            record(host, &end)?;
+        } else if let Some(own) = open.decided().filter(|it| effective_ms < it.effective_ms)
+            && open.withholdings.iter().any(is_extension)
+        {
+            // The operator stays withheld, so no event announces a lifting.
+            append(host, &end);
+            record(host, own)?;
+        }
+    }
+    Ok(())
+}
+
+/// Records that a supervisor's withholding covers a linked operator. The contract cannot see the link: the party's node
+/// finds it, also in private records.
+pub(crate) fn extend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
+    let ExtendWithholding { operator, source, mra, follows } = decode_args(args)?;
+    let context = host.context();
+    let signer = author(&context)?;
+    let party = &signer.member;
+    let by = Person::of(signer);
+    check_follows(host, &operator, party, Some(follows))?;
+    let of_source = Open::read(host, &source, party)?;
+    let decided = of_source.decided().ok_or_else(|| not_withheld(party))?;
+    check_partner(host, party, &operator, Some(&mra))?;
+    let open = Open::read(host, &operator, party)?;
+    if let Some(it) = open.withholdings.iter().find(|it| it.effective_ms <= decided.effective_ms) {
+        return Err(already_withheld(it));
+    }
+    let extensions = keys::extensions(&source, party);
+    host.set(&extensions.with(operator.as_bytes()), &[]);
+    if scan::all(host, &extensions).len() > MAX_EXTENSIONS {
+        let message = format!("a withholding extends to at most {MAX_EXTENSIONS} operators");
+        return Err(Rejection::new(code::HISTORY_FULL, message));
+    }
+    record(host, &Withholding { by, ..decided.extended_to(operator) })?;
+    // The last entry that applies decides, so the operator's own withholding is repeated for its own days.
+    open.decided().map_or(Ok(()), |own| record(host, own))?;
+    encode_result(&())
+}
+
+fn append(host: &mut dyn Host, decision: &Withholding) {
+    host.append(&keys::withheld(&decision.operator, &decision.party), decision);
+    host.append(&keys::withholdings(), decision);
+}
+
+fn record(host: &mut dyn Host, decision: &Withholding) -> Result<()> {
+    let operator = decision.operator;
+    append(host, decision);
+    host.publish(if decision.is_withheld { "aeo.withheld" } else { "aeo.lifted" }, decision);
     if host.get(&keys::ever_withheld(&operator)).is_none() {
         host.set(&keys::ever_withheld(&operator), &[]);
         for identifier in identifiers(host, operator) {
             mark_joined(host, identifier)?;
         }
     }
-    encode_result(&())
+    Ok(())
+}
+
+fn last_tag(key: &Key) -> Option<Hash> {
+    key.components().last()?.try_into().ok().map(Hash)
 }
 
 /// Returns an operator's own tag, and those that were ever declared as its aliases.
 fn identifiers(host: &dyn Host, operator: Hash) -> BTreeSet<Hash> {
     let declared = scan::all(host, &keys::aliases_of(&operator));
-    let aliases = declared.iter().filter_map(|it| it.0.components().last()?.try_into().ok());
-    aliases.map(Hash).chain([operator]).collect()
+    declared.iter().filter_map(|it| last_tag(&it.0)).chain([operator]).collect()
 }
 
 /// Marks each operator to which an identifier leads, if the identifier also leads to another one that was ever withheld.
@@ -97,21 +167,60 @@ pub(crate) fn mark_joined(host: &mut dyn Host, identifier: Hash) -> Result<()> {
     Ok(())
 }
 
-/// Returns the last decision in the log under `key` that was recorded and effective by the two times.
-pub(crate) fn deciding(
-    host: &dyn Host,
-    key: &Key,
-    as_of: AsOf,
-) -> Result<Option<RecordedWithholding>> {
-    for entry in (0..host.log_len(key)).rev().filter_map(|index| host.log_read(key, index)) {
-        let entry = RecordedWithholding::read(&entry).ok_or_else(|| {
+/// Reads a party's decisions on an operator, oldest first.
+pub(crate) fn decisions<'a>(
+    host: &'a dyn Host,
+    operator: &Hash,
+    party: &str,
+) -> impl DoubleEndedIterator<Item = Result<RecordedWithholding>> + use<'a> {
+    let key = keys::withheld(operator, party);
+    (0..host.log_len(&key)).map(move |index| {
+        let entry = host.log_read(&key, index).as_ref().and_then(RecordedWithholding::read);
+        entry.ok_or_else(|| {
             Rejection::new(Rejection::CORRUPT_STATE, "a withholding cannot be decoded")
-        })?;
-        if entry.applies(as_of) {
-            return Ok(Some(entry));
+        })
+    })
+}
+
+/// The end of a party's log of an operator, from its last lifting on.
+#[derive(Default)]
+struct Open {
+    /// The withholdings after that lifting, the newest first.
+    withholdings: Vec<Withholding>,
+    /// The effective time of that lifting, or 0. An earlier lifting would shorten the period before it too.
+    lifted_ms: u64,
+}
+
+impl Open {
+    fn read(host: &dyn Host, operator: &Hash, party: &str) -> Result<Open> {
+        let mut open = Open::default();
+        for entry in decisions(host, operator, party).rev() {
+            let decision = entry?.decision;
+            if !decision.is_withheld {
+                open.lifted_ms = decision.effective_ms;
+                break;
+            }
+            open.withholdings.push(decision);
         }
+        Ok(open)
     }
-    Ok(None)
+
+    fn last(&self) -> Option<&Withholding> {
+        self.withholdings.first()
+    }
+
+    /// Returns a supervisor's own withholding of the operator.
+    fn decided(&self) -> Option<&Withholding> {
+        self.last().filter(|it| !it.is_automatic())
+    }
+}
+
+fn check_follows(host: &dyn Host, operator: &Hash, party: &str, seen: Option<u32>) -> Result<()> {
+    if seen.is_some_and(|it| u64::from(it) != host.log_len(&keys::withheld(operator, party))) {
+        let message = format!("{party} has made another decision on this operator meanwhile");
+        return Err(Rejection::new(code::NOT_NEWEST, message));
+    }
+    Ok(())
 }
 
 /// Refuses a member that has not accepted the arrangement, or whose partners in it have not authorized the operator.
@@ -134,14 +243,13 @@ fn check_partner(host: &dyn Host, party: &str, operator: &Hash, mra: Option<&str
     Err(Rejection::new(code::NO_ARRANGEMENT, message))
 }
 
-fn check_lift(host: &dyn Host, key: &Key, since: Date, effective_ms: u64) -> Result<()> {
-    if effective_ms < since.start_ms() {
-        let message = format!("the withholding began on {since}, so it cannot end before that day");
-        return Err(Rejection::new(code::EFFECTIVE_TIME_OUT_OF_RANGE, message));
-    }
-    if host.log_len(key) >= MAX_DECISIONS {
-        let message = "your administration has reached the limit of 64 decisions on this operator";
-        return Err(Rejection::new(code::HISTORY_FULL, message));
-    }
-    Ok(())
+fn already_withheld(open: &Withholding) -> Rejection {
+    let since = Date::of_ms(open.effective_ms);
+    let message = format!("{} already withholds these benefits, since {since}", open.party);
+    Rejection::new(code::ALREADY_WITHHELD, message)
+}
+
+fn not_withheld(party: &str) -> Rejection {
+    let message = format!("{party} does not withhold this operator's benefits");
+    Rejection::new(code::NOT_WITHHELD, message)
 }

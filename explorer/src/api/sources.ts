@@ -71,16 +71,15 @@ const otherAuthorizations: Concerns = (event, query) => {
   return !isShown && [shown, ...others].some((it) => it.operator === changed.operator);
 };
 
-/** The rows show the status of their operators' authorizations. A grant or an alias can add an uncovered one. */
+/** The rows show the status of their operators' authorizations. A grant or an alias can add an extension. */
 const withholdings: Concerns = (event, query) => {
   const rows = (query.state.data as Schemas["WithholdingRow"][] | undefined) ?? [];
   const { party, operator, same_firm } = query.queryKey[1] as Record<string, string | undefined>;
   const { withholding: decision, transition } = event;
   if (same_firm && !transition) return events("aeo")(event, query);
-  if (decision)
-    return decision.party === party || decision.operator === operator || rows.some((it) => it.uncovered.length > 0);
+  if (decision) return decision.party === party || decision.operator === operator || rows.some((it) => it.extends);
   if (!transition || transition.action === "certify") return rows.length > 0 && events("aeo")(event, query);
-  return rows.some((row) => [row, ...row.uncovered].some((it) => it.operator === transition.authorization.operator));
+  return rows.some((it) => it.operator === transition.authorization.operator);
 };
 
 const SOURCES: Record<string, Source> = {

@@ -102,11 +102,6 @@ export function OperatorLink({
   return <Link href={operatorPath(of)}>{name ?? of.number}</Link>;
 }
 
-/** The link to an authorization that a withholding misses. The form there starts on the same day, so that no gap remains. */
-export function UncoveredLink({ of, since }: { of: { member: string; number: string }; since: number }): ReactElement {
-  return <Link href={`${operatorPath(of)}?withhold_from=${isoDay(since)}`}>{of.number}</Link>;
-}
-
 /** The short form, such as "RUT 214033020011", for exports and for tables that also name the issuer. */
 export const identifierText = (it: { scheme: string; value: string }): string =>
   `${it.scheme.replace(/^..-/, "").toUpperCase()} ${it.value}`;

@@ -50,6 +50,7 @@ export const countOf = ({
   agreements = [],
   total_results,
   total_withholdings,
+  total_extensions = 0,
   total_own_findings = 0,
 }: Notices): number =>
   total +
@@ -57,4 +58,5 @@ export const countOf = ({
   agreements.length +
   (total_results ?? 0) +
   (total_withholdings ?? 0) +
+  total_extensions +
   total_own_findings;

@@ -36,6 +36,7 @@ export function useGrounds(): (of: Decision) => string {
   const { member } = useSession();
   const isPrinting = usePrinting();
   return (it) => {
+    if (it.extends) return t("linked");
     if (isPrinting) return t("notPublished");
     if (it.grounds === "unavailable") return t(it.party === member ? "notHere" : "notPublished");
     return [t.code("class", it.class), it.reference].filter(Boolean).join(", ");
@@ -55,13 +56,6 @@ export function useDecisionText(): (of: Decision) => string {
       day: format.day(it.effective_ms),
       grounds: grounds(it),
     });
-}
-
-/** Returns a function that names a withholding of the same firm under another identifier. */
-export function useFirmWithheldText(): (of: Decision) => string {
-  const t = useText("withholding");
-  const text = useDecisionText();
-  return (it) => `${t("otherIdentifier")} ${text(it)}`;
 }
 
 /** Returns a function that says why an operator is not eligible. A withholding is named beside any other reason. */

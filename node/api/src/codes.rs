@@ -195,6 +195,8 @@ pub const NODES_NOT_READY: &str = "nodes-not-ready";
 pub const WOULD_LOSE_HISTORY: &str = "would-lose-history";
 /// The request needs a newer version of a contract than the channel has.
 pub const CONTRACT_OUTDATED: &str = "contract-outdated";
+/// A proof would show benefits as due that the node withholds together with a linked operator's.
+pub const WITHHOLDING_NOT_RECORDED: &str = "withholding-not-recorded";
 /// A change follows a version that is no longer the newest.
 pub const NOT_NEWEST: &str = "not-newest";
 /// The record has no replaced version.
@@ -336,10 +338,11 @@ const CONTRACTS: &[CodeInfo] = &[
     info("not-suspended", 409, "Not suspended", "Check the status: reinstating or resuming needs a suspension."),
     info("already-withheld", 409, "Already withheld", "No action is needed. To withhold on other terms, lift the withholding first."),
     info("not-withheld", 409, "Not withheld", "`precinto aeo withholdings` lists the open withholdings. Only the member that withheld can lift."),
+    info(WITHHOLDING_NOT_RECORDED, 409, "Withholding not recorded", "If the request has `known`, omit that. Otherwise a supervisor can withhold this operator too, for the same days. An aeo contract before release 0.6 records no extension by itself."),
     info("no-arrangement", 409, "No arrangement", "No action is needed: without an accepted arrangement with its issuer, the operator gets no benefits from your member."),
     info("effective-before-grant", 422, "Effective before the grant", "Choose a time on or after the first day of validity. To cancel the authorization from its start, annul it."),
-    info("effective-time-out-of-range", 422, "Effective time out of range", "Choose a time within a year of today. A withholding or its lifting cannot be in the future."),
-    info("history-full", 409, "History full", "The authorization, or your withholding of the operator's benefits, has reached its maximum number of changes. An issuer can certify the operator under a new number."),
+    info("effective-time-out-of-range", 422, "Effective time out of range", "Choose a time within a year of today. A withholding or its lifting cannot be in the future, and a lifting cannot precede its withholding."),
+    info("history-full", 409, "History full", "The authorization has reached its maximum number of changes: an issuer can certify the operator under a new number. A limit on the decisions about an operator's benefits ends with the aeo contract of release 0.6."),
     info("too-many-authorizations", 409, "Too many authorizations", "Amend an existing authorization instead of granting another."),
     info("pending-exists", 409, "Pending already", "A revocation or annulment of this authorization awaits approval. Approve or decline that proposal (`precinto aeo pending`, GET /v1/aeo/pending)."),
     info("unknown-proposal", 404, "Unknown proposal", "The proposal was decided or replaced, or never existed. List the pending proposals (`precinto aeo pending`, `precinto record pending`, `precinto proposal list`)."),

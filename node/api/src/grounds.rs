@@ -29,9 +29,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::{access::accounts::random_bytes, codes, error::ApiError, json_file};
 
-/// The class of a placeholder. Released verifiers require a class that they know.
-pub(crate) const PLACEHOLDER_CLASS: ReasonClass = ReasonClass::Examination;
-
 /// The start of a placeholder's reference.
 const NOT_PUBLISHED: &str = "not-published";
 
@@ -175,7 +172,7 @@ impl Grounds {
             let kept =
                 kept.filter(|kept| it.party == party && kept.operator == it.operator.to_hex());
             let decision = kept.and_then(|kept| kept.put_into(it)).unwrap_or_else(|| it.clone());
-            RecordedWithholding { recorded_ms: entry.recorded_ms, decision }
+            RecordedWithholding { decision, ..*entry }
         };
         let mut entries = Vec::from_iter(ledger.logs().flatten().map(with_grounds));
         entries.sort_by_key(|it| it.recorded_ms);

@@ -32,6 +32,7 @@ mod clock;
 pub mod codes;
 mod error;
 mod event_source;
+mod extender;
 mod feed;
 mod file_key;
 mod grounds;

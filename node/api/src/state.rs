@@ -9,6 +9,7 @@ use tokio::sync::{Semaphore, watch};
 
 use crate::{
     access::{accounts::Accounts, audit::Trail, reading::FilesRead, sso::Sso},
+    extender::Extender,
     feed::StateFeed,
     grounds::Grounds,
     http::{
@@ -91,6 +92,7 @@ pub(crate) struct Shared {
     pub(crate) webhooks: Webhooks,
     pub(crate) feed: Arc<StateFeed>,
     pub(crate) grounds: Arc<Grounds>,
+    pub(crate) extender: Arc<Extender>,
     pub(crate) watching: Watching,
     pub(crate) spellings: Spellings,
     pub(crate) mappings: Mappings,
@@ -115,17 +117,19 @@ pub(crate) struct Shared {
 impl AppState {
     pub(crate) fn new(config: ApiConfig) -> AppState {
         let grounds = Arc::new(Grounds::new(config.saved.clone()));
+        let extender = Extender::start(config.node.clone(), config.search.clone(), grounds.clone());
         let feed = StateFeed::new(
             config.node.clone(),
             config.search.clone(),
             config.records.clone(),
-            grounds.clone(),
+            extender.clone(),
         );
         let feed = Arc::new(feed);
         config.webhooks.follow(feed.clone(), config.trail.clone());
         let shared = Arc::new(Shared {
             feed,
             grounds,
+            extender,
             node: config.node,
             tlog: config.tlog,
             records: config.records,

@@ -30,10 +30,12 @@ impl<'a> View<'a> {
     /// Returns what the changes that were recorded at a time took from the past, unless a later change gave it back.
     fn taken(&self, entry: &Entry, changed_ms: u64) -> Vec<PastLoss> {
         let operator = entry.present.authorization.operator;
-        let decisions = self.removals.withholdings().logs().flatten().map(|it| &it.decision);
+        let withholdings = self.removals.withholdings();
+        let logs =
+            withholdings.implied_for(&operator).chain([withholdings.log(&operator, self.party)]);
         let mut points = self.shared_points();
         points.extend(entry.turning_points());
-        points.extend(decisions.filter(|it| it.operator == operator).map(|it| it.effective_ms));
+        points.extend(logs.flatten().map(|it| it.decision.effective_ms));
         let points = Vec::from_iter(points.range(..=changed_ms).copied());
         let loss = |pair: &[u64]| {
             let known =

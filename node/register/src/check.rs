@@ -122,6 +122,19 @@ impl Checker<'_> {
         checked
     }
 
+    /// Looks up a valid identifier as [`Checker::check`] does, without searching for candidates. `text` is its written form.
+    pub fn identify(&self, text: &str, identifier: (Scheme, String), inquiry: &Inquiry) -> Checked {
+        let mut readings = Readings::in_scheme(text, identifier.0);
+        if readings.identifiers.is_empty() {
+            readings.identifiers.push(vec![identifier]);
+        }
+        let hits = self.lookup(&readings, inquiry);
+        if hits.is_empty() {
+            return Checked::without_verdict(Match::None, Vec::new());
+        }
+        self.decide(hits, Vec::new(), None, inquiry)
+    }
+
     /// Finds the operator that fits all parts of an entry.
     fn resolve(&self, mut parts: Parts<'_>, scheme: Option<Scheme>, inquiry: &Inquiry) -> Checked {
         let by_name = parts.codes.is_empty();
@@ -343,7 +356,9 @@ impl Checker<'_> {
         for group in &readings.identifiers {
             let own = self.of_identifiers(Part::Identifier, group.iter().cloned(), inquiry);
             let heads = group.iter().filter_map(|it| Some((it.0, head_office(it.0, &it.1)?)));
-            let is_alone = own.as_ref().is_some_and(|it| decides_alone(&it.authorizations));
+            let is_alone = own.as_ref().is_some_and(|it| {
+                decides_alone(&it.authorizations) || self.is_withheld(it, inquiry)
+            });
             hits.extend(if is_alone {
                 own
             } else {
@@ -372,6 +387,15 @@ impl Checker<'_> {
                 self.of_records((Match::OtherIdentifier, Part::Branch), records.flatten(), inquiry);
         }
         hits
+    }
+
+    /// Whether the party withholds an operator of a hit. Such a branch never falls back to its head office.
+    fn is_withheld(&self, hit: &Hit, inquiry: &Inquiry) -> bool {
+        let withholdings = self.removals.withholdings();
+        let operators = hit.authorizations.iter().map(|it| &it.authorization.operator);
+        let mut decisions =
+            operators.filter_map(|it| withholdings.deciding(it, &inquiry.party, inquiry.as_of));
+        decisions.any(|it| it.decision.is_withheld)
     }
 
     /// Returns the hit of the identifiers of one company, if the ledger knows any of them.
@@ -441,7 +465,9 @@ impl Checker<'_> {
             return Checked::without_verdict(Match::Ambiguous, candidates);
         }
         let Hit { matched, part, subjects, authorizations, .. } = hits.swap_remove(0);
-        let verdict = inquiry.verdict(&authorizations, self.register.mras(), self.removals);
+        let asked = Vec::from_iter(subjects.iter().map(|it| it.0));
+        let verdict =
+            inquiry.verdict_for(&asked, &authorizations, self.register.mras(), self.removals);
         let mut others = match matched {
             Match::Number => self.register.reach(subjects[0].0, &inquiry.party, inquiry.as_of),
             _ => authorizations,

@@ -71,8 +71,12 @@ impl Rows {
         // A supervisor can erase the grounds of a decision without a transaction.
         let entries = view.removals.withholdings().logs().flatten();
         let grounds = Vec::from_iter(entries.map(|it| &it.decision.reference));
+        let implied = view.removals.withholdings().implied().flatten();
+        let implied =
+            implied.map(|it| (it.decision.operator, it.decision.effective_ms, it.recorded_ms));
+        let withholdings = (decided, grounds, Vec::from_iter(implied));
         let context =
-            Some(fingerprint(&(view.register.mras(), former, passed, aliases, decided, grounds)));
+            Some(fingerprint(&(view.register.mras(), former, passed, aliases, withholdings)));
         if std::mem::replace(&mut self.context, context) != context {
             self.stamps.clear();
         }

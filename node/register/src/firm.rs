@@ -6,7 +6,8 @@
 //! * the aliases in force for the member, in both directions;
 //! * an identifier in an `aeo` record, or an authorization number in the scheme `aeo`, unless several firms claim it.
 //!
-//! Eligibility never uses a [`Firm`], because verifiers follow only one alias, in one direction.
+//! A lookup for eligibility never uses a [`Firm`], because verifiers follow only one alias, in one direction. A withholding
+//! reaches the rest of a firm through [`Extensions`](crate::Extensions).
 
 use std::collections::BTreeSet;
 
@@ -70,15 +71,6 @@ impl Checker<'_> {
         self.join(Vec::new(), vec![operator], party)
     }
 
-    /// Returns the other tags of an operator's firm, and those of the firms that succeed its annulled authorizations.
-    pub fn related(&self, operator: Hash, party: &str) -> BTreeSet<Hash> {
-        let successors =
-            self.register.held_by(&operator).flat_map(|it| self.register.successors(it));
-        let mut tags = self.join(Vec::new(), successors.chain([operator]).collect(), party).tags;
-        tags.remove(&operator);
-        tags
-    }
-
     /// Returns the firms of some identifiers, and those with a name that a request mentions. A firm may come twice.
     pub fn mentioned<'s>(
         &'s self,
@@ -124,7 +116,8 @@ impl Checker<'_> {
         }
     }
 
-    fn tags_of(&self, (scheme, identifier): &Identifier) -> Vec<Hash> {
+    /// Returns the tags of all spellings of an identifier.
+    pub(crate) fn tags_of(&self, (scheme, identifier): &Identifier) -> Vec<Hash> {
         spellings(*scheme, identifier).iter().map(|it| (self.tag)(it.0, &it.1)).collect()
     }
 
@@ -175,7 +168,7 @@ impl Checker<'_> {
     }
 
     /// Whether an identifier leads back to an operator.
-    fn is_of(&self, identifier: &Identifier, operator: Hash, links: &Links) -> bool {
+    pub(crate) fn is_of(&self, identifier: &Identifier, operator: Hash, links: &Links) -> bool {
         let own = self.tags_of(identifier);
         let claimant = self.sole_claimant(identifier, &own, links);
         own.into_iter().chain(claimant).any(|it| links.id(it) == links.id(operator))

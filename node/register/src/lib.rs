@@ -7,7 +7,8 @@
 //! vault ---> Findings (irregular control results) ---------+--> FindingLinks: findings by firm and container
 //! ```
 //! [`Readings`] are the possible interpretations of a typed text as identifiers or an authorization number. A
-//! [`Checker`] looks them up, and then looks up the text as a name.
+//! [`Checker`] looks them up, and then looks up the text as a name. [`Extensions`] finds the operators that a withholding
+//! also covers.
 //!
 //! # Invariants
 //! * Statuses and eligibility come from the functions of `precinto_protocol`, which verifiers use too.
@@ -25,6 +26,7 @@ mod checked;
 mod confirmed;
 mod eligibility;
 mod entry;
+mod extensions;
 mod findings;
 mod firm;
 mod journal;
@@ -41,6 +43,7 @@ pub use checked::{Checked, Match, Part};
 pub use confirmed::OpenName;
 pub use eligibility::{ArrangementChange, Benefits, Rows, View};
 pub use entry::Entry;
+pub use extensions::{Extended, Extensions};
 pub use findings::{
     ANNOUNCED_MS, Audience, Concern, Finding, FindingKey, FindingLinks, Findings, Holder, Linked,
     Matching, Measure, Named, Notice, ResultChange, Revision, Shipment,

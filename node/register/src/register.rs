@@ -9,7 +9,8 @@ use std::{
 
 use precinto_protocol::{
     aeo::{
-        AeoStatus, Alias, AsOf, Authorization, Date, Moment, Mra, StandingAuthorization,
+        AeoStatus, Alias, AsOf, Authorization, Date, Moment, Mra, PublicIdentifier,
+        StandingAuthorization,
         standing::{Recorded, standing_in},
     },
     hash::Hash,
@@ -46,6 +47,11 @@ impl Entry {
 
     fn is_annulled(&self) -> bool {
         self.newest().status == AeoStatus::Annulled
+    }
+
+    /// Returns the identifier of each version that publishes one, with the version's recorded time.
+    pub(crate) fn published(&self) -> impl Iterator<Item = (&PublicIdentifier, u64)> {
+        self.versions.iter().filter_map(|it| Some((it.terms.identifier.as_ref()?, it.recorded_ms)))
     }
 
     /// Returns the length of the history.
@@ -137,6 +143,8 @@ pub struct Register {
     pub(crate) links: Mutex<Option<Arc<crate::Links>>>,
     /// Sorted by id.
     mras: Vec<Mra>,
+    /// The height at which the register was first complete.
+    loaded_height: Option<u64>,
     height: u64,
     time_ms: u64,
     /// The earliest end of an entry's stable period.
@@ -197,6 +205,7 @@ impl Register {
     /// Notes that the register has everything up to a block, and brings the statuses to that block's time.
     pub fn advance(&mut self, height: u64, time_ms: u64) {
         (self.height, self.time_ms) = (height, time_ms);
+        self.loaded_height.get_or_insert(height);
         self.turn(time_ms);
     }
 
@@ -256,9 +265,19 @@ impl Register {
         self.by_operator.contains_key(operator)
     }
 
-    /// Returns a number that changes whenever an identifier may lead to other authorizations.
-    pub(crate) fn identities(&self) -> u64 {
-        self.identities + self.aliases_set
+    /// Returns an arrangement with another member that `party` has accepted.
+    pub fn arrangement_with(&self, party: &str, partner: &MemberId) -> Option<&Mra> {
+        let is_shared = |mra: &&Mra| {
+            mra.terms.parties.contains(partner)
+                && mra.acceptances.iter().any(|it| it.member == party)
+        };
+        self.mras.iter().find(is_shared).filter(|_| partner != party)
+    }
+
+    /// Returns a value that changes whenever an identifier may lead to other authorizations, also if a snapshot has replaced
+    /// the register.
+    pub(crate) fn identities(&self) -> (u64, u64) {
+        (self.loaded_height.unwrap_or(0), self.identities + self.aliases_set)
     }
 
     /// Whether a tag ever was that of an operator or of an alias.
@@ -283,10 +302,23 @@ impl Register {
         [&*of.number].into_iter().chain(predecessor(&of.number).filter(is_annulled)).map(bare)
     }
 
-    /// Returns the operators of the authorizations that succeed an annulled one.
-    pub(crate) fn successors(&self, of: &Authorization) -> Vec<Hash> {
-        let holders = self.bare_numbers(of).flat_map(|it| self.holders_of(&it));
-        holders.filter(|tag| self.held_by(tag).any(|it| succeeds(it, of))).collect()
+    /// Returns the holders of the authorizations that succeed an operator's annulled ones, each with the ledger time since
+    /// which that is known.
+    pub(crate) fn successors(&self, operator: &Hash) -> Vec<(Hash, u64)> {
+        let mut found = Vec::new();
+        for old in self.entries_of(operator) {
+            let annulled = old.versions.iter().find(|it| it.status == AeoStatus::Annulled);
+            let Some(annulled) = annulled else { continue };
+            let first = bare(predecessor(&annulled.number).unwrap_or(&annulled.number));
+            let numbered = self.by_bare_number.get(&first).into_iter().flatten();
+            for new in numbered.map(|at| &self.entries[*at]) {
+                let granted_ms = new.first_recorded_ms();
+                if succeeds(new.newest(), annulled) && granted_ms >= old.first_recorded_ms() {
+                    found.push((new.newest().operator, granted_ms.max(annulled.recorded_ms)));
+                }
+            }
+        }
+        found
     }
 
     /// Returns the operators that have one of those numbers.
@@ -312,8 +344,17 @@ impl Register {
         &self,
         operator: &Hash,
     ) -> impl Iterator<Item = &Authorization> + use<'_> {
-        let all = self.by_operator.get(operator).into_iter().flatten();
-        all.map(|at| &self.entries[*at].present.authorization)
+        self.entries_of(operator).map(|it| &it.present.authorization)
+    }
+
+    pub(crate) fn entries_of(&self, operator: &Hash) -> impl Iterator<Item = &Entry> + use<'_> {
+        self.by_operator.get(operator).into_iter().flatten().map(|at| &self.entries[*at])
+    }
+
+    /// Returns the declarations of all aliases that ever meant an operator.
+    pub(crate) fn declared_for(&self, operator: Hash) -> impl Iterator<Item = &Alias> {
+        let aliases = self.aliases_of.get(&operator).into_iter().flatten();
+        aliases.flat_map(|tag| self.declarations(tag)).filter(move |it| it.operator == operator)
     }
 
     /// Returns the operators that any member ever declared an identifier to mean.

@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct WithholdingForm {
-    /// Number of one of the operator's authorizations. The decision covers all authorizations under the same identifier.
+    /// Number of one of the operator's authorizations. The decision covers all authorizations of the operator.
     #[schema(example = "UY-OEC-0001")]
     pub number: String,
     /// Id of the member that granted the authorization. Required if several partners have the number.
@@ -20,7 +20,8 @@ pub struct WithholdingForm {
     pub reference: String,
     /// Id of the member's own control result on which the decision rests. The result must name the operator's firm.
     pub result: Option<String>,
-    /// Effective time, up to 366 days ago: a date (its first millisecond in UTC) or an RFC 3339 time. Default: now.
+    /// Effective time, up to 366 days ago: a date (its first millisecond in UTC) or an RFC 3339 time. Default: now, or
+    /// for the lifting of an extension its start.
     pub effective: Option<String>,
 }
 
@@ -49,6 +50,14 @@ pub struct WithholdingAnswer {
     /// where release 0.5 put them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub grounds: Option<String>,
+    /// For an extension, and for its lifting together with its source: the lookup tag of the linked operator on which a
+    /// supervisor decided. Such an entry has no grounds of its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub extends: Option<String>,
+    /// Whether only this node knows the extension, because the ledger had no entry for it at the requested times.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    pub unrecorded: bool,
 }
 
 /// The operator whose grounds to erase.
@@ -97,8 +106,11 @@ pub struct WithholdingRow {
     pub earlier: Vec<WithholdingAnswer>,
     /// The operator's authorizations, valid ones first, without those that the party granted.
     pub authorizations: Vec<WithheldAuthorization>,
-    /// For an open withholding of this node's member: authorizations of the same firm that stay eligible, because they are
-    /// recorded under another identifier. Each needs its own withholding.
+    /// With `extends`: an authorization of that operator.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub source: Option<WithheldAuthorization>,
+    /// Always empty, because a withholding extends to the firm's other identifiers.
+    #[schema(deprecated)]
     pub uncovered: Vec<WithheldAuthorization>,
 }
 

@@ -10,10 +10,11 @@ from pathlib import Path
 
 import pytest
 
-from precinto.verify import BenefitQuestion, Trust, Withholding, benefits, verify
+from precinto.verify import BenefitQuestion, Trust, Withholding, benefits, verify, verify_list
 from precinto.verify.answers import answer, benefit_question
 from precinto.verify.eligibility import Inputs, arrangements
 from precinto.verify.lists import _Part, _Row
+from precinto.verify.reader import moment
 
 VECTORS = json.loads((Path(__file__).parents[3] / "schemas/vectors/withholding.json").read_text())
 PROOF = verify(b64decode(VECTORS["answers"][2]["file"]), Trust.from_json(json.dumps(VECTORS["trust"])))
@@ -89,7 +90,18 @@ def test_the_authorizations_of_a_row_govern_each_other() -> None:
     part = _Part("br-rfb", aliased(VALID, [SILENT], decision(VALID)), (MRA,), {}, has_key=False)
     row = _Row("", "", ((VALID, None),), None)
     assert (part.decide(row).reason, part.decide(row).withheld) == ("withheld", decision(VALID))
-    assert part.decide(replace(row, only=("uy-dna", "UY-SILENT"))).reason == "due"
+    assert part.decide(replace(row, only=("uy-dna", "UY-SILENT"))).reason == "withheld"
+
+
+@pytest.mark.parametrize("vector", VECTORS["released"], ids=lambda it: " ".join(it["reasons"]))
+def test_a_release_frees_an_operator_from_every_tag_but_the_asked_one(vector: dict) -> None:
+    trust = Trust.from_json(json.dumps(VECTORS["trust"]))
+    assert [it.reason for it in verify_list(b64decode(vector["file"]), trust).rows] == vector["reasons"]
+    proof = verify(b64decode(vector["bundle"]), trust)
+    times = [moment(vector[it]) for it in ("effective_ms", "known_ms")]
+    for tag, reason in zip(vector["tags"], vector["reasons"], strict=True):
+        [found] = benefits(proof, BenefitQuestion(tag=tag, party="br-rfb"), *times)
+        assert found.reason == reason
 
 
 @pytest.mark.parametrize("vector", VECTORS["joined"], ids=lambda it: it["name"])

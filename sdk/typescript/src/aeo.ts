@@ -105,6 +105,19 @@ export interface Withholding {
   result: string | null;
 }
 
+/** The reference of an extension begins so, and that of its lifting together with its source. */
+const AUTOMATIC = "not-published/from/";
+
+/** Whether a supervisor of the party had lifted an extension to an authorization's holder by itself. */
+export function isReleased(of: Authorization, party: string, knownMs: bigint): boolean {
+  const log = (of.withholdings ?? []).filter((it) => it.party === party && it.recordedMs <= knownMs);
+  return log.some((it, at) => {
+    const before = log[at - 1];
+    const followsExtension = before?.action === "withhold" && before.reference.startsWith(AUTOMATIC);
+    return followsExtension && it.action === "lift" && !it.reference.startsWith(AUTOMATIC);
+  });
+}
+
 /**
  * Returns the withholding in force under the holder's tag, else the first in `governing`, else the latest lifting.
  * Under each tag, the party's last decision counts that was recorded and effective by the two times.

@@ -3,6 +3,7 @@ import {
   type Authorization,
   DAY_MS,
   decidingWithholding,
+  isReleased,
   type Standing,
   type Terms,
   type Withholding,
@@ -162,22 +163,31 @@ function reached(
     .filter((it) => it.standing(effectiveMs, knownMs));
 }
 
-/** The decisions under each of the tags, by ascending tag. */
-export function decisionsUnder({ withholdings }: Inputs, tags: string[]): Withholding[][] {
-  return unique(tags)
+/**
+ * The decisions under the tags that govern an authorization, by ascending tag. An alias is no escape from a withholding, so
+ * the `others` to which the asked tags lead count too, unless the holder was ever released.
+ */
+export function governingAmong(
+  { withholdings }: Inputs,
+  of: Authorization,
+  { party, knownMs, tags }: { party: string; knownMs: bigint; tags: string[] },
+  others: Authorization[],
+): Withholding[][] {
+  const reached = isReleased(of, party, knownMs) ? [] : others.map((it) => it.operator);
+  return unique([...tags, ...reached])
     .sort()
     .map((it) => withholdings.get(it) ?? []);
 }
 
-/** The decisions under the tags that govern a benefit, so that the issuer's alias is no escape from a withholding. */
+/** The decisions that govern an authorization in the question about a benefit. */
 export function governingOf(
   inputs: Inputs,
-  tag: string,
-  [party, issuer]: Pair,
+  of: Authorization,
+  { tag, party }: { tag: string; party: string },
   times: Times,
 ): Withholding[][] {
-  const issued = reached(inputs, tag, party, times).filter((it) => it.member === issuer);
-  return decisionsUnder(inputs, [tag, ...issued.map((it) => it.operator)]);
+  const issued = reached(inputs, tag, party, times).filter((it) => it.member === of.member);
+  return governingAmong(inputs, of, { party, knownMs: times.knownMs, tags: [tag] }, issued);
 }
 
 /** Whether an alias leads `party`, or any member if that is null, to an authorization. */
@@ -202,10 +212,10 @@ function decide(mra: Arrangement, asked: Asked, inputs: Inputs, tag: string): El
       .filter((issuer) => isExact || issuer !== party)
       .flatMap((issuer) => {
         const issued = reached(inputs, tag, party, asked).filter((it) => it.member === issuer);
-        const governing = governingOf(inputs, tag, [party, issuer], asked);
-        return (issued.length > 0 ? issued : [null]).flatMap(
-          (it) => evaluate(mra, [party, issuer], it, asked, governing) ?? [],
-        );
+        return (issued.length > 0 ? issued : [null]).flatMap((it) => {
+          const governing = it ? governingOf(inputs, it, { tag, party }, asked) : [];
+          return evaluate(mra, [party, issuer], it, asked, governing) ?? [];
+        });
       }),
   );
 }

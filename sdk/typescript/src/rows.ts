@@ -10,8 +10,8 @@ import { arrangements } from "./arrangement.js";
 import {
   acceptedMs,
   type BenefitReason,
-  decisionsUnder,
   evaluate,
+  governingAmong,
   inputsOf,
   leads,
   REASONS,
@@ -161,9 +161,11 @@ export function rowDecider(
         const stood = of.standing(effectiveMs, knownMs);
         return stood ? [{ of, stood }] : [];
       });
-    const tags = known.map((it) => it.of.operator);
-    const governing = decisionsUnder(inputs, tags);
-    const candidates = known.map((it) => ({ ...it, reason: reasonOf(it.of, governing) }));
+    const tags = subjects.map((it) => it.tag);
+    const others = known.map((it) => it.of);
+    const governing = (of: Authorization): Withholding[][] =>
+      governingAmong(inputs, of, { party, knownMs, tags }, others);
+    const candidates = known.map((it) => ({ ...it, reason: reasonOf(it.of, governing(it.of)) }));
     const isIssuerUnproven = candidates.some((it) => it.of.issuerLeft === "unproven");
     if (!listed || all.includes(null) || isIssuerUnproven || isPartyUnproven) {
       return { ...none, proven: false, reason: "unproven" };
@@ -177,7 +179,7 @@ export function rowDecider(
     const holder = holderOf(holders, of);
     const tied = tieOf(row, deciding, holder, hasKey);
     const shown = tied.identifiers.length === 0 && keyed;
-    const withheld = reason === "withheld" && decidingWithholding(of, party, asked, governing);
+    const withheld = reason === "withheld" && decidingWithholding(of, party, asked, governing(of));
     const result = { entry, match, proven: true, reason, authorization, holder, ...tied, ...shown };
     return withheld ? { ...result, withheld } : result;
   };

@@ -5,7 +5,16 @@ import { test } from "node:test";
 import { Authorization, type Withholding } from "../src/aeo.js";
 import type { Alias } from "../src/arrangement.js";
 import { inputsOf } from "../src/benefit.js";
-import { answerOf, benefits, describe, type Proven, type Question, verify, Words } from "../src/index.js";
+import {
+  answerOf,
+  benefits,
+  describe,
+  type Proven,
+  type Question,
+  verify,
+  verifyList,
+  Words,
+} from "../src/index.js";
 import type { ProvenListing } from "../src/listing.js";
 import { type Row, rowDecider } from "../src/rows.js";
 import { stateKey } from "../src/state.js";
@@ -106,8 +115,18 @@ test("another issuer's authorization governs a row but no benefit", () => {
 test("the authorizations of a row govern each other", () => {
   const proven = aliased(VALID, [SILENT], [decision(VALID)]);
   assert.deepEqual(rowOf(proven), ["withheld", decision(VALID)]);
-  assert.deepEqual(rowOf(proven, ["uy-dna", "UY-SILENT"]), ["due", undefined]);
+  assert.deepEqual(rowOf(proven, ["uy-dna", "UY-SILENT"]), ["withheld", decision(VALID)]);
 });
+
+for (const { file, bundle, reasons, tags, effective_ms, known_ms } of withholding.released) {
+  test(`a release frees an operator from every tag but the asked one: ${reasons}`, async () => {
+    const { rows } = await verifyList(fileOf({ file }), trust);
+    const proven = verify(fileOf({ file: bundle }), trust);
+    const asked = { party: "br-rfb", effectiveMs: BigInt(effective_ms), knownMs: BigInt(known_ms) };
+    const found = tags.map((tag: string) => benefits(proven, { ...asked, tag })[0]?.reason);
+    assert.deepEqual([rows.map((it) => it.reason), found], [reasons, reasons]);
+  });
+}
 
 for (const { name, bundle, reason } of withholding.joined) {
   test(`a marked operator is eligible only with every listing: ${name}`, () => {

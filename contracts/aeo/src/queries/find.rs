@@ -43,9 +43,8 @@ pub(crate) fn benefit(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let found = lookup.operators(host)?;
     let mut decisions = Withholdings::default();
     for tag in found.iter().map(|it| it.operator).filter(|it| *it != query.tag).chain([query.tag]) {
-        let key = keys::withheld(&tag, &query.member);
-        if let Some(deciding) = withholding::deciding(host, &key, lookup.as_of)? {
-            decisions.push(deciding);
+        for entry in withholding::decisions(host, &tag, &query.member) {
+            decisions.push(entry?);
         }
     }
     let authorizations: Vec<_> = found.into_iter().flat_map(|it| it.authorizations).collect();

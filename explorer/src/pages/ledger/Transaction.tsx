@@ -112,6 +112,8 @@ function supports({ claims }: Proven, shown: Shown): boolean {
 function Provenance({ of, height }: { of: Shown; height: number }): ReactElement {
   const [t, c, person] = [useText("ledger"), useText("common"), usePerson()];
   const [path, actor] = [{ id: of.id }, of.call?.on_behalf];
+  const withholding = useText("withholding");
+  const hasGrounds = of.events?.some((it) => it.withholding && !it.withholding.grounds);
   return (
     <>
       <Seal
@@ -121,6 +123,7 @@ function Provenance({ of, height }: { of: Shown; height: number }): ReactElement
         load={() => ok(api.GET("/v1/transactions/{id}/proof", { params: { path }, parseAs: "arrayBuffer" }))}
         supports={(proven) => supports(proven, of)}
       />
+      {hasGrounds && <Note tone="suspended">{withholding("proofDiscloses")}</Note>}
       <Facts
         items={[
           [c("administration"), of.member && <Member id={of.member} />],

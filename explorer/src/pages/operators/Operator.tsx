@@ -112,7 +112,8 @@ export function Operator(path: Id): ReactElement {
                   authorization={state.authorization}
                   name={title}
                   isToday={!state.day}
-                  offered={state.withheld ? "lift" : state.arrangements.length > 0 ? "withhold" : undefined}
+                  withheld={state.withheld}
+                  hasArrangement={state.arrangements.length > 0}
                 />
                 {state.kept.map((it) => (
                   <Note key={it.from_ms} tone="suspended">

@@ -5,15 +5,8 @@ import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
 import { EraseGrounds } from "../../shared/EraseGrounds";
 import { useFoundText } from "../../shared/findings";
-import { UncoveredLink } from "../../shared/operators";
-import {
-  type Decision,
-  ResultLink,
-  useDecisionText,
-  useFirmWithheldText,
-  useGrounds,
-  useWithholdings,
-} from "../../shared/withholdings";
+import { OperatorLink } from "../../shared/operators";
+import { type Decision, ResultLink, useDecisionText, useGrounds, useWithholdings } from "../../shared/withholdings";
 import { isoDay, useFormat, useText } from "../../text";
 import { announce, ErrorNote, Note } from "../../ui/feedback";
 import { Button, Input, Select } from "../../ui/fields";
@@ -24,63 +17,88 @@ import { useDraft, useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import { Findings, useFindings } from "./Findings";
 
-type Action = "withhold" | "lift";
+/** A release is the lifting of an extension. */
+type Action = "withhold" | "lift" | "release";
 
 interface Props {
   authorization: Schemas["StandingAnswer"];
   name: string;
   /** Whether the page shows today's status. */
   isToday: boolean;
-  /** The decision that a supervisor can take now. */
-  offered?: Action;
+  /** The own withholding in force. */
+  withheld?: Decision | null;
+  hasArrangement: boolean;
+}
+
+/** Returns the decisions that a supervisor can take. An own withholding replaces an extension, and outlasts its source. */
+function offered({ withheld, hasArrangement }: Props): Action[] {
+  if (withheld) return withheld.extends ? ["release", "withhold"] : ["lift"];
+  return hasArrangement ? ["withhold"] : [];
 }
 
 /** What stands beside the verdict: the findings, the open withholdings, and the supervisor's next decision. */
-export function Concerns({ authorization, name, isToday, offered }: Props): ReactElement {
+export function Concerns(props: Props): ReactElement {
+  const { authorization, name, isToday, withheld } = props;
   const t = useText("withholding");
   const { member, can } = useSession();
   const text = useDecisionText();
-  const firmText = useFirmWithheldText();
   const { operator } = authorization;
   const findings = useFindings(operator);
   const query = useWithholdings({ operator, lifted: true });
   const ofFirm = useWithholdings({ same_firm: operator });
-  const relatives = ofFirm.data?.filter((it) => isToday && it.uncovered.some((other) => other.operator === operator));
+  const relatives = ofFirm.data?.filter(() => isToday).flatMap((it) => it.authorizations.slice(0, 1)) ?? [];
+  const source = relatives.find((it) => it.operator === withheld?.extends);
   const [opened, setForm] = useState<{ action: Action; result?: string }>();
-  const action = isToday && can("supervisor") ? offered : undefined;
+  const actions = isToday && can("supervisor") ? offered(props) : [];
+  const canWithhold = actions.includes("withhold");
   // Today links to the form for one finding.
   const filters = useFilters("withhold_for");
-  const linked = action === "withhold" && !findings.isPending ? filters.value.withhold_for : undefined;
+  const linked = canWithhold && !findings.isPending ? filters.value.withhold_for : undefined;
   const form = opened ?? (linked ? { action: "withhold" as const, result: linked } : undefined);
   function close(): void {
     setForm(undefined);
     if (filters.value.withhold_for) filters.set({ withhold_for: "" });
   }
   const open = query.data?.filter((it) => isToday && it.action === "withhold") ?? [];
-  const uncovered = open.flatMap((it) => it.uncovered.map((other) => ({ ...other, since: it.effective_ms })));
   return (
     <>
       <Findings
         query={findings}
-        onWithhold={action === "withhold" ? (result) => setForm({ action, result }) : undefined}
+        onWithhold={canWithhold ? (result) => setForm({ action: "withhold", result }) : undefined}
       />
       {query.error && <ErrorNote error={query.error} retry={() => query.refetch()} />}
       {ofFirm.error && !query.error && <ErrorNote error={ofFirm.error} retry={() => ofFirm.refetch()} />}
-      {relatives?.map((it) => (
-        <Note key={it.operator} tone="suspended">
-          {firmText(it)} {it.authorizations[0]?.number}
+      {relatives.length > 0 && (
+        <Note tone="suspended">
+          {source && (
+            <p>
+              {t("source")} <OperatorLink of={source} /> {source.name}
+            </p>
+          )}
+          {relatives.some((it) => it !== source) && <p>{t("relatives")}</p>}
+          {relatives
+            .filter((it) => it !== source)
+            .map((it) => (
+              <p key={it.operator}>
+                <OperatorLink of={it} /> {it.name}
+              </p>
+            ))}
+          {withheld?.unrecorded && <p>{t("unrecorded")}</p>}
         </Note>
-      ))}
+      )}
       {authorization.member === member &&
         open.map((it) => (
           <Note key={it.party} tone="suspended">
             {text(it)} <ResultLink of={it} />
           </Note>
         ))}
-      {uncovered.length > 0 && <Uncovered rows={uncovered} />}
-      {action && (
+      {actions.length > 0 && (
         <Actions>
-          <Button onClick={() => setForm({ action })}>{t(action)}</Button>
+          {actions.map((action) => (
+            <Button key={action} onClick={() => setForm({ action })}>
+              {t(action === "withhold" && withheld ? "withholdToo" : action)}
+            </Button>
+          ))}
         </Actions>
       )}
       {form && (
@@ -91,20 +109,6 @@ export function Concerns({ authorization, name, isToday, offered }: Props): Reac
         />
       )}
     </>
-  );
-}
-
-function Uncovered({ rows }: { rows: (Schemas["WithheldAuthorization"] & { since: number })[] }): ReactElement {
-  const t = useText("withholding");
-  return (
-    <Note tone="suspended">
-      <p>{t("uncovered", { count: rows.length })}</p>
-      {rows.map((it) => (
-        <p key={`${it.member}/${it.number}`}>
-          <UncoveredLink of={it} since={it.since} /> {it.name}
-        </p>
-      ))}
-    </Note>
   );
 }
 
@@ -122,11 +126,10 @@ function Decide({ action, result = "", authorization, name, findings, onClose }:
   const format = useFormat();
   const found = useFoundText();
   const { member, number } = authorization;
-  const { withhold_from = "" } = useFilters("withhold_from").value;
   const draft = useDraft(`${action}:${member}/${number}:${result}`, {
     class: "",
     reference: "",
-    effective: action === "withhold" ? withhold_from : "",
+    effective: "",
     result,
   });
   const results = action === "withhold" ? findings : [];
@@ -137,7 +140,7 @@ function Decide({ action, result = "", authorization, name, findings, onClose }:
       // A restored draft must not store a link that the form no longer shows.
       result: results.find((it) => it.id === result)?.id,
     };
-    const path = action === "lift" ? "/v1/aeo/withholdings/lift" : "/v1/aeo/withholdings";
+    const path = action === "withhold" ? "/v1/aeo/withholdings" : "/v1/aeo/withholdings/lift";
     committed(await ok(api.POST(path, { params: WAIT, body })));
     await refresh("aeo", "withholdings");
     announce(t("done"));
@@ -150,7 +153,7 @@ function Decide({ action, result = "", authorization, name, findings, onClose }:
       <Input
         type="date"
         label={t("effective")}
-        hint={t("effectiveHint")}
+        hint={t(action === "release" ? "releaseHint" : "effectiveHint")}
         optional
         max={isoDay()}
         {...draft.bind("effective")}

@@ -50,19 +50,24 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
       total_results,
       withholdings = [],
       total_withholdings = 0,
+      extensions = [],
+      total_extensions = 0,
       own_findings = [],
       total_own_findings = 0,
     } = notices;
     const count = countOf(notices);
     const isPending = total_results === undefined;
-    // The node dismisses only the withholdings and the own findings that the request names.
-    const dismissable = count - total_withholdings + withholdings.length - total_own_findings + own_findings.length;
+    // The node dismisses only the withholdings, extensions and own findings that the request names.
+    const named = withholdings.length + extensions.length + own_findings.length;
+    const dismissable = count - total_withholdings - total_extensions - total_own_findings + named;
     return (
       <>
         {count === 0 && (
           <Empty>{t(isPending || notPermitted || !can(...READERS) ? "noStatusChanges" : "noChanges")}</Empty>
         )}
-        {withholdings.length > 0 && <WithholdingTable rows={withholdings} dismiss={dismiss} />}
+        {extensions.length > 0 && <WithholdingTable kind="extensions" rows={extensions} dismiss={dismiss} />}
+        {more(extensions.length, total_extensions)}
+        {withholdings.length > 0 && <WithholdingTable kind="notices" rows={withholdings} dismiss={dismiss} />}
         {more(withholdings.length, total_withholdings)}
         {arrangements.length > 0 && <ArrangementNotices rows={arrangements} dismiss={dismiss} />}
         {agreements.length > 0 && <AgreementNotices rows={agreements} dismiss={dismiss} />}

@@ -1,7 +1,7 @@
-/** Partners' withholdings on own AEOs, and the own withholdings that are still open. */
+/** Partners' withholdings on own AEOs, and the own withholdings that are still open, with their extensions. */
 import type { ReactElement } from "react";
 import { useSession } from "../../api/session";
-import { UncoveredLink } from "../../shared/operators";
+import { OperatorLink } from "../../shared/operators";
 import { ResultLink, useDecisionText, useWithholdings, type Withholding } from "../../shared/withholdings";
 import { useText } from "../../text";
 import { Loaded } from "../../ui/feedback";
@@ -13,21 +13,28 @@ import { Holder, HolderStatus } from "./Holder";
 import { type Dismiss, noticeOf } from "./notices";
 import css from "./today.module.css";
 
-/** With `dismiss`, the rows are the issuer's notices, and show only its own authorizations. */
-export function WithholdingTable({ rows, dismiss }: { rows: Withholding[]; dismiss?: Dismiss }): ReactElement {
+interface Props {
+  /** The rows of "notices" are those of an issuer, and show only its own authorizations. */
+  kind: "notices" | "extensions" | "open";
+  rows: Withholding[];
+  dismiss?: Dismiss;
+}
+
+export function WithholdingTable({ kind, rows, dismiss }: Props): ReactElement {
+  const isIssuer = kind === "notices";
   const t = useText("withholding", "watch", "operators", "common");
   const { member } = useSession();
   const text = useDecisionText();
   const shown = rows.flatMap((row) =>
     row.authorizations
-      .filter((it) => !dismiss || it.member === member)
+      .filter((it) => !isIssuer || it.member === member)
       // Valid authorizations come first, so each issuer's first one has the status that matters.
       .filter((it, at, all) => all.findIndex((other) => other.member === it.member) === at)
       .map((authorization) => ({ ...row, authorization })),
   );
   return (
     <Table
-      label={t(dismiss ? "notices" : "open")}
+      label={t(kind)}
       rows={shown}
       rowKey={(it) => `${it.party}/${it.operator}/${it.authorization.member}`}
       empty=""
@@ -39,17 +46,19 @@ export function WithholdingTable({ rows, dismiss }: { rows: Withholding[]; dismi
             <>
               <span className={dismiss && it.action === "withhold" ? css.loss : undefined}>{text(it)}</span>{" "}
               <ResultLink of={it} />
-              {it.uncovered.map((other) => (
-                <small key={`${other.member}/${other.number}`} className={css.detail}>
-                  {t("stillEligible")} <UncoveredLink of={other} since={it.effective_ms} />
+              {it.source && (
+                <small className={css.detail}>
+                  {t("source")} <OperatorLink of={it.source} /> {it.source.name}
                 </small>
-              ))}
+              )}
+              {kind === "extensions" && <small className={css.detail}>{t("extensionHint")}</small>}
+              {it.unrecorded && <small className={css.detail}>{t("unrecorded")}</small>}
             </>
           ),
         },
         {
-          title: t(dismiss ? "statusNow" : "issuerStatus"),
-          cell: (it) => <HolderStatus of={it.authorization} isRefused={!dismiss} isSettled={it.action === "lift"} />,
+          title: t(isIssuer ? "statusNow" : "issuerStatus"),
+          cell: (it) => <HolderStatus of={it.authorization} isRefused={!isIssuer} isSettled={it.action === "lift"} />,
         },
         dismiss
           ? {
@@ -77,7 +86,7 @@ export function OpenWithholdings(): ReactElement | null {
   if (!query.error && !query.data?.length) return null;
   return (
     <Section title={t("open")}>
-      <Loaded query={query}>{(rows) => <WithholdingTable rows={rows} />}</Loaded>
+      <Loaded query={query}>{(rows) => <WithholdingTable kind="open" rows={rows} />}</Loaded>
       <small>{t("openHint")}</small>
     </Section>
   );

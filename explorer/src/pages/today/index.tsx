@@ -21,8 +21,8 @@ export default function Today(): ReactElement {
       lead={`${format.day(Date.now())} · ${members.find((it) => it.id === member)?.name}`}
       actions={<LinkButton href="/operators/check">{check("title")}</LinkButton>}
     >
-      <OpenWithholdings />
       <StatusChanges>{(hasNotices) => <Awaiting hasNotices={hasNotices} />}</StatusChanges>
+      <OpenWithholdings />
       <OutstandingErasures />
       <FirstSteps />
       {can("officer", "supervisor") && (

@@ -82,7 +82,7 @@ export function everything(notices: Notices): Dismissal {
   const isLater = (it: { changed_ms: number }): boolean => it.changed_ms > time_ms;
   return {
     until_ms: time_ms,
-    withholdings: notices.withholdings?.map(noticeOf),
+    withholdings: [...(notices.withholdings ?? []), ...(notices.extensions ?? [])].map(noticeOf),
     agreements: notices.agreements?.map(agreementDismissal),
     // A time would also cover a result that arrived after the page's last read.
     all_results: results.length !== total_results,

@@ -20,11 +20,11 @@ use utoipa::ToSchema;
 use crate::{
     access::auth::Caller,
     error::ApiError,
-    grounds::Grounds,
+    extender::Extender,
     http::limits::INDEX_WAIT,
     model::AsOf,
     ports::{port::NodePort, reader::Reader, records::RecordsPort, search::SearchPort},
-    routes::{filters::removals, records::check_reader},
+    routes::records::check_reader,
 };
 
 /// A control result with an irregularity.
@@ -110,7 +110,7 @@ pub(crate) struct Linker {
     node: Arc<dyn NodePort>,
     search: Arc<dyn SearchPort>,
     records: Arc<dyn RecordsPort>,
-    grounds: Arc<Grounds>,
+    extender: Arc<Extender>,
     links: Mutex<FindingLinks>,
 }
 
@@ -145,9 +145,9 @@ impl Linker {
         node: Arc<dyn NodePort>,
         search: Arc<dyn SearchPort>,
         records: Arc<dyn RecordsPort>,
-        grounds: Arc<Grounds>,
+        extender: Arc<Extender>,
     ) -> Linker {
-        Linker { node, search, records, grounds, links: Mutex::default() }
+        Linker { node, search, records, extender, links: Mutex::default() }
     }
 
     /// Reads the current links. The caller must hold neither the register nor the names.
@@ -160,7 +160,7 @@ impl Linker {
         read: impl FnOnce(&Linking<'_>) -> T,
     ) -> Result<T, ApiError> {
         let party = self.node.member();
-        let removals = removals(&*self.node, &self.grounds).await?;
+        let removals = self.extender.removals().await?;
         let findings = self.search.findings(within).await?;
         let names = self.search.names(within).await?;
         let register = self.search.register().await?;

@@ -15,10 +15,10 @@ use super::{FINDING, FeedPage, Selection, findings::Linker, items::FeedItem};
 use crate::{
     codes,
     error::ApiError,
-    grounds::Grounds,
+    extender::{Extender, Naming, Snapshot},
     model::AsOf,
     ports::{feed::ChangesQuestion, port::NodePort, records::RecordsPort, search::SearchPort},
-    routes::{aeo::names::Names, filters::removals, register::rows::Rows},
+    routes::{aeo::names::Names, register::rows::Rows},
 };
 
 /// Interval between the checks of a waiting request, and its longest wait for an index: a change of status must not queue
@@ -33,7 +33,7 @@ pub(crate) struct StateFeed {
     node: Arc<dyn NodePort>,
     search: Arc<dyn SearchPort>,
     records: Arc<dyn RecordsPort>,
-    grounds: Arc<Grounds>,
+    extender: Arc<Extender>,
     pub(crate) findings: Linker,
     authorizations: Mutex<precinto_register::Rows>,
     /// Randomly keyed, so that a cursor is valid only for these journals.
@@ -108,11 +108,11 @@ impl StateFeed {
         node: Arc<dyn NodePort>,
         search: Arc<dyn SearchPort>,
         records: Arc<dyn RecordsPort>,
-        grounds: Arc<Grounds>,
+        extender: Arc<Extender>,
     ) -> StateFeed {
-        let findings = Linker::new(node.clone(), search.clone(), records.clone(), grounds.clone());
+        let findings = Linker::new(node.clone(), search.clone(), records.clone(), extender.clone());
         let (authorizations, run) = (Mutex::default(), RandomState::new());
-        StateFeed { node, search, records, grounds, findings, authorizations, run }
+        StateFeed { node, search, records, extender, findings, authorizations, run }
     }
 
     /// Returns up to `limit` items after a cursor, and waits up to `wait` for the first.
@@ -195,8 +195,8 @@ impl StateFeed {
         if !page.wanted.authorizations {
             return Ok(());
         }
-        let (register, party) = (self.search.register().await?, self.node.member());
-        let removals = removals(&*self.node, &self.grounds).await?;
+        let party = self.node.member();
+        let Snapshot { register, removals, .. } = self.extender.snapshot(Naming::Unneeded).await?;
         let (height, time_ms) = register.state();
         let now = AsOf::new(&*self.node, height, time_ms).present();
         let rows = Rows { names: Names::default(), removals, as_of: now };

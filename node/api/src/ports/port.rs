@@ -60,6 +60,12 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
         calls: Vec<OfficerCall>,
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>>;
 
+    /// Like [`NodePort::call_as`], for calls that the node makes by itself.
+    fn call_own(
+        &self,
+        calls: Vec<OfficerCall>,
+    ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>>;
+
     /// Runs calls as the next block would, each against the present state, and returns one result for each. The calls are
     /// never submitted, and never leave the node.
     fn simulate_as(

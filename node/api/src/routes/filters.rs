@@ -1,11 +1,10 @@
 //! Validation of list filters. A filter that cannot match is an error: an empty list would imply that nothing exists.
 
-use precinto_protocol::{identity::MemberId, proof::Removals};
+use precinto_protocol::identity::MemberId;
 use precinto_records::nearest;
 
 use crate::{
     error::{ApiError, Cause},
-    grounds::Grounds,
     ports::port::NodePort,
 };
 
@@ -16,14 +15,6 @@ const MAX_LISTED: usize = 20;
 pub(super) async fn members(node: &dyn NodePort) -> Result<Vec<MemberId>, ApiError> {
     let former = node.former_members().await?.into_iter().map(|it| it.member);
     Ok(node.members().await?.into_iter().chain(former).map(|it| it.id).collect())
-}
-
-/// Returns the removals of members, and the withholdings with the member's own grounds. Read them after the data that they apply
-/// to, so that none is missed.
-pub(crate) async fn removals(node: &dyn NodePort, grounds: &Grounds) -> Result<Removals, ApiError> {
-    let former = node.former_members().await?;
-    let withholdings = grounds.restore(node.withholdings().await?, &node.member());
-    Ok(Removals::new(former).with_withholdings(withholdings))
 }
 
 /// Refuses a parameter that names neither a member nor a former member.

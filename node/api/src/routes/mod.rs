@@ -21,7 +21,7 @@ mod evidence;
 mod exchange;
 mod feed;
 mod files;
-pub(crate) mod filters;
+mod filters;
 mod governance;
 mod health;
 mod idempotency;

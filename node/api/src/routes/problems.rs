@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use axum::{Json, extract::State};
 use precinto_protocol::{
-    aeo::{self, withholding::WITHHOLDING_REVISION},
+    aeo::{self, withholding::EXTENDING_REVISION},
     governance::{self, Configuration},
     limits::{GOVERNED_VERSION, NEWEST_VERSION},
     records::WithdrawNewest,
@@ -274,7 +274,7 @@ async fn outdated_contracts(
 ) -> Result<Vec<&'static str>, ApiError> {
     let mut outdated = Vec::new();
     if configuration.contract(aeo::CONTRACT).is_some()
-        && revision(&*channel.node).await? < WITHHOLDING_REVISION
+        && revision(&*channel.node).await? < EXTENDING_REVISION
     {
         outdated.push(aeo::CONTRACT);
     }

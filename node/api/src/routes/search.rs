@@ -225,7 +225,11 @@ pub(crate) async fn search(
         let read: Vec<_> = same.iter().map(|it| it.1.clone()).collect();
         note_reads(&*state.records, Reader::of(&caller), same[0].0, &read).await?;
     }
-    let removals = filters::removals(&*state.node, &state.grounds).await?;
+    // A search does not wait for the indexes, which the extensions need.
+    let removals = match search.indexing {
+        true => state.extender.recorded().await?,
+        false => state.extender.removals().await?,
+    };
     let hit = |it| OperatorHit::new(it, &names, &removals, &state.node.member());
     Ok(Json(SearchAnswer {
         flaw: flaw.filter(|_| operators.is_empty()).map(Into::into),
@@ -253,7 +257,7 @@ impl OperatorHit {
         // A search is about the present, so every recorded removal applies.
         let latest = aeo::AsOf { effective_ms: u64::MAX, recorded_ms: u64::MAX };
         let (standing, _) = removals.authorization(&found, latest);
-        let withheld = withheld::in_force(removals, &found, [], own, latest);
+        let withheld = withheld::in_force(removals, &found, &[], [], own, latest);
         let authorization = found.authorization;
         let details = names.get(&authorization.member, &authorization.number);
         let private = || details?.identifiers.first().cloned();

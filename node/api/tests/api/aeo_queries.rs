@@ -9,7 +9,6 @@ use precinto_protocol::{
         ReasonClass, Scheme, StandingAuthorization, SupplyChainRole, Terms, Transition,
         benefit::explain,
         lookup_tag,
-        mra::Acceptance,
         query::{
             AliasesQuery, FindAnswer, FindQuery, FoundOperator, HistoryQuery, MraPage, NumberQuery,
             PendingPage, PendingQuery, Via,
@@ -347,29 +346,17 @@ fn each_reason_of_a_benefit_has_its_own_sentence() {
 
 #[tokio::test]
 async fn the_node_decides_a_benefit_from_the_agreed_day_of_the_arrangement() {
-    let api = api();
-    let mut mra = mra("uy-br");
-    mra.terms.types = vec![AeoType::C];
-    let accept = |member: &String| Acceptance { member: member.clone(), accepted_ms: TIME_MS };
-    mra.acceptances = mra.terms.parties.iter().map(accept).collect();
-    api.node.answer("mra", &Some(mra));
-    let authorizations = vec![authorization("UY-1", "2028-12-31")];
-    let operator = FoundOperator { operator: tag(), via: vec![], authorizations };
-    api.node.answer("find", &found(AsOf { effective_ms: TIME_MS - 1, ..now() }, vec![operator]));
-    let due = api.get(&format!("{BENEFIT}&date=2026-11-21&member=br-rfb")).await.json();
+    let api = crate::withholdings::granted();
+    let identifier = crate::national::duns(2);
+    let path = "/v1/aeo/benefit?mra=south&partner=uy-dna&member=br-rfb&role=exporter&type=AEOS";
+    let due = api
+        .get(&format!("{path}&scheme=duns&identifier={identifier}&date=2025-11-21"))
+        .await
+        .json();
     assert_eq!((&due["due"], &due["reason"]), (&json!(true), &json!("due")));
-    let text = "Eligible for MRA benefits since 2026-01-01: uy-dna's authorization UY-1 \
-                is in force and br-rfb recognizes it under uy-br.";
+    let text = "Eligible for MRA benefits since 2025-01-01: uy-dna's authorization UY-2 \
+                is in force and br-rfb recognizes it under south.";
     assert_eq!(due["explanation"], text);
-    let lookup = || {
-        api.node.seen().queries.pop();
-        last::<FindQuery>(&api, "find").0
-    };
-    let query = lookup();
-    assert_eq!((query.tag, query.viewer.as_deref()), (tag(), Some("br-rfb")));
-    assert_eq!(query.as_of.unwrap().effective_ms, TIME_MS - 1);
-    api.get(BENEFIT).await.json();
-    assert_eq!(lookup(), FindQuery { tag: tag(), viewer: Some("uy-dna".into()), as_of: None });
     api.get(&BENEFIT.replace("uy-dna", "UY")).await.problem(422, "bad-arguments");
     for typo in [BENEFIT.replace("uy-dna", "uy-dn"), format!("{BENEFIT}&member=br-rf")] {
         api.get(&typo).await.problem(400, "invalid-parameter");

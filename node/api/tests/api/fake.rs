@@ -92,11 +92,8 @@ impl FakeNode {
         let (heights, closed) = watch::channel(HEIGHT);
         FakeNode {
             seen: Mutex::new(Seen {
-                answers: [(
-                    "revision".into(),
-                    cbor::encode(&aeo::withholding::WITHHOLDING_REVISION),
-                )]
-                .into(),
+                answers: [("revision".into(), cbor::encode(&aeo::withholding::EXTENDING_REVISION))]
+                    .into(),
                 views: [(TRANSACTION, TransactionView::unfinished(TRANSACTION, Status::Committed))]
                     .into(),
                 ..Seen::default()
@@ -126,7 +123,7 @@ impl FakeNode {
     fn is_outdated(&self, call: &QueryCall) -> bool {
         call.method == "revision"
             && self.seen().answers["revision"]
-                != cbor::encode(&aeo::withholding::WITHHOLDING_REVISION)
+                != cbor::encode(&aeo::withholding::EXTENDING_REVISION)
     }
 
     /// Adds an event of a new block of its own.
@@ -256,6 +253,14 @@ impl NodePort for FakeNode {
         calls: Vec<OfficerCall>,
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>> {
         ready(calls.into_iter().map(|call| self.call(officer, [0; 16], call)).collect())
+    }
+
+    fn call_own(
+        &self,
+        calls: Vec<OfficerCall>,
+    ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>> {
+        let nobody = OnBehalf { pseudonym: [0; 16], role: precinto_protocol::identity::Role::Node };
+        self.call_as(nobody, calls)
     }
 
     fn call_keyed(

@@ -1,5 +1,6 @@
 //! Withholdings through the routes, with the real contract. The node is Uruguay's.
 
+use axum::{body::Body, http::Method};
 use precinto_api::OfficerCall;
 use precinto_protocol::{
     aeo::{
@@ -16,7 +17,7 @@ use crate::{
     executing,
     fake::{LOOKUP_KEY, TIME_MS},
     national::{day, duns},
-    support::{AUDITOR, Answer, Api, SUPERVISOR, api},
+    support::{AUDITOR, Answer, Api, SUPERVISOR, api, request},
 };
 
 const PATH: &str = "/v1/aeo/withholdings";
@@ -174,35 +175,81 @@ async fn the_issuer_is_told_until_it_dismisses_that_very_decision() {
     assert_eq!(told().await["withholdings"][0]["action"], "lift");
 }
 
-#[tokio::test]
-async fn the_list_names_the_firms_authorizations_that_stay_eligible() {
+/// Returns a node at which `BR-1` and `BR-4` are withheld, and Brazil has declared the first an alias of `BR-3`.
+async fn linked(revision: u32) -> Api {
     let api = granted();
+    api.node.answer("revision", &revision);
     grant("br-rfb", 3, "BR-3");
     grant("br-rfb", 4, "BR-4");
     for number in ["BR-1", "BR-4"] {
-        decide(&api, "", json!({ "number": number })).await.json();
+        decide(&api, "", json!({ "number": number, "effective": "2026-06-20" })).await.json();
+        executing::pass_to(day("2026-07-02"));
     }
     let alias =
         DeclareAlias { alias: tag(1), operator: tag(3), mode: AliasMode::Sender, identifier: None };
     call("br-rfb", "declare-alias", cbor::encode(&alias));
-    let first = api.get(&format!("{PATH}?limit=1")).await.json();
-    assert_eq!(first["withholdings"][0]["uncovered"][0]["number"], "BR-3", "{first}");
-    let next = first["next"].as_str().unwrap();
-    let second = api.get(&format!("{PATH}?limit=1&after={next}")).await.json();
-    let row = &second["withholdings"][0];
-    assert_eq!((&row["operator"], &row["uncovered"]), (&json!(tag(4).to_hex()), &json!([])));
-    assert_eq!((&second["total"], second.get("next")), (&json!(2), None));
+    executing::pass_to(day("2026-07-03"));
+    api
+}
 
-    let of_firm = api.get(&format!("{PATH}?same_firm={}", tag(3).to_hex())).await.json();
-    assert_eq!(of_firm["total"], 1);
-    assert_eq!(of_firm["withholdings"][0]["operator"], tag(1).to_hex());
-    let checked = api.post("/v1/aeo/check", json!({ "entries": ["BR-3", "BR-1"] })).await.json();
-    assert_eq!(checked["rows"][0]["eligible"], true);
-    assert_eq!(checked["rows"][0]["firm_withheld"]["operator"], tag(1).to_hex());
-    assert_eq!(checked["rows"][1].get("firm_withheld"), None);
-    decide(&api, "/lift", json!({ "number": "BR-1" })).await.json();
-    let checked = api.post("/v1/aeo/check", json!({ "entries": ["BR-3"] })).await.json();
-    assert_eq!(checked["rows"][0].get("firm_withheld"), None);
+/// Returns the reasons for `BR-3` by its number and its identifier, and for the identifier of `BR-1`.
+async fn reasons(api: &Api, on: &str) -> Value {
+    let entries = ["BR-3".into(), format!("DUNS {}", duns(3)), format!("DUNS {}", duns(1))];
+    let checked = api.post("/v1/aeo/check", json!({ "entries": entries, "date": on })).await.json();
+    json!([0, 1, 2].map(|at| checked["rows"][at]["reason"].clone()))
+}
+
+#[tokio::test]
+async fn a_withholding_extends_to_a_linked_operator_until_a_supervisor_releases_that() {
+    for (revision, is_recorded) in [(5, true), (4, false)] {
+        let api = linked(revision).await;
+        assert_eq!(reasons(&api, "2026-06-19").await, json!(["due", "due", "due"]));
+        assert_eq!(reasons(&api, "2026-06-20").await, json!(["withheld", "withheld", "withheld"]));
+        assert_eq!(executing::withholdings().len(), 2 + usize::from(is_recorded));
+        let benefit = format!("mra=south&partner=br-rfb&scheme=duns&identifier={}", duns(3));
+        let benefit = format!("/v1/aeo/benefit/proof?{benefit}&role=exporter&type=AEOS");
+        let list = json!({ "entries": ["BR-3"] });
+        for proof in [api.get(&benefit).await, api.post("/v1/aeo/check/proof", list).await] {
+            if is_recorded {
+                assert_eq!(proof.status, 200);
+            } else {
+                assert!(proof.problem(409, "withholding-not-recorded").contains("BR-3"));
+            }
+        }
+
+        let first = api.get(&format!("{PATH}?limit=2")).await.json();
+        let next = first["next"].as_str().unwrap();
+        let second = api.get(&format!("{PATH}?limit=2&after={next}")).await.json();
+        assert_eq!((&second["total"], second.get("next")), (&json!(3), None));
+        let of_firm = api.get(&format!("{PATH}?same_firm={}", tag(1).to_hex())).await.json();
+        let row = &of_firm["withholdings"][0];
+        assert_eq!([&of_firm["total"], &row["source"]["number"]], [&json!(1), &json!("BR-1")]);
+        assert_eq!(row["extends"], tag(1).to_hex());
+        assert_eq!(row.get("unrecorded").is_none(), is_recorded);
+
+        let changes = || request(Method::GET, "/v1/aeo/changes", SUPERVISOR).body(Body::empty());
+        let told = async || api.send(changes().unwrap()).await.json();
+        assert_eq!(told().await["extensions"], json!([row]));
+        let seen = json!({ "party": "uy-dna", "operator": row["operator"], "recorded_ms": row["recorded_ms"] });
+        api.post_as(SUPERVISOR, "/v1/aeo/changes/dismiss", json!({ "withholdings": [seen] })).await;
+        assert_eq!(told().await["total_extensions"], 0);
+
+        decide(&api, "/lift", json!({ "number": "BR-3" })).await.json();
+        for on in ["2026-06-20", "2026-07-03"] {
+            assert_eq!(reasons(&api, on).await, json!(["due", "due", "withheld"]), "{revision}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_lifting_ends_the_extensions_and_keeps_their_past() {
+    for revision in [5, 4] {
+        let api = linked(revision).await;
+        decide(&api, "/lift", json!({ "number": "BR-1" })).await.json();
+        assert_eq!(reasons(&api, "2026-07-03").await, json!(["due", "due", "due"]));
+        assert_eq!(reasons(&api, "2026-07-02").await, json!(["withheld", "withheld", "withheld"]));
+        decide(&api, "/lift", json!({ "number": "BR-3" })).await.problem(409, "not-withheld");
+    }
 }
 
 #[tokio::test]

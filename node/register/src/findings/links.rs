@@ -119,7 +119,7 @@ pub struct FindingLinks {
     /// The last change of [`Findings`] that is linked.
     followed: u64,
     /// The revisions of the register and the names with which all are linked.
-    identities: (u64, u64),
+    identities: ((u64, u64), u64),
 }
 
 impl FindingLinks {

@@ -3,6 +3,7 @@
 
 mod changes;
 mod checks;
+mod extensions;
 mod firms;
 mod links;
 mod lists;

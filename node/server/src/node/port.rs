@@ -200,12 +200,18 @@ impl NodePort for SharedPort {
         self.call_keyed(officer, with_random_nonces(calls))
     }
 
+    fn call_own(&self, calls: Vec<OfficerCall>) -> BoxFuture<'_, Answers> {
+        let count = calls.len();
+        self.write(count, self.sign(None, with_random_nonces(calls)), Endorsements::Collected)
+            .boxed()
+    }
+
     fn call_keyed(
         &self,
         officer: OnBehalf,
         calls: Vec<(Nonce, OfficerCall)>,
     ) -> BoxFuture<'_, Answers> {
-        self.write(calls.len(), self.sign(officer, calls), Endorsements::Collected).boxed()
+        self.write(calls.len(), self.sign(Some(officer), calls), Endorsements::Collected).boxed()
     }
 
     fn keyed_calls(&self, key: [u8; KEY_BYTES]) -> BoxFuture<'_, Result<KeyedCalls, NodeError>> {
@@ -237,7 +243,7 @@ impl NodePort for SharedPort {
         officer: OnBehalf,
         calls: Vec<OfficerCall>,
     ) -> BoxFuture<'_, Vec<Result<(), NodeError>>> {
-        async move { self.simulate(self.sign(officer, with_random_nonces(calls)).await).await }
+        async move { self.simulate(self.sign(Some(officer), with_random_nonces(calls)).await).await }
             .boxed()
     }
 

@@ -129,16 +129,22 @@ impl BenefitAnswer {
         (self.reason, self.is_withheld())
     }
 
-    /// Applies the member's decisions on the operator, and on the question's other `tags`, to a benefit that is otherwise due.
+    /// Applies the member's decisions on the operator, the asked tag and the `reached` operators to a benefit that is otherwise due.
     fn after_withholdings(
         self,
         query: &BenefitQuery,
-        tags: impl Iterator<Item = Hash>,
+        reached: impl Iterator<Item = Hash>,
         all: &Withholdings,
     ) -> BenefitAnswer {
         let due = self.authorization.as_ref().filter(|_| self.is_due());
         let governing = due.and_then(|it| {
-            all.governing(it.authorization.operator, tags, &query.member, self.as_of)
+            all.governing(
+                it.authorization.operator,
+                &[query.tag],
+                reached,
+                &query.member,
+                self.as_of,
+            )
         });
         let Some(decision) = governing.map(|it| &it.decision) else { return self };
         let since_ms = Some(decision.effective_ms);
@@ -203,7 +209,7 @@ pub fn benefit_with(
         Err(refused) => return answer(refused, None),
     };
     let issued = authorizations.iter().filter(|it| it.authorization.member == query.partner);
-    let tags = issued.clone().map(|it| it.authorization.operator).chain([query.tag]);
+    let tags = issued.clone().map(|it| it.authorization.operator);
     issued
         .map(|it| answer(judge(query, mra, it, in_force_ms), Some(it.clone())))
         .map(|it| it.after_withholdings(query, tags.clone(), withholdings))

@@ -18,6 +18,7 @@
 //! | ([`HISTORY`], tag, party, `withheld`) | record log of a party's decisions to withhold the operator's benefits |
 //! | ([`HISTORY`], tag, `-`, `joined`) | record log that marks an operator whom an alias joins with a withheld one |
 //! | (`w`) | record log of all those decisions |
+//! | (`x`, source tag, party, tag) | empty: index of the extensions of an open withholding |
 //!
 //! # Effective time and recorded time
 //! Every transition has an *effective* time, which its member states, and a *recorded* time, which the ledger adds.

@@ -160,7 +160,7 @@ impl ProvenOperators {
             let reached = self.authorizations(tag, Some(party), as_of);
             for &issuer in issuers.iter().filter(|it| is_exact || **it != party) {
                 let issued = reached.iter().filter(|it| it.authorization.member == *issuer);
-                let tags = issued.clone().map(|it| it.authorization.operator).chain([tag]);
+                let tags = issued.clone().map(|it| it.authorization.operator);
                 let mut issued: Vec<_> = issued.cloned().map(Some).collect();
                 if issued.is_empty() {
                     issued.push(None);
@@ -168,8 +168,13 @@ impl ProvenOperators {
                 let evaluate = |it: Option<StandingAuthorization>| {
                     // One authorization is evaluated at a time, so the question must name the tag whose decision governs.
                     let own = it.as_ref().map_or(tag, |it| it.authorization.operator);
-                    let governing =
-                        self.removals.withholdings().governing(own, tags.clone(), party, as_of);
+                    let governing = self.removals.withholdings().governing(
+                        own,
+                        &[tag],
+                        tags.clone(),
+                        party,
+                        as_of,
+                    );
                     let tag = governing.map_or(tag, |it| it.decision.operator);
                     Question { tag, ..question.clone() }.evaluate_with(
                         mra,

@@ -64,9 +64,23 @@ impl Inquiry {
     /// Decides among the authorizations of one operator; `None` if there are none. `mras` is sorted by id.
     ///
     /// Authorizations that an arrangement in force covers rank first, ordered by reason. Ties are broken by valid
-    /// status, then reason, then the latest first day, then the greatest issuer and number.
+    /// status, then reason, then the latest first day, then the greatest issuer and number. A withholding of any of the
+    /// authorizations' operators applies to all.
     pub fn verdict(
         &self,
+        authorizations: &[StandingAuthorization],
+        mras: &[Mra],
+        removals: &Removals,
+    ) -> Option<Verdict> {
+        let asked = Vec::from_iter(authorizations.iter().map(|it| it.authorization.operator));
+        self.verdict_for(&asked, authorizations, mras, removals)
+    }
+
+    /// Like [`Inquiry::verdict`], for the authorizations to which the `asked` tags lead.
+    #[doc(hidden)]
+    pub fn verdict_for(
+        &self,
+        asked: &[Hash],
         authorizations: &[StandingAuthorization],
         mras: &[Mra],
         removals: &Removals,
@@ -74,8 +88,13 @@ impl Inquiry {
         let tags = authorizations.iter().map(|it| it.authorization.operator);
         let verdicts = authorizations.iter().map(|it| {
             let own = it.authorization.operator;
-            let governing =
-                removals.withholdings().governing(own, tags.clone(), &self.party, self.as_of);
+            let governing = removals.withholdings().governing(
+                own,
+                asked,
+                tags.clone(),
+                &self.party,
+                self.as_of,
+            );
             self.of_one(it, governing.map_or(own, |it| it.decision.operator), mras, removals)
         });
         verdicts.max_by_key(|verdict| {

@@ -7,11 +7,19 @@
 //!
 //! A withholding also governs other operators that an alias joins with the withheld one. Their histories get a [`JOINED`]
 //! mark, which earlier verifiers cannot decode either, and which makes later ones require every listing of the question.
+//!
+//! The party's node records an *extension* for each operator that it knows to be linked with a withheld one. An extension is an
+//! ordinary entry whose reference names its *source*, the operator on which the supervisor decided. Lifting the source lifts
+//! its extensions. Lifting an extension by itself is a *release*.
 
-use alloc::{collections::BTreeMap, string::String, vec::Vec};
+mod decisions;
 
+use alloc::{format, string::String, vec::Vec};
+
+use base64ct::{Base64Bcrypt, Encoding};
 use minicbor::{Decode, Encode};
 
+pub use self::decisions::Withholdings;
 use super::{AsOf, HISTORY, Person, ReasonClass};
 use crate::{
     cbor,
@@ -33,6 +41,35 @@ pub const WITHHOLDINGS: &[u8] = b"w";
 
 /// Lowest result of the query `revision` at which the contract has the methods `withhold` and `lift`.
 pub const WITHHOLDING_REVISION: u32 = 4;
+
+/// Lowest result of the query `revision` at which the contract has the method `extend`, and no limit on the decisions.
+pub const EXTENDING_REVISION: u32 = 5;
+
+/// Extensions of one withholding that the ledger records. Its lifting must have room for an event about each.
+pub const MAX_EXTENSIONS: usize = 60;
+
+/// The class of an entry that publishes no grounds. Released verifiers require a class that they know.
+pub const PLACEHOLDER_CLASS: ReasonClass = ReasonClass::Examination;
+
+/// The start of an automatic entry's reference. The source's tag follows, in an alphabet that every reference may have.
+const AUTOMATIC: &str = "not-published/from/";
+
+/// Arguments of the method `extend`.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct ExtendWithholding {
+    /// The lookup tag of the linked operator.
+    #[n(0)]
+    pub operator: Hash,
+    /// The lookup tag of an operator that a supervisor of the caller's member withholds.
+    #[n(1)]
+    pub source: Hash,
+    /// An arrangement that the caller's member has accepted, and to which an issuer of the linked operator is a party.
+    #[n(2)]
+    pub mra: String,
+    /// The number of the member's decisions on the linked operator that the node saw.
+    #[n(3)]
+    pub follows: u32,
+}
 
 /// Arguments of the methods `withhold` and `lift`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
@@ -90,6 +127,26 @@ pub struct Withholding {
     pub by: Person,
 }
 
+impl Withholding {
+    /// Whether this is an extension, or the lifting of one together with its source.
+    pub fn is_automatic(&self) -> bool {
+        self.reference.starts_with(AUTOMATIC)
+    }
+
+    /// Returns the source of an automatic entry.
+    pub fn source(&self) -> Option<Hash> {
+        let tag = Base64Bcrypt::decode_vec(self.reference.strip_prefix(AUTOMATIC)?).ok()?;
+        tag.try_into().ok().map(Hash)
+    }
+
+    /// Returns the automatic entry that repeats this decision for a linked operator.
+    #[must_use]
+    pub fn extended_to(&self, operator: Hash) -> Withholding {
+        let reference = format!("{AUTOMATIC}{}", Base64Bcrypt::encode_string(&self.operator.0));
+        Withholding { operator, class: PLACEHOLDER_CLASS, reference, result: None, ..self.clone() }
+    }
+}
+
 /// A decision with its recorded time.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RecordedWithholding {
@@ -97,13 +154,15 @@ pub struct RecordedWithholding {
     pub recorded_ms: u64,
     /// The decision.
     pub decision: Withholding,
+    /// Whether the entry is only [implied](Withholdings::imply). Its recorded time is then that of the decision or of the link.
+    pub is_implied: bool,
 }
 
 impl RecordedWithholding {
     /// Decodes an entry of a record log.
     pub fn read(entry: &RecordLogEntry) -> Option<RecordedWithholding> {
         let decision = cbor::decode(&entry.payload).ok()?;
-        Some(RecordedWithholding { recorded_ms: entry.time_ms, decision })
+        Some(RecordedWithholding { recorded_ms: entry.time_ms, decision, is_implied: false })
     }
 
     /// Whether the decision was recorded and effective by the two times.
@@ -133,78 +192,4 @@ pub fn is_joined_mark(record: &Record) -> bool {
 /// Whether a listed record is a party's log or a mark, which lie among an operator's histories.
 pub fn concerns_withholding(record: &Record) -> bool {
     is_joined_mark(record) || read_log(record).is_some()
-}
-
-/// Decisions by operator and party.
-#[derive(Clone, Debug, Default)]
-pub struct Withholdings {
-    logs: BTreeMap<Hash, BTreeMap<MemberId, Vec<RecordedWithholding>>>,
-    /// The recorded times, in the order of [`Withholdings::push`].
-    recorded: Vec<u64>,
-}
-
-impl Withholdings {
-    /// Adds a decision. Those of one party on one operator must come in the order of their recording.
-    pub fn push(&mut self, entry: RecordedWithholding) {
-        self.recorded.push(entry.recorded_ms);
-        let of_operator = self.logs.entry(entry.decision.operator).or_default();
-        of_operator.entry(entry.decision.party.clone()).or_default().push(entry);
-    }
-
-    /// Returns the recorded time of every decision, in the order in which they were added.
-    pub fn recorded(&self) -> &[u64] {
-        &self.recorded
-    }
-
-    /// Returns all logs, by operator and party. No log is empty.
-    pub fn logs(&self) -> impl Iterator<Item = &[RecordedWithholding]> {
-        self.logs.values().flat_map(BTreeMap::values).map(Vec::as_slice)
-    }
-
-    /// Returns the party's last recorded decision on an operator that [applies](RecordedWithholding::applies).
-    pub fn deciding(
-        &self,
-        operator: &Hash,
-        party: &str,
-        as_of: AsOf,
-    ) -> Option<&RecordedWithholding> {
-        self.logs.get(operator)?.get(party)?.iter().rfind(|it| it.applies(as_of))
-    }
-
-    /// Returns the party's decision that governs an authorization of the operator `own`: a withholding in force, or else the
-    /// latest lifting. The `others` are the question's further tags, because an alias must not make a withheld identifier
-    /// eligible.
-    pub fn governing(
-        &self,
-        own: Hash,
-        others: impl IntoIterator<Item = Hash>,
-        party: &str,
-        as_of: AsOf,
-    ) -> Option<&RecordedWithholding> {
-        let all = others.into_iter().chain([own]).filter_map(|it| self.deciding(&it, party, as_of));
-        let (withheld, lifted): (Vec<_>, Vec<_>) = all.partition(|it| it.decision.is_withheld);
-        let first = withheld
-            .into_iter()
-            .min_by_key(|it| (it.decision.operator != own, it.decision.operator));
-        first.or_else(|| lifted.into_iter().max_by_key(|it| it.decision.effective_ms))
-    }
-
-    /// Returns the withholdings in force for an operator, by party.
-    pub fn in_force(
-        &self,
-        operator: Hash,
-        as_of: AsOf,
-    ) -> impl Iterator<Item = &RecordedWithholding> {
-        let parties = self.logs.get(&operator).into_iter().flat_map(BTreeMap::keys);
-        let deciding = parties.filter_map(move |party| self.deciding(&operator, party, as_of));
-        deciding.filter(|it| it.decision.is_withheld)
-    }
-}
-
-impl FromIterator<RecordedWithholding> for Withholdings {
-    fn from_iter<I: IntoIterator<Item = RecordedWithholding>>(entries: I) -> Withholdings {
-        let mut all = Withholdings::default();
-        entries.into_iter().for_each(|it| all.push(it));
-        all
-    }
 }

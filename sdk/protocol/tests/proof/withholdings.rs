@@ -62,8 +62,8 @@ pub(crate) fn record(world: &mut World, decision: &Withholding) {
     world.log_append(key.component(WITHHELD).unwrap(), transaction, cbor::encode(decision));
 }
 
-pub(crate) fn decide(world: &mut World, name: &str, is_withheld: bool, from: u64) {
-    let decision = Withholding {
+fn decision(name: &str, is_withheld: bool, from: u64) -> Withholding {
+    Withholding {
         operator: operator(name),
         party: "br-rfb".into(),
         is_withheld,
@@ -72,7 +72,11 @@ pub(crate) fn decide(world: &mut World, name: &str, is_withheld: bool, from: u64
         reference: "RES-7".into(),
         result: is_withheld.then_some(RecordId([7; 16])),
         by: Person { key_id: officer().key_id(), pseudonym: None },
-    };
+    }
+}
+
+pub(crate) fn decide(world: &mut World, name: &str, is_withheld: bool, from: u64) {
+    let decision = decision(name, is_withheld, from);
     // Verifiers before release 0.5 refuse the listing only because of this.
     assert!(cbor::decode::<Transition>(&cbor::encode(&decision)).is_err());
     record(world, &decision);
@@ -266,6 +270,45 @@ fn joined_proofs() -> Vec<Value> {
     cases.map(vector).into()
 }
 
+/// Returns lists of Brazil, before and after its supervisor has released `silent` from the withholding of `valid`.
+fn released_lists(verifier: &Verifier) -> Vec<Value> {
+    let mut world = joined();
+    record(&mut world, &decision("valid", true, 22).extended_to(operator("silent")));
+    world.close();
+    let extended_ms = world.now_ms();
+    decide(&mut world, "silent", false, 22);
+    let names = ["valid", "silent"];
+    let cases = [(extended_ms - 1, ["withheld"; 2]), (world.now_ms(), ["withheld", "due"])];
+    let vector = |(recorded_ms, reasons): (u64, [&str; 2])| {
+        let rows = names.map(|name| {
+            let mut row = ListRow::default();
+            row.subjects = vec![ListSubject::new(operator(name), None)];
+            row
+        });
+        let keys = "h/valid i/valid h/silent i/silent".split(' ').map(key);
+        let with = |arrangements| bundle(&world, keys.clone().chain([arrangements]));
+        let listed = with(StateKey::new(AEO).component(aeo::MRA).unwrap());
+        let as_of = AsOf { effective_ms: day(40), recorded_ms };
+        let open = arrangements().into_iter().find(|it| it.id == "open");
+        let benefits = names.map(|name| {
+            let mut asked = question(name, "known=40 effective=40 party=br-rfb");
+            asked.as_of = as_of;
+            ProvenOperators::read(&listed, AEO).decide(open.as_ref(), &asked).reason_name()
+        });
+        let proof = Base64::encode_string(&with(key("m/open")).encode());
+        let mut list = ListProof::new(Inquiry::new("br-rfb".into(), as_of));
+        list.push(rows.into(), listed);
+        let proven = list.verify(verifier, AEO, None).unwrap().rows;
+        assert_eq!([benefits, [proven[0].reason, proven[1].reason]], [reasons; 2]);
+        json!({
+            "file": Base64::encode_string(&list.encode()), "bundle": proof, "reasons": reasons,
+            "tags": names.map(|it| operator(it).to_hex()),
+            "effective_ms": as_of.effective_ms, "known_ms": recorded_ms,
+        })
+    };
+    cases.map(vector).into()
+}
+
 #[test]
 fn an_alias_does_not_make_a_withheld_identifier_eligible() {
     let world = joined();
@@ -300,7 +343,7 @@ fn every_kind_of_proof_shows_a_withholding_at_its_party_alone() {
         &json!({
             "trust": trusted(&trust), "proofs": bundles(&world),
             "answers": answers(&world, &verifier), "list": list(&world, &verifier),
-            "joined": joined_proofs(),
+            "joined": joined_proofs(), "released": released_lists(&verifier),
         }),
     );
 }

@@ -191,8 +191,8 @@ function stored(w: Words, proven: Proven, question: Question, answer: Answer): L
   };
   const inputs = inputsOf(proven.claims.filter((it) => it.kind === "listing"));
   const governing =
-    subject.kind === "benefit"
-      ? governingOf(inputs, subject.tag, [subject.party, subject.issuer], question)
+    authorization && subject.kind === "benefit"
+      ? governingOf(inputs, authorization, subject, question)
       : [];
   const decision =
     authorization && "party" in subject

@@ -3,7 +3,7 @@ import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { irregularitiesPath } from "../../../records/paths";
 import { type Authorization, OperatorLink, useFlawText } from "../../../shared/operators";
-import { useFirmWithheldText, useRefusalText } from "../../../shared/withholdings";
+import { useRefusalText } from "../../../shared/withholdings";
 import { useFormat, useText } from "../../../text";
 import { Status } from "../../../ui/marks";
 import css from "./check.module.css";
@@ -58,13 +58,9 @@ export function Findings({
 export function useReason({ names, unnamed }: Checked): (row: Row) => string {
   const [t, flawText] = [useText("listCheck", "operators"), useFlawText()];
   const refusal = useRefusalText();
-  const firmText = useFirmWithheldText();
-  return ({ reason, withheld, firm_withheld, flaw, arrangements, read_as, isRejected, authorization }) => {
+  return ({ reason, withheld, flaw, arrangements, read_as, isRejected, authorization }) => {
     if (isRejected && !authorization) return t("rejected");
-    if (reason === "due") {
-      const due = t("due", { ids: arrangements.flatMap((it) => (it.due ? it.mra : [])).join(", ") });
-      return firm_withheld ? `${due} ${firmText(firm_withheld)}` : due;
-    }
+    if (reason === "due") return t("due", { ids: arrangements.flatMap((it) => (it.due ? it.mra : [])).join(", ") });
     if (reason !== "not-found") return flaw ? flawText(flaw) : refusal({ reason, withheld });
     const mayBeUnnamed = !read_as && !flaw && (!names || unnamed > 0);
     return [t(mayBeUnnamed ? "notFoundByName" : "notFound"), flaw && flawText(flaw)].filter(Boolean).join(" ");

@@ -520,7 +520,11 @@ impl AeoPayload {
                 payload.mra = cbor::decode::<Mra>(bytes).ok().map(MraAnswer::from);
             }
             "aeo.withheld" | "aeo.lifted" => {
-                let recorded = |decision| RecordedWithholding { recorded_ms: time_ms, decision };
+                let recorded = |decision| RecordedWithholding {
+                    recorded_ms: time_ms,
+                    decision,
+                    is_implied: false,
+                };
                 payload.withholding =
                     cbor::decode(bytes).ok().map(|it| withheld::answer(&recorded(it)));
             }

@@ -6,12 +6,9 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use precinto_protocol::{
-    aeo::{
-        self, BenefitQuery, Mra,
-        query::{FindQuery, MraQuery},
-    },
+    aeo::{self, BenefitQuery, Mra, StandingAuthorization, query::MraQuery},
     genesis::is_member_id,
-    proof::question::Subject,
+    proof::{Removals, question::Subject},
 };
 use precinto_wire::withholdings::WithholdingAnswer;
 use serde::{Deserialize, Serialize};
@@ -20,9 +17,10 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     answers::{AsKnown, StandingAnswer},
+    fields::Operator,
     names::{Names, key},
     proving::named,
-    queries::{find_company, read_operator},
+    queries::read_operator,
 };
 use crate::{
     access::{auth::Caller, reading::Reading},
@@ -37,7 +35,11 @@ use crate::{
             times,
         },
         filters,
-        register::withheld,
+        register::{
+            identified::{Identified, not_on_ledger},
+            releasing::{not_recorded, provable},
+            withheld,
+        },
     },
     state::AppState,
 };
@@ -153,19 +155,23 @@ pub(crate) async fn benefit(
         }
         filters::check_member(&*node, field, Some(id)).await?;
     }
-    // The node decides, so that it agrees with the verifiers whichever module the network runs.
-    let find = FindQuery { tag: query.tag, viewer: Some(query.member.clone()), as_of: query.as_of };
-    let (found, at, head) = find_company(&*node, &operator, find, params.consistency).await?;
-    query.tag = head.as_ref().map_or(query.tag, |it| it.tag);
-    // This read may see a later state; the decision ignores what was recorded after `found.as_of`.
+    // The contract checks the arrangement's id, and its query provides the consistency.
     let id = MraQuery { id: query.mra.clone() };
-    let (mra, _): (Option<Mra>, _) = ask(&*node, "mra", &id, ConsistencyParam::Local).await?;
-    let reached: Vec<_> = found.operators.into_iter().flat_map(|it| it.authorizations).collect();
-    let removals = filters::removals(&*node, &state.grounds).await?;
-    let withholdings = removals.withholdings();
-    let answer =
-        aeo::benefit::benefit_with(&query, found.as_of, mra.as_ref(), &reached, withholdings);
-    let answer = answer.after_removals(&query, removals.former());
+    let _: (Option<Mra>, _) = ask(&*node, "mra", &id, params.consistency).await?;
+    // The node decides, so that it agrees with the verifiers whichever module the network runs.
+    let written = (&*params.identifier, &operator);
+    let identified = Identified::read(&state, &caller, written, &query.member, query.as_of).await?;
+    let Identified { found, removals, as_of, .. } = &identified;
+    let as_of = *as_of;
+    let is_withheld = |tag: &_| {
+        let deciding = removals.withholdings().deciding(tag, &query.member, as_of.times());
+        deciding.is_some_and(|it| it.decision.is_withheld)
+    };
+    let tags = || found.iter().map(|it| it.tag);
+    query.tag = tags().find(is_withheld).or(tags().next()).unwrap_or(query.tag);
+    let mra = identified.mras.iter().find(|it| it.id == query.mra);
+    let reached = Vec::from_iter(identified.authorizations().cloned());
+    let answer = decide(&query, as_of, mra, &reached, removals);
     let asked = json!({
         "operator": query.tag.to_hex(), "partner": query.partner,
         "mra": mra.is_some().then_some(&query.mra),
@@ -174,13 +180,16 @@ pub(crate) async fn benefit(
     let of_issuer = reached.iter().filter(|it| it.authorization.member == query.partner);
     let keys: Vec<_> = of_issuer.clone().map(|it| key(&it.authorization)).collect();
     let has_names = params.names && params.proof.is_some_and(|it| it != ProofParam::Bare);
-    let names = Names::read(&state, &caller, has_names, keys.clone()).await;
-    reading.record(names.audited(asked), at.height, usize::from(answer.authorization.is_some()))?;
+    let is_read = has_names || identified.is_private();
+    let names = Names::read(&state, &caller, is_read, keys.clone()).await;
+    let results = usize::from(answer.authorization.is_some());
+    reading.record(names.audited(asked), identified.height, results)?;
+    let names = identified.report(&state, &caller, names, has_names).await?;
     if let Some(format) = params.proof {
-        let parties = mra.map(|it| it.terms.parties).unwrap_or_default();
-        let what = proof::of_benefit(&*node, query.tag, &query.mra, &parties)?;
-        let (company, names) =
-            (head.as_ref().unwrap_or(&operator), names.reported(&state, &caller).await);
+        let company =
+            if found.is_empty() { &operator } else { subject(&identified, &query, mra, &answer)? };
+        let parties = mra.map_or(&[][..], |it| &it.terms.parties);
+        let what = proof::of_benefit(&*node, company.tag, &query.mra, parties)?;
         let details =
             names.disclose(&state, keys.iter().map(|it| (it, &*company.identifier))).await?;
         let BenefitQuery { mra, member: party, partner: issuer, role, aeo_type, as_of, .. } = query;
@@ -195,21 +204,56 @@ pub(crate) async fn benefit(
         )
         .await;
     }
-    let as_of = AsKnown::new(at, answer.as_of);
     let left_ms = |member| removals.removed_ms(member, as_of.times().recorded_ms);
-    let tags = of_issuer.map(|it| it.authorization.operator).chain([query.tag]);
-    let withheld = |it| withheld::in_force(&removals, it, tags, &query.member, answer.as_of);
+    let tags = of_issuer.map(|it| it.authorization.operator);
+    let withheld =
+        |it| withheld::in_force(removals, it, &[query.tag], tags, &query.member, answer.as_of);
     let answer = BenefitAnswer {
         withheld: answer.authorization.as_ref().and_then(withheld),
         due: answer.is_due(),
         reason: answer.reason_name().into(),
-        explanation: aeo::benefit::explain_with(&query, &answer, &removals),
+        explanation: aeo::benefit::explain_with(&query, &answer, removals),
         since_ms: answer.since_ms,
         issuer_left_ms: left_ms(&query.partner),
         party_left_ms: left_ms(&query.member),
-        head_office: head.map(|it| it.identifier),
+        head_office: identified.head_office.clone(),
         as_of,
-        authorization: answer.authorization.map(|it| StandingAnswer::new(it, &removals, as_of)),
+        authorization: answer.authorization.map(|it| StandingAnswer::new(it, removals, as_of)),
     };
     Ok(Json(answer).into_response())
+}
+
+fn decide(
+    query: &BenefitQuery,
+    as_of: AsKnown,
+    mra: Option<&Mra>,
+    authorizations: &[StandingAuthorization],
+    removals: &Removals,
+) -> aeo::BenefitAnswer {
+    let withholdings = removals.withholdings();
+    let answer =
+        aeo::benefit::benefit_with(query, as_of.times(), mra, authorizations, withholdings);
+    answer.after_removals(query, removals.former())
+}
+
+/// Returns the identifier from whose listings a verifier derives the node's answer.
+fn subject<'a>(
+    identified: &'a Identified,
+    query: &BenefitQuery,
+    mra: Option<&Mra>,
+    answer: &aeo::BenefitAnswer,
+) -> Result<&'a Operator, ApiError> {
+    let removals = provable(&identified.removals);
+    let named = identified.found.iter().filter_map(|it| Some((it.operator.as_ref()?, it)));
+    let proven = Vec::from_iter(named.map(|(operator, it)| {
+        let query = BenefitQuery { tag: it.tag, ..query.clone() };
+        (operator, decide(&query, identified.as_of, mra, &it.authorizations, &removals))
+    }));
+    let same = proven.iter().filter(|it| it.1.reason_name() == answer.reason_name());
+    match (same.min_by_key(|it| it.1.authorization != answer.authorization), &answer.authorization)
+    {
+        (Some((operator, _)), _) => Ok(operator),
+        (None, Some(withheld)) if !proven.is_empty() => Err(not_recorded(withheld)),
+        (None, _) => Err(not_on_ledger()),
+    }
 }

@@ -2,9 +2,7 @@
 
 use axum::{Json, extract::State};
 use precinto_protocol::aeo::{
-    self, Mra,
-    eligibility::{Eligibility, Question},
-    query::{MraPage, MrasQuery, NumberQuery},
+    self, eligibility::Eligibility, query::NumberQuery, verdict::Inquiry,
 };
 use precinto_wire::withholdings::WithholdingAnswer;
 use serde::{Deserialize, Serialize};
@@ -14,24 +12,13 @@ use utoipa::{IntoParams, ToSchema};
 use super::{answers::AsKnown, queries::by_number};
 use crate::{
     access::reading::Reading,
-    codes,
     error::ApiError,
-    http::{
-        extract::{ApiPath, ApiQuery},
-        limits::{MAX_LIST_CALLS, MAX_PAGE},
-    },
+    extender::{Naming, Snapshot},
+    http::extract::{ApiPath, ApiQuery},
     model::ConsistencyParam,
-    ports::port::NodePort,
-    routes::{
-        common::{calls::ask, times},
-        filters::removals,
-        register::withheld,
-    },
+    routes::{common::times, register::withheld},
     state::AppState,
 };
-
-/// Maximum number of arrangements between two members that one request evaluates.
-const MAX_ARRANGEMENTS: usize = 64;
 
 /// The times of an eligibility check.
 #[derive(Deserialize, IntoParams)]
@@ -110,43 +97,21 @@ pub(crate) async fn eligibility(
     let as_of = as_of.unwrap_or_else(|| at.present());
     let as_of = aeo::AsOf { recorded_ms: as_of.recorded_ms.min(at.time_ms), ..as_of };
     let (party, issuer) = (node.member(), &standing.authorization.member);
-    let question = Question::new(standing.authorization.operator, as_of);
-    let shared = arrangements_with(&*node, issuer).await?;
-    let removals = removals(&*node, &state.grounds).await?;
-    let evaluate =
-        |mra| question.evaluate_with(mra, (&party, issuer), Some(standing.clone()), &removals);
-    let arrangements = shared.iter().filter_map(evaluate).map(Into::into).collect();
+    let Snapshot { register, removals, .. } = state.extender.snapshot(Naming::Unneeded).await?;
+    let inquiry = Inquiry::new(party.clone(), as_of);
+    let verdict = inquiry.verdict(std::slice::from_ref(&standing), register.mras(), &removals);
+    let mut arrangements = verdict.map(|it| it.arrangements).unwrap_or_default();
+    arrangements.sort_by(|one, other| one.query.mra.cmp(&other.query.mra));
+    let arrangements = arrangements.into_iter().map(Into::into).collect();
     reading.record(asked, at.height, 1)?;
     let issuer_left_ms = removals.removed_ms(issuer, as_of.recorded_ms);
-    let withheld = withheld::in_force(&removals, &standing, [], &party, as_of);
+    let withheld = withheld::in_force(&removals, &standing, &[], [], &party, as_of);
     Ok(Json(EligibilityAnswer {
         arrangements,
         withheld,
         issuer_left_ms,
         as_of: AsKnown::new(at, as_of),
     }))
-}
-
-async fn arrangements_with(node: &dyn NodePort, partner: &String) -> Result<Vec<Mra>, ApiError> {
-    let (member, mut shared) = (node.member(), Vec::new());
-    if member == *partner {
-        return Ok(shared);
-    }
-    let mut query = MrasQuery { after: String::new(), limit: MAX_PAGE };
-    for _ in 0..MAX_LIST_CALLS {
-        let (page, _): (MraPage, _) = ask(node, "mras", &query, ConsistencyParam::Local).await?;
-        query.after = page.items.last().map_or(query.after, |it| it.id.clone());
-        let has_both = |it: &Mra| [&member, partner].iter().all(|id| it.terms.parties.contains(id));
-        shared.extend(page.items.into_iter().filter(has_both));
-        if shared.len() > MAX_ARRANGEMENTS {
-            break;
-        }
-        if !page.more {
-            return Ok(shared);
-        }
-    }
-    let detail = "there are too many arrangements to check at once; use /v1/aeo/benefit";
-    Err(ApiError::new(codes::TOO_MANY_ITEMS, detail))
 }
 
 impl From<Eligibility> for ArrangementEligibility {

@@ -20,7 +20,7 @@ pub(in crate::routes) struct Operator {
     pub(in crate::routes) scheme: Scheme,
     /// Normalized.
     pub(in crate::routes) identifier: String,
-    pub(super) tag: Hash,
+    pub(in crate::routes) tag: Hash,
 }
 
 impl Operator {

@@ -109,7 +109,7 @@ fn guarded<T: Encode<()>>(action: Action, args: T, guard: Guard) -> OfficerCall 
 }
 
 /// Returns the revision of the channel's contract.
-pub(in crate::routes) async fn revision(node: &dyn NodePort) -> Result<u32, ApiError> {
+pub(crate) async fn revision(node: &dyn NodePort) -> Result<u32, ApiError> {
     match ask(node, "revision", &(), ConsistencyParam::Local).await {
         Err(error) if error.problem().code == "unknown-method" => Ok(1),
         answer => Ok(answer?.0),

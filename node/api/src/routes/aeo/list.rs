@@ -41,7 +41,7 @@ use crate::{
             fields::{self, Wrong, read_limit},
             times,
         },
-        filters::{self, check_member},
+        filters::check_member,
     },
     state::AppState,
 };
@@ -141,7 +141,7 @@ pub(crate) async fn list(
         let page;
         (page, at) = place.ask(&*node, wanted, params.consistency).await?;
         as_of = AsKnown::new(at, place.as_of.unwrap_or(at.present()));
-        removals = filters::removals(&*node, &state.grounds).await?;
+        removals = state.extender.removals().await?;
         items.extend(page.into_iter().filter(|it| place.wants(it, &removals, as_of)));
         calls += 1;
         if items.len() >= limit || place.after.is_empty() || calls >= MAX_LIST_CALLS {

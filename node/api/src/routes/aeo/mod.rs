@@ -10,7 +10,7 @@ pub(super) mod eligibility;
 pub(super) mod expiry;
 pub(super) mod fields;
 pub(super) mod forms;
-pub(super) mod guarding;
+pub(crate) mod guarding;
 pub(super) mod history;
 pub(super) mod list;
 pub(super) mod mras;

@@ -7,8 +7,7 @@ use axum::{
 };
 use precinto_protocol::{
     aeo::{
-        StandingAuthorization,
-        establishment::{decides_alone, head_office},
+        Standing, StandingAuthorization,
         query::{FindAnswer, FindQuery, FoundOperator, NumberQuery},
     },
     commitment::Disclosure,
@@ -38,7 +37,7 @@ use crate::{
     },
     routes::{
         common::{calls::ask, fields::Wrong, times},
-        filters::removals,
+        register::identified::{Found, Identified, not_on_ledger},
     },
     state::AppState,
 };
@@ -93,6 +92,11 @@ pub(crate) struct FoundOperatorsAnswer {
     /// operators and a proof are then those of that identifier.
     #[serde(skip_serializing_if = "Option::is_none")]
     head_office: Option<String>,
+    /// How the identifier names an operator, as in a list check: `identifier`, `number`, `other-identifier`, `ambiguous` or
+    /// `none`. An ambiguous identifier has no `operators`.
+    #[serde(rename = "match")]
+    #[schema(required = false, example = "identifier")]
+    matched: &'static str,
     /// The matching operators: first the operator with this identifier, then the operators to which
     /// aliases resolve for this node's member. An empty list means that no member granted an
     /// authorization.
@@ -139,7 +143,8 @@ impl OperatorAnswer {
 
 /// Looks up operators and all their authorizations by identifier.
 ///
-/// If no operator matches, the response has an empty list. This is a definite result, not an error.
+/// The lookup is that of a list check, so a tax number and its TIN find the same operators. If no operator matches,
+/// the response has an empty list. This is a definite result, not an error.
 #[utoipa::path(
     get, path = "/v1/aeo/operators/{scheme}/{identifier}", operation_id = "find_operator", tag = "aeo",
     params(
@@ -165,16 +170,27 @@ pub(crate) async fn find(
     let operator = read_operator(&*node, &scheme, &identifier)?;
     let as_of = params.as_of()?;
     let query = FindQuery { tag: operator.tag, viewer: Some(node.member()), as_of };
-    let (found, at, head) = find_company(&*node, &operator, query, params.consistency).await?;
-    let company = head.as_ref().unwrap_or(&operator);
+    let (mut found, at) = by_tag(&*node, &query, params.consistency).await?;
+    // All further reads use the same two times, whatever the ledger records meanwhile.
+    let times = AsKnown::new(at, found.as_of);
+    let written = (&*identifier, &operator);
+    let identified =
+        Identified::read(&state, &caller, written, &node.member(), Some(times.times())).await?;
+    if !identified.found.is_empty() {
+        found.operators = operators(&*node, &identified, &query, found.operators).await?;
+    }
     let all = found.operators.iter().flat_map(|it| &it.authorizations);
     let keys: Vec<_> = all.map(|it| key(&it.authorization)).collect();
-    let results = keys.len();
-    let names = Names::read(&state, &caller, params.has_names(), keys.clone()).await;
-    let asked = names.audited(json!({ "operator": company.tag.to_hex() }));
-    reading.record(asked, at.height, results)?;
-    let names = names.reported(&state, &caller).await;
+    let is_read = params.has_names() || identified.is_private();
+    let names = Names::read(&state, &caller, is_read, keys.clone()).await;
+    let is_valid = |it: &&Found| it.authorizations.iter().any(|it| it.standing == Standing::Valid);
+    let deciding = identified.found.iter().find(is_valid).or(identified.found.first());
+    let asked = json!({ "operator": deciding.map_or(operator.tag, |it| it.tag).to_hex() });
+    reading.record(names.audited(asked), at.height, keys.len())?;
+    let names = identified.report(&state, &caller, names, params.has_names()).await?;
     if let Some(format) = params.proof {
+        let company = deciding.map_or(Some(&operator), |it| it.operator.as_ref());
+        let company = company.ok_or_else(not_on_ledger)?;
         let name = format!("{}-{}", company.scheme, company.identifier);
         let operators = found.operators.iter().map(|it| it.operator);
         let what = proof::of_identifier(company.tag, operators);
@@ -189,45 +205,54 @@ pub(crate) async fn find(
         )
         .await;
     }
-    let removals = removals(&*node, &state.grounds).await?;
-    let as_of = AsKnown::new(at, found.as_of);
-    let standing = |it| names.standing(it, &removals, as_of);
+    let standing = |it| names.standing(it, &identified.removals, times);
     let answer = FoundOperatorsAnswer {
         scheme: operator.scheme.to_string(),
         identifier: operator.identifier,
         tag: operator.tag.to_hex(),
-        head_office: head.map(|it| it.identifier),
+        head_office: identified.head_office.clone(),
+        matched: identified.matched.name(),
         operators: found
             .operators
             .into_iter()
             .map(|it| OperatorAnswer::new(it, standing))
             .collect(),
-        as_of,
+        as_of: times,
     };
     Ok(Json(answer).into_response())
 }
 
-/// Looks up an identifier, or else the head office whose authorizations cover that branch, which is then returned too.
-pub(super) async fn find_company(
+/// Returns the operators of the authorizations that the lookup found, with the aliases that lead to them. `own` is the result of
+/// `query`, which asks for the identifier's own tag.
+async fn operators(
     node: &dyn NodePort,
-    operator: &Operator,
-    query: FindQuery,
-    consistency: ConsistencyParam,
-) -> Result<(FindAnswer, AsOf, Option<Operator>), ApiError> {
-    let (own, at) = by_tag(node, &query, consistency).await?;
-    let is_alone = decides_alone(own.operators.iter().flat_map(|it| &it.authorizations));
-    let Some(identifier) = head_office(operator.scheme, &operator.identifier).filter(|_| !is_alone)
-    else {
-        return Ok((own, at, None));
-    };
-    let head = Operator {
-        scheme: operator.scheme,
-        tag: node.lookup_tag(operator.scheme, &identifier),
-        identifier,
-    };
-    let query = FindQuery { tag: head.tag, as_of: Some(own.as_of), ..query };
-    let (found, _) = by_tag(node, &query, ConsistencyParam::Local).await?;
-    Ok(if found.operators.is_empty() { (own, at, None) } else { (found, at, Some(head)) })
+    identified: &Identified,
+    query: &FindQuery,
+    own: Vec<FoundOperator>,
+) -> Result<Vec<FoundOperator>, ApiError> {
+    let mut all: Vec<FoundOperator> = Vec::new();
+    for found in &identified.found {
+        let other =
+            FindQuery { tag: found.tag, as_of: Some(identified.as_of.times()), ..query.clone() };
+        let reached = match found.tag == query.tag {
+            true => own.clone(),
+            false => by_tag(node, &other, ConsistencyParam::Local).await?.0.operators,
+        };
+        for mut operator in reached {
+            let listed = Vec::from_iter(all.iter().flat_map(|it| &it.authorizations));
+            let is_same = |one: &StandingAuthorization, other: &StandingAuthorization| {
+                key(&one.authorization) == key(&other.authorization)
+            };
+            operator.authorizations.retain(|it| {
+                found.authorizations.iter().any(|other| is_same(it, other))
+                    && !listed.iter().any(|other| is_same(it, other))
+            });
+            if !operator.authorizations.is_empty() {
+                all.push(operator);
+            }
+        }
+    }
+    Ok(all)
 }
 
 async fn by_tag(
@@ -305,8 +330,7 @@ pub(crate) async fn number(
         return prove_number(&*node, (format, recipient), operator, key, as_of, details).await;
     }
     let as_of = AsKnown::new(at, as_of.unwrap_or_else(|| at.present()));
-    let authorization =
-        names.standing(authorization, &removals(&*node, &state.grounds).await?, as_of);
+    let authorization = names.standing(authorization, &state.extender.removals().await?, as_of);
     Ok(Json(NumberAnswer { authorization, as_of }).into_response())
 }
 

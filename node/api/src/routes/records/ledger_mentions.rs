@@ -14,7 +14,6 @@ use super::answering::{AnswerPart, Scope, time};
 use crate::{
     error::ApiError,
     grounds::{self, Place},
-    routes::filters::removals,
     state::AppState,
 };
 
@@ -74,7 +73,7 @@ pub(super) async fn of_firms(
     for authorization in &authorizations {
         found.push(history(state, authorization, scope).await?);
     }
-    let removals = removals(&*state.node, &state.grounds).await?;
+    let removals = state.extender.removals().await?;
     for log in removals.withholdings().logs() {
         let first = &log[0].decision;
         let is_withheld =
@@ -126,10 +125,13 @@ fn change_facts(change: &Transition) -> Facts {
 fn decisions(log: &[RecordedWithholding], of: &Authorization, scope: &Scope<'_>) -> LedgerMention {
     let mut entries = Vec::new();
     let mut places = Vec::new();
-    for RecordedWithholding { recorded_ms, decision } in log {
+    for RecordedWithholding { recorded_ms, decision, .. } in log {
         let action = if decision.is_withheld { "withhold" } else { "lift" };
         let mut public =
             vec![("decision", action.into()), ("effective", time(decision.effective_ms))];
+        if decision.is_automatic() {
+            public.push(("basis", "the decision on a linked operator".into()));
+        }
         let mut private = Vec::new();
         let (place, reference) = grounds::locate(decision);
         if scope.selection && place != Place::Unavailable {

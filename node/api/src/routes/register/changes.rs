@@ -3,9 +3,12 @@
 use std::collections::BTreeSet;
 
 use axum::{Json, extract::State};
-use precinto_protocol::aeo::{
-    DAY_MS, Standing, StandingAuthorization,
-    verdict::{Inquiry, Verdict},
+use precinto_protocol::{
+    aeo::{
+        DAY_MS, Standing, StandingAuthorization,
+        verdict::{Inquiry, Verdict},
+    },
+    identity::Role,
 };
 use precinto_register::{ArrangementChange, Cause, Change, Holder, Named, PastLoss, View};
 use precinto_wire::withholdings::WithholdingRow;
@@ -14,10 +17,10 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    Reader, Unnamed,
+    Reader,
     notices::{
-        AgreementNotice, open_agreements, open_arrangements, open_changes, open_losses,
-        open_withholdings,
+        AgreementNotice, open_agreements, open_arrangements, open_changes, open_extensions,
+        open_losses, open_withholdings,
     },
     results::{NamedHolder, OpenResults, ResultNotice, open_results, show},
     rows::{AuthorizationRow, DecisionAnswer, Rows},
@@ -27,6 +30,7 @@ use super::{
 use crate::{
     access::{auth::Caller, reading::Reading},
     error::ApiError,
+    extender::Naming,
     feed::findings::{FindingAnswer, Unpermitted},
     http::{
         extract::ApiQuery,
@@ -67,6 +71,13 @@ pub(crate) struct ChangesAnswer {
     /// Number of those, including the ones beyond `limit`.
     #[schema(required = false)]
     total_withholdings: usize,
+    /// For a supervisor: the operators to which the node has extended one of the member's withholdings, the newest first.
+    /// Dismiss an entry by naming it in `withholdings`.
+    #[schema(required = false)]
+    extensions: Vec<WithholdingRow>,
+    /// Number of those, including the ones beyond `limit`.
+    #[schema(required = false)]
+    total_extensions: usize,
     /// Partners' suspensions of the member's sharing agreements and departures from them, of the last 90 days.
     #[schema(required = false)]
     agreements: Vec<AgreementNotice>,
@@ -235,8 +246,8 @@ pub(crate) async fn list(
         results.unwrap_or_default();
     let total_own_findings = own_findings.len();
     let signed = state.search.agreements().await?;
-    let unnamed = if limit == 0 { Unnamed::Always } else { Unnamed::Continue };
-    let reader = Reader::new(&state, &caller, unnamed).await?;
+    let naming = if limit == 0 { Naming::Unneeded } else { Naming::Preferred };
+    let reader = Reader::new(&state, &caller, naming).await?;
     let ((height, time_ms), own) = (reader.register.state(), state.node.member());
     let watch = state.watching.change(caller.name(), |watch| {
         watch.seen_ms.get_or_insert(time_ms.saturating_sub(FIRST_LOOK_MS));
@@ -259,10 +270,12 @@ pub(crate) async fn list(
         )
     };
     let logs = open_withholdings(&view, &watch);
-    let cases: Vec<_> = reader.with_checker(|checker| {
-        logs.iter().take(limit).map(|log| Case::of(log, checker, &own, now)).collect()
-    });
+    let cases = Vec::from_iter(logs.iter().take(limit).map(|it| Case::of(it, register, now)));
     let total_withholdings = logs.len();
+    let is_supervisor = caller.require(Role::Supervisor).is_ok();
+    let logs = if is_supervisor { open_extensions(&view, &watch) } else { Vec::new() };
+    let extensions = Vec::from_iter(logs.iter().take(limit).map(|it| Case::of(it, register, now)));
+    let total_extensions = logs.len();
     let decide = |change| {
         let past = (register.backdated_ms(&change), open_losses(&view, &watch, &change));
         let Change { authorization, lost, changed_ms, cause } = change;
@@ -286,7 +299,7 @@ pub(crate) async fn list(
     let lacks_names = reader.names.is_none() && super::reads_names(&caller);
     let indexing = limit > 0 && (lacks_names || total_findings.is_none());
     let shown = open.iter().flat_map(|it| it.1.iter().chain([&it.0.authorization]));
-    let shown = shown.chain(cases.iter().flat_map(Case::shown));
+    let shown = shown.chain(cases.iter().chain(&extensions).flat_map(Case::shown));
     let named = findings.iter().chain(&own_findings).map(|it| &it.1).chain(&holders).flatten();
     let (names, removals) = reader.finish(shown.chain(named.map(|it| &it.0.authorization)));
     let mut read = Vec::from_iter(results.iter().flat_map(|it| it.read()));
@@ -300,7 +313,7 @@ pub(crate) async fn list(
     reading.record(
         names.audited(json!({ "findings": ids })),
         height,
-        open.len() + cases.len() + ids.len(),
+        open.len() + cases.len() + extensions.len() + ids.len(),
     )?;
     show(&state, &caller, read).await?;
     let has_findings = total_findings.is_some() && limit > 0;
@@ -350,6 +363,8 @@ pub(crate) async fn list(
         arrangements,
         withholdings: cases.iter().map(|it| it.row(&rows)).collect(),
         total_withholdings,
+        extensions: extensions.iter().map(|it| it.row(&rows)).collect(),
+        total_extensions,
         agreements,
         results: results.collect(),
         total_results,

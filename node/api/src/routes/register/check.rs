@@ -19,7 +19,8 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    Reader, Unnamed,
+    Reader,
+    releasing::{not_recorded, provable},
     rows::{CheckedAnswer, Rows, audited, public, shown},
     spellings,
 };
@@ -27,6 +28,7 @@ use crate::{
     access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
+    extender::Naming,
     feed::findings::Unpermitted,
     grounds::discloses_grounds,
     http::extract::{ApiJson, ApiQuery},
@@ -130,7 +132,7 @@ struct CheckRow {
     #[serde(flatten)]
     result: CheckedAnswer,
     /// With `findings=true`: the number of own and partners' serious findings of the last 90 days that name the firm as
-    /// exporter or importer. Absent unless the entry has one identifier, authorization number or confirmed name.
+    /// exporter or importer. Absent unless the entry has one identifier, authorization number, legal name or confirmed name.
     /// Each is reported to its owner as a read.
     #[serde(skip_serializing_if = "Option::is_none")]
     findings: Option<usize>,
@@ -190,18 +192,24 @@ pub(crate) async fn check(
     );
     let requested = times::in_body(form.date.as_deref(), form.known.as_deref())?;
     let _slot = state.checks.acquire().await;
-    let reader = Reader::new(&state, &caller, Unnamed::Fail).await?;
-    let as_of = reader.as_of(requested);
-    let mut inquiry = Inquiry::new(state.node.member(), as_of.times());
-    (inquiry.aeo_type, inquiry.role) = (aeo_type, role);
-    let height = reader.register.state().0;
-    let check = |checker: &Checker<'_>, at: usize| checker.check(entries[at], scheme, &inquiry);
-    let (reader, mut results) = reader.check_all(&state, 0..entries.len(), check).await?;
+    let (reader, mut results, inquiry, height, as_of) = loop {
+        let reader = Reader::new(&state, &caller, Naming::Required).await?;
+        let as_of = reader.as_of(requested);
+        let mut inquiry = Inquiry::new(state.node.member(), as_of.times());
+        (inquiry.aeo_type, inquiry.role) = (aeo_type, role);
+        let height = reader.register.state().0;
+        let check = |checker: &Checker<'_>, at: usize| checker.check(entries[at], scheme, &inquiry);
+        let (reader, results) = reader.check_all(&state, 0..entries.len(), check).await?;
+        if !reader.learns(&state, results.iter().collect()).await {
+            break (reader, results, inquiry, height, as_of);
+        }
+    };
     let (reader, decisions) = spellings::apply(&state, reader, &mut results, &inquiry).await?;
     let (asked, texts) =
         (audited(results.iter().flat_map(shown)), entries.iter().map(|it| it.text().to_owned()));
     let texts: Vec<String> = texts.collect();
     if let Some(format) = params.proof {
+        check_provable(&reader, &results, &inquiry)?;
         // Even without a name in the proof, a match by a private record discloses whose record that is.
         let has_names = params.names && format != ProofParam::Bare;
         let private = results
@@ -219,7 +227,6 @@ pub(crate) async fn check(
     }
     let (has_names, unnamed) =
         (reader.names.is_some(), reader.register.unnamed(reader.name_index()));
-    let relatives = reader.relatives();
     let (names, removals) = reader.finish(results.iter().flat_map(shown));
     reading.record(names.audited(asked), height, results.len())?;
     let counts = match params.findings {
@@ -231,7 +238,7 @@ pub(crate) async fn check(
         results.iter().filter(|it| it.verdict.as_ref().is_some_and(|it| it.is_due())).count();
     let row = |(((entry, checked), findings), confirmed): (((_, Checked), _), _)| {
         let spelling = checked.open_name.map(|it| it.spelling.to_hex());
-        CheckRow { entry, result: rows.checked(checked, &relatives), findings, spelling, confirmed }
+        CheckRow { entry, result: rows.checked(checked), findings, spelling, confirmed }
     };
     let rows = texts.into_iter().zip(results).zip(counts).zip(decisions).map(row).collect();
     let role = inquiry.role.map(|it| it.name());
@@ -239,6 +246,25 @@ pub(crate) async fn check(
     let answer =
         CheckAnswer { rows, eligible, role, names: has_names, unnamed, unpermitted, as_of };
     Ok(Json(answer).into_response())
+}
+
+/// Refuses results of which a verifier would find a withheld one eligible.
+fn check_provable(reader: &Reader, results: &[Checked], inquiry: &Inquiry) -> Result<(), ApiError> {
+    let removals = provable(&reader.removals);
+    for checked in results.iter().filter(|it| it.reason() == "withheld") {
+        let Some(verdict) = &checked.verdict else { continue };
+        let asked = Vec::from_iter(checked.subjects.iter().map(|it| it.0));
+        let reach = |tag: &Hash| reader.register.reach(*tag, &inquiry.party, inquiry.as_of);
+        let reached = match checked.matched {
+            Match::Number => vec![verdict.authorization.clone()],
+            _ => asked.iter().flat_map(reach).collect(),
+        };
+        let proven = inquiry.verdict_for(&asked, &reached, reader.register.mras(), &removals);
+        if let Some(due) = proven.filter(|it| it.is_due()) {
+            return Err(not_recorded(&due.authorization));
+        }
+    }
+    Ok(())
 }
 
 /// The row of a proof, the operators that its subjects' aliases mean, and the deciding authorization.

@@ -9,13 +9,14 @@ use serde_json::{Value, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    Reader, Unnamed,
+    Reader,
     rows::{CheckedAnswer, Rows, audited, shown},
 };
 use crate::{
     access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
+    extender::Naming,
     feed::findings::{FindingAnswer, Unpermitted},
     http::{
         extract::{ApiJson, ApiQuery},
@@ -110,6 +111,11 @@ struct OperatorEligibility {
 /// A valid declaration: its reference, its time of acceptance, and each operator's role and result.
 struct Declared(String, u64, Vec<(String, Option<(SupplyChainRole, Checked)>)>);
 
+fn results(declared: &[Result<Declared, Vec<Fault>>]) -> impl Iterator<Item = &Checked> {
+    let operators = declared.iter().flatten().flat_map(|it| &it.2);
+    operators.filter_map(|it| Some(&it.1.as_ref()?.1))
+}
+
 /// Checks the MRA eligibility of every operator in declarations, at the time of their acceptance.
 ///
 /// The body is that of `/v1/analytics/score`, and no model is needed. The scheme `tin` also takes a national tax number
@@ -141,17 +147,20 @@ pub(crate) async fn check(
         true => Some(matches(&state, &caller, &read).await?),
         false => None,
     };
-    let reader = Reader::new(&state, &caller, Unnamed::Fail).await?;
-    let ((height, time_ms), party) = (reader.register.state(), state.node.member());
-    let check = |checker: &Checker<'_>, it: Result<Value, Vec<Fault>>| {
-        it.map(|it| check_one(checker, &it, (&party, time_ms)))
+    let party = state.node.member();
+    let (reader, declared, (height, time_ms)) = loop {
+        let reader = Reader::new(&state, &caller, Naming::Required).await?;
+        let at = reader.register.state();
+        let check = |checker: &Checker<'_>, index: usize| {
+            let declaration = read[index].as_ref().map_err(Clone::clone);
+            declaration.map(|it| check_one(checker, it, (&party, at.1)))
+        };
+        let (reader, declared) = reader.check_all(&state, 0..read.len(), check).await?;
+        if !reader.learns(&state, results(&declared).collect()).await {
+            break (reader, declared, at);
+        }
     };
-    let (reader, declared) = reader.check_all(&state, read, check).await?;
-    let all_shown = || {
-        let results = declared.iter().flatten().flat_map(|it| &it.2).filter_map(|it| it.1.as_ref());
-        results.flat_map(|it| shown(&it.1))
-    };
-    let relatives = reader.relatives();
+    let all_shown = || results(&declared).flat_map(shown);
     let (names, removals) = reader.finish(all_shown());
     let refused = declared.iter().filter(|it| it.is_err()).count();
     let matched = matches.iter().flatten().flat_map(|it| &it.1).map(|it| it.finding.clone());
@@ -174,7 +183,7 @@ pub(crate) async fn check(
             rows.as_of.effective_ms = effective_ms;
             let operator = |(role, checked): (String, Option<(SupplyChainRole, Checked)>)| {
                 let (checked_as, result) =
-                    checked.map(|it| (it.0.name(), rows.checked(it.1, &relatives))).unzip();
+                    checked.map(|it| (it.0.name(), rows.checked(it.1))).unzip();
                 OperatorEligibility { role, checked_as, result }
             };
             let operators = operators.into_iter().map(operator).collect();

@@ -1,7 +1,7 @@
 //! An account's dismissal of the changes and findings that it has seen.
 
 use axum::{extract::State, http::StatusCode};
-use precinto_protocol::aeo;
+use precinto_protocol::{aeo, proof::Removals};
 use precinto_register::{ANNOUNCED_MS, Cause, Notice};
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -161,7 +161,11 @@ pub(crate) async fn dismiss(
             seen.extend(shown.map(|it| (listed_key(&it.0), it.0.recorded_ms)));
         }
     }
-    let withholdings = state.node.withholdings().await?;
+    let removals = match form.withholdings.is_empty() {
+        true => Removals::default(),
+        false => state.extender.removals().await?,
+    };
+    let withholdings = removals.withholdings();
     state.watching.change(caller.name(), |watch: &mut Watch| {
         for &DismissedWithholding { ref party, ref operator, recorded_ms } in &form.withholdings {
             let then = aeo::AsOf { effective_ms: recorded_ms, recorded_ms };

@@ -10,11 +10,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
 
-use super::{Reader, Unnamed};
+use super::Reader;
 use crate::{
     access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
+    extender::Naming,
     http::{extract::ApiJson, limits::INDEX_WAIT},
     routes::{
         common::fields::{self, Wrong},
@@ -107,7 +108,7 @@ pub(in crate::routes) async fn searched(
     if operators.is_empty() {
         return Ok((Vec::new(), false));
     }
-    let reader = Reader::new(state, caller, Unnamed::Fail).await?;
+    let reader = Reader::new(state, caller, Naming::Required).await?;
     let party = state.node.member();
     let of_firm = |checker: &Checker<'_>, it: (Scheme, String)| checker.firm(it.0, &it.1, &party);
     let mut firms = reader.check_all(state, operators.to_vec(), of_firm).await?.1;
@@ -137,7 +138,7 @@ pub(in crate::routes) async fn authorizations(
         let found = checker.authorizations(&it, &party).into_iter();
         found.map(|it| (it.member.clone(), it.number.clone())).collect::<Vec<_>>()
     };
-    let reader = Reader::new(state, caller, Unnamed::Continue).await?;
+    let reader = Reader::new(state, caller, Naming::Preferred).await?;
     let (reader, found) = reader.check_all(state, identifiers, of_firm).await?;
     Ok((found.concat(), reader.names.is_some()))
 }
@@ -156,7 +157,7 @@ pub(in crate::routes) async fn mentioned(
             checker.mentioned(operators, query, &party).filter(|it| seen.insert(it.tags.clone()));
         firms.take(MAX_MENTIONED + 1).collect::<Vec<_>>()
     };
-    let reader = Reader::new(state, caller, Unnamed::Fail).await?;
+    let reader = Reader::new(state, caller, Naming::Required).await?;
     let firms = reader.check_all(state, [()], find).await?.1.concat();
     if firms.len() > MAX_MENTIONED {
         let detail = format!("more than {MAX_MENTIONED} firms have these words in their name");

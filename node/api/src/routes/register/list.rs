@@ -15,7 +15,7 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    Reader, Unnamed,
+    Reader,
     rows::{AuthorizationRow, DecisionAnswer, Rows},
     watch,
 };
@@ -23,6 +23,7 @@ use crate::{
     access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
+    extender::Naming,
     http::{
         extract::ApiQuery,
         limits::{DEFAULT_PAGE, MAX_BATCH},
@@ -172,12 +173,12 @@ pub(crate) async fn list(
     let (watched, party) =
         (watch::operators(&state.watching.read(caller.name())?), state.node.member());
 
-    let unnamed = if place.as_ref().is_some_and(|it| it.has_names) {
-        Unnamed::Fail
+    let naming = if place.as_ref().is_some_and(|it| it.has_names) {
+        Naming::Required
     } else {
-        Unnamed::Continue
+        Naming::Preferred
     };
-    let mut reader = Reader::new(&state, &caller, unnamed).await?;
+    let mut reader = Reader::new(&state, &caller, naming).await?;
     if place.as_ref().is_some_and(|it| !it.has_names) {
         reader.names = None;
     }

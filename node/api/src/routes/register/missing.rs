@@ -11,12 +11,13 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use super::{
-    Reader, Unnamed,
+    Reader,
     rows::{AuthorizationRow, Rows, audited},
 };
 use crate::{
     access::{auth::Caller, reading::Reading},
     error::ApiError,
+    extender::Naming,
     http::{extract::ApiJson, limits::MAX_BATCH},
     model::ConsistencyParam,
     routes::{
@@ -106,7 +107,7 @@ pub(crate) async fn missing(
         ConsistencyParam::Linearizable,
     )
     .await?;
-    let reader = Reader::new(&state, &caller, Unnamed::Continue).await?;
+    let reader = Reader::new(&state, &caller, Naming::Preferred).await?;
     let compare =
         move || Ok((Missing::of(&numbers, reader.register.issued_by(&any.member), list), reader));
     let (Missing { authorizations, in_force, refusal }, reader) = slot.run(compare).await?;

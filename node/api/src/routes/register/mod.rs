@@ -6,9 +6,11 @@ pub(super) mod declarations;
 pub(super) mod dismissing;
 pub(super) mod findings;
 pub(super) mod firms;
+pub(super) mod identified;
 pub(super) mod list;
 pub(super) mod missing;
 pub(super) mod notices;
+pub(super) mod releasing;
 pub(super) mod results;
 pub(crate) mod rows;
 pub(super) mod spellings;
@@ -25,20 +27,20 @@ use precinto_protocol::{
     proof::Removals,
 };
 use precinto_records::RecordType;
-use precinto_register::{Checker, NameIndex, Register};
+use precinto_register::{Checked, Checker, Extensions, NameIndex, Register};
 
 use super::{
     aeo::{
         answers::AsKnown,
         names::{Names, may_read},
     },
-    filters,
     records::check_reader,
 };
 use crate::{
     access::auth::Caller,
     error::ApiError,
-    http::limits::{CHECK_SLICE, INDEX_WAIT, NAMES_WAIT},
+    extender::{Naming, Snapshot},
+    http::limits::{CHECK_SLICE, INDEX_WAIT},
     model::AsOf,
     ports::port::NodePort,
     ports::search::Held,
@@ -57,50 +59,22 @@ struct Reader {
     countries: Vec<String>,
 }
 
-/// When a request does without names.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Unnamed {
-    /// The result depends on the names, so the request fails while the node is indexing them.
-    Fail,
-    /// The response has no names while the node is indexing them.
-    Continue,
-    /// The response never has names.
-    Always,
-}
-
 fn reads_names(caller: &Caller) -> bool {
     check_reader(caller, RecordType::Aeo).is_ok()
 }
 
 impl Reader {
-    async fn new(state: &AppState, caller: &Caller, unnamed: Unnamed) -> Result<Reader, ApiError> {
+    async fn new(state: &AppState, caller: &Caller, naming: Naming) -> Result<Reader, ApiError> {
         let (members, countries) =
             state.node.members().await?.into_iter().map(|it| (it.id, it.country)).unzip();
-        let names = match unnamed {
-            Unnamed::Fail if reads_names(caller) => match state.search.names(INDEX_WAIT).await {
-                // After a restart without a quorum, identifiers and numbers must still find their operators.
-                Err(error)
-                    if error.code == crate::codes::NOT_CAUGHT_UP
-                        && state.node.cut_off().is_some() =>
-                {
-                    None
-                }
-                names => Some(names?),
-            },
-            Unnamed::Continue if may_read(state, caller, RecordType::Aeo).await => {
-                state.search.names(NAMES_WAIT).await.ok()
-            }
-            _ => None,
+        let naming = match naming {
+            Naming::Required if reads_names(caller) => naming,
+            Naming::Preferred if may_read(state, caller, RecordType::Aeo).await => naming,
+            _ => Naming::Unneeded,
         };
-        let register = state.search.register().await?;
-        Ok(Reader {
-            node: state.node.clone(),
-            register,
-            names,
-            members,
-            countries,
-            removals: filters::removals(&*state.node, &state.grounds).await?,
-        })
+        let Snapshot { names, register, removals, .. } = state.extender.snapshot(naming).await?;
+        let names = names.filter(|_| naming != Naming::Unneeded);
+        Ok(Reader { node: state.node.clone(), register, names, members, countries, removals })
     }
 
     /// Returns the state with the requested times, by default the present.
@@ -122,8 +96,12 @@ impl Reader {
         work(&Checker { register, names, removals, members, countries, tag: &tag, country })
     }
 
-    fn relatives(&self) -> withheld::Relatives {
-        self.with_checker(|checker| withheld::Relatives::of(&self.node.member(), checker))
+    /// Whether the identifiers of some results reveal a new link that a withholding may follow. The caller must then ask again.
+    async fn learns(&self, state: &AppState, results: Vec<&Checked>) -> bool {
+        let learn = |extensions: &mut Extensions| {
+            self.with_checker(|checker| extensions.learn(checker, results.into_iter()))
+        };
+        state.extender.learn(learn).await
     }
 
     /// Runs `check` on each item, and returns the results with the reader of a possibly later state. `check` must therefore

@@ -95,6 +95,20 @@ pub(super) fn open_withholdings<'a>(
     open
 }
 
+/// Returns the logs that end in an open extension of the member's withholdings, the newest first.
+pub(super) fn open_extensions<'a>(view: &View<'a>, watch: &Watch) -> Vec<withheld::Log<'a>> {
+    let is_open = |last: &RecordedWithholding| {
+        last.decision.party == view.party
+            && last.decision.is_withheld
+            && last.decision.is_automatic()
+            && watch.withholdings.get(&withheld::key(last)).is_none_or(|ms| *ms < last.recorded_ms)
+    };
+    let mut open = withheld::logs(view.removals.withholdings());
+    open.retain(|log| log.last().is_some_and(is_open));
+    open.sort_by_key(|log| Reverse(log.last().map(|it| it.recorded_ms)));
+    open
+}
+
 /// A partner's suspension of a sharing agreement, or its departure from one.
 #[derive(Serialize, ToSchema)]
 pub(super) struct AgreementNotice {

@@ -11,7 +11,7 @@ use precinto_wire::withholdings::{WithheldAuthorization, WithholdingAnswer};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::withheld::{self, Relatives};
+use super::withheld;
 use crate::routes::aeo::{
     IdentifierAnswer, OwnStanding, eligibility::ArrangementEligibility, names::Names,
 };
@@ -98,9 +98,9 @@ pub(crate) struct CheckedAnswer {
     matched: &'static str,
     #[serde(flatten)]
     decision: DecisionAnswer,
-    /// For an eligible entry: this member's withholding of the same firm's benefits under another identifier, which does not
-    /// cover this authorization.
+    /// Always absent, because a withholding extends to the firm's other identifiers.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(deprecated)]
     firm_withheld: Option<WithholdingAnswer>,
     /// With a decision, the parts of the entry that fit the operator: `identifier`, `branch` (the identifier of a branch,
     /// which led to the head office), `number`, `name` and `country`. A part that the node cannot compare is absent.
@@ -163,7 +163,14 @@ impl Rows {
         let (eligible, reason) = (verdict.is_due(), verdict.reason());
         let (of, party) = (&verdict.authorization, verdict.arrangements.first());
         let withheld = party.and_then(|it| {
-            withheld::in_force(&self.removals, of, [it.query.tag], &it.query.member, self.as_of)
+            withheld::in_force(
+                &self.removals,
+                of,
+                &[it.query.tag],
+                [],
+                &it.query.member,
+                self.as_of,
+            )
         });
         let withheld_by = match verdict.is_own {
             true => withheld::by_partners(&self.removals, of, self.as_of),
@@ -182,20 +189,14 @@ impl Rows {
         WithheldAuthorization { member, number, operator, standing: standing.into(), name }
     }
 
-    pub(super) fn checked(&self, checked: Checked, relatives: &Relatives) -> CheckedAnswer {
-        let firm_withheld = checked.verdict.as_ref().filter(|it| it.is_due()).and_then(|it| {
-            let of = &it.authorization;
-            let others = relatives.decided(&of.authorization.operator).iter().copied();
-            let party = &it.arrangements.first()?.query.member;
-            withheld::in_force(&self.removals, of, others, party, self.as_of)
-        });
+    pub(super) fn checked(&self, checked: Checked) -> CheckedAnswer {
         let undecided = DecisionAnswer { reason: checked.reason(), ..DecisionAnswer::default() };
         let (authorization, decision) = checked.verdict.map(|it| self.verdict(it)).unzip();
         let read_as = checked.subjects.into_iter().find_map(|it| it.1);
         CheckedAnswer {
             matched: checked.matched.name(),
             decision: decision.unwrap_or(undecided),
-            firm_withheld,
+            firm_withheld: None,
             evidence: checked.evidence.iter().map(|it| it.name()).collect(),
             unreadable_country: checked.unreadable_country,
             read_as: read_as.map(|it| public(it).into()),

@@ -13,7 +13,7 @@ use precinto_wire::spellings::{
 };
 use serde_json::json;
 
-use super::{Reader, Unnamed};
+use super::Reader;
 use crate::{
     access::{
         audit::{Act, Kind},
@@ -23,6 +23,7 @@ use crate::{
     clock::now_ms,
     codes,
     error::ApiError,
+    extender::Naming,
     http::{extract::ApiJson, limits::MAX_SPELLINGS},
     routes::{common::fields, records::check_reader},
     spellings::Stored,
@@ -41,7 +42,7 @@ pub(crate) async fn list(
     caller: Caller,
 ) -> Result<Json<SpellingsAnswer>, ApiError> {
     check_reader(&caller, RecordType::Aeo)?;
-    let reader = Reader::new(&state, &caller, Unnamed::Fail).await?;
+    let reader = Reader::new(&state, &caller, Naming::Required).await?;
     let decisions = reader.with_checker(|it| state.spellings.read(it))?;
     let mut spellings = Vec::from_iter(decisions.into_values().map(|it| it.decision));
     spellings.sort_by_key(|it| it.confirmed_ms);
@@ -64,7 +65,7 @@ pub(crate) async fn confirm(
     ApiJson(form): ApiJson<ConfirmSpellingForm>,
 ) -> Result<Json<ConfirmedSpelling>, ApiError> {
     caller.require(Role::Officer)?;
-    let reader = Reader::new(&state, &caller, Unnamed::Fail).await?;
+    let reader = Reader::new(&state, &caller, Naming::Required).await?;
     let inquiry = Inquiry::new(state.node.member(), reader.as_of(None).times());
     let confirm = |checker: &Checker<'_>| {
         state.spellings.change(checker, |decisions| {
@@ -117,7 +118,7 @@ pub(crate) async fn delete(
 ) -> Result<Json<DeletedSpellingAnswer>, ApiError> {
     caller.require(Role::Officer)?;
     let id = fields::hash("spelling", &form.spelling)?.to_hex();
-    let reader = Reader::new(&state, &caller, Unnamed::Fail).await?;
+    let reader = Reader::new(&state, &caller, Naming::Required).await?;
     let deleted = reader.with_checker(|checker| {
         state.spellings.change(checker, |decisions| {
             let deleted = decisions.remove(&id).map(|it| it.decision);

@@ -1,25 +1,30 @@
 //! The list of withholdings, with the authorizations that each concerns.
 
-use std::collections::BTreeMap;
+use std::{
+    borrow::Cow,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use axum::{Json, extract::State};
 use precinto_protocol::{
     aeo::{
-        AsOf, Standing, StandingAuthorization, verdict::Inquiry, withholding::RecordedWithholding,
+        AsOf, Standing, StandingAuthorization,
+        withholding::{RecordedWithholding, Withholdings},
     },
     hash::Hash,
     proof::Removals,
 };
-use precinto_register::Checker;
+use precinto_register::Register;
 use precinto_wire::withholdings::{WithholdingAnswer, WithholdingRow, WithholdingsAnswer};
 use serde::Deserialize;
 use serde_json::json;
 use utoipa::IntoParams;
 
-use super::{Reader, Unnamed, rows::Rows};
+use super::{Reader, rows::Rows};
 use crate::{
     access::{auth::Caller, reading::Reading},
     error::ApiError,
+    extender::Naming,
     grounds::{self, Place},
     http::{
         extract::ApiQuery,
@@ -41,7 +46,7 @@ pub(crate) struct WithholdingsParams {
     party: Option<String>,
     /// Only the decisions on the operator with this lookup tag.
     operator: Option<String>,
-    /// Only this member's decisions on other identifiers of the firm that has this lookup tag.
+    /// Only this member's decisions on the other operators that a withholding links with this lookup tag.
     same_firm: Option<String>,
     /// `true`: also the withholdings that were lifted.
     #[serde(default)]
@@ -52,41 +57,55 @@ pub(crate) struct WithholdingsParams {
     limit: Option<u32>,
 }
 
+/// A party's decisions on an operator, oldest first.
+pub(super) type Log<'a> = Cow<'a, [RecordedWithholding]>;
+
+/// Returns all logs. An open extension that the ledger lacks is the last entry of its log.
+pub(super) fn logs(all: &Withholdings) -> Vec<Log<'_>> {
+    let latest = AsOf { effective_ms: u64::MAX, recorded_ms: u64::MAX };
+    let mut logs = BTreeMap::new();
+    for log in all.logs() {
+        logs.insert((log[0].decision.operator, &log[0].decision.party), Cow::Borrowed(log));
+    }
+    for first in all.implied().map(|it| &it[0].decision) {
+        let deciding = all.deciding(&first.operator, &first.party, latest);
+        if let Some(open) = deciding.filter(|it| it.is_implied && it.decision.is_withheld) {
+            let log = [all.log(&first.operator, &first.party), std::slice::from_ref(open)].concat();
+            logs.insert((first.operator, &first.party), Cow::Owned(log));
+        }
+    }
+    logs.into_values().collect()
+}
+
+/// Returns an operator, and those whose withholdings have ever reached it.
+fn sources(all: &Withholdings, operator: Hash, party: &str) -> BTreeSet<Hash> {
+    let entries = all.implied_for(&operator).chain([all.log(&operator, party)]).flatten();
+    entries.filter_map(|it| it.decision.source()).chain([operator]).collect()
+}
+
 /// A party's decisions on an operator, with the authorizations that a [`WithholdingRow`] shows.
 pub(super) struct Case {
     log: Vec<RecordedWithholding>,
     authorizations: Vec<StandingAuthorization>,
-    uncovered: Vec<StandingAuthorization>,
+    source: Option<StandingAuthorization>,
 }
 
 impl Case {
-    /// Looks up the authorizations of a log, for the node of the member `own`.
-    pub(super) fn of(
-        log: &[RecordedWithholding],
-        checker: &Checker<'_>,
-        own: &str,
-        now: AsOf,
-    ) -> Case {
-        let (register, last) = (checker.register, &log[log.len() - 1].decision);
-        let mut authorizations = register.of_operator(&last.operator, now);
-        authorizations.retain(|it| it.authorization.member != last.party);
-        authorizations.sort_by_key(|it| it.standing != Standing::Valid);
-        let mut uncovered = Vec::new();
-        if last.is_withheld && last.party == own {
-            let inquiry = Inquiry::new(own.into(), now);
-            let is_due = |it: &StandingAuthorization| {
-                let verdict =
-                    inquiry.verdict(std::slice::from_ref(it), register.mras(), checker.removals);
-                verdict.is_some_and(|it| it.is_due())
-            };
-            let others = checker.related(last.operator, own).into_iter();
-            uncovered.extend(others.flat_map(|it| register.of_operator(&it, now)).filter(is_due));
-        }
-        Case { log: log.to_vec(), authorizations, uncovered }
+    /// Looks up the authorizations of a log.
+    pub(super) fn of(log: &[RecordedWithholding], register: &Register, now: AsOf) -> Case {
+        let last = &log[log.len() - 1].decision;
+        let of_partners = |operator: Hash| {
+            let mut authorizations = register.of_operator(&operator, now);
+            authorizations.retain(|it| it.authorization.member != last.party);
+            authorizations.sort_by_key(|it| it.standing != Standing::Valid);
+            authorizations
+        };
+        let source = last.source().and_then(|it| of_partners(it).into_iter().next());
+        Case { log: log.to_vec(), authorizations: of_partners(last.operator), source }
     }
 
     pub(super) fn shown(&self) -> impl Iterator<Item = &StandingAuthorization> {
-        self.authorizations.iter().chain(&self.uncovered)
+        self.authorizations.iter().chain(&self.source)
     }
 
     pub(super) fn row(&self, rows: &Rows) -> WithholdingRow {
@@ -95,29 +114,9 @@ impl Case {
             last: answer(&last[0]),
             earlier: earlier.iter().map(answer).collect(),
             authorizations: self.authorizations.iter().map(|it| rows.withheld(it)).collect(),
-            uncovered: self.uncovered.iter().map(|it| rows.withheld(it)).collect(),
+            source: self.source.as_ref().map(|it| rows.withheld(it)),
+            uncovered: Vec::new(),
         }
-    }
-}
-
-/// The operators on which a party has decided, by the other operators of the same firm.
-#[derive(Default)]
-pub(crate) struct Relatives(BTreeMap<Hash, Vec<Hash>>);
-
-impl Relatives {
-    pub(super) fn of(party: &str, checker: &Checker<'_>) -> Relatives {
-        let mut all = Relatives::default();
-        let decided = checker.removals.withholdings().logs().map(|log| &log[0].decision);
-        for operator in decided.filter(|it| it.party == party).map(|it| it.operator) {
-            for relative in checker.related(operator, party) {
-                all.0.entry(relative).or_default().push(operator);
-            }
-        }
-        all
-    }
-
-    pub(super) fn decided(&self, relative: &Hash) -> &[Hash] {
-        self.0.get(relative).map_or(&[], Vec::as_slice)
     }
 }
 
@@ -140,19 +139,23 @@ pub fn answer(entry: &RecordedWithholding) -> WithholdingAnswer {
         reference: reference.into(),
         result: it.result.map(|it| it.to_string()),
         grounds,
+        extends: it.source().map(|it| it.to_hex()),
+        unrecorded: entry.is_implied,
     }
 }
 
-/// Returns the withholding in force at `party` for the holder of an authorization, or for the question's `other` tags.
+/// Returns the withholding in force at `party` for the holder of an authorization, or for the `asked` tags and the other
+/// operators that they `reached`.
 pub(in crate::routes) fn in_force(
     removals: &Removals,
     of: &StandingAuthorization,
-    other: impl IntoIterator<Item = Hash>,
+    asked: &[Hash],
+    reached: impl IntoIterator<Item = Hash>,
     party: &str,
     as_of: AsOf,
 ) -> Option<WithholdingAnswer> {
     let governing =
-        removals.withholdings().governing(of.authorization.operator, other, party, as_of);
+        removals.withholdings().governing(of.authorization.operator, asked, reached, party, as_of);
     governing.filter(|it| it.decision.is_withheld && of.authorization.member != party).map(answer)
 }
 
@@ -188,9 +191,10 @@ pub(crate) async fn list(
     let same_firm = params.same_firm.as_deref().map(|it| fields::hash("same_firm", it));
     let same_firm = same_firm.transpose().map_err(Wrong::parameter)?;
     check_member(&*state.node, "party", params.party.as_deref()).await?;
-    let reader = Reader::new(&state, &caller, Unnamed::Continue).await?;
+    let reader = Reader::new(&state, &caller, Naming::Preferred).await?;
     let (own, now) = (state.node.member(), reader.as_of(None).times());
-    let mut logs = Vec::from_iter(reader.removals.withholdings().logs());
+    let all = reader.removals.withholdings();
+    let mut logs = logs(all);
     logs.sort_by_key(|log| log[0].recorded_ms);
     let start = match &params.after {
         None => 0,
@@ -200,20 +204,22 @@ pub(crate) async fn list(
             logs.iter().position(|log| key(&log[0]) == *after).ok_or_else(bad)? + 1
         }
     };
-    let of_firm = same_firm.map(|tag| reader.relatives().decided(&tag).to_vec());
-    let matches = |log: &&&[RecordedWithholding]| {
+    let of_firm = same_firm.map(|tag| sources(all, tag, &own));
+    let is_of_firm = |operator: Hash, firm: &BTreeSet<Hash>| {
+        Some(operator) != same_firm && !sources(all, operator, &own).is_disjoint(firm)
+    };
+    let matches = |log: &&Log<'_>| {
         let last = &log[log.len() - 1].decision;
         (last.is_withheld || params.lifted)
             && params.party.as_ref().is_none_or(|it| *it == last.party)
             && operator.is_none_or(|it| it == last.operator)
-            && of_firm.as_ref().is_none_or(|it| last.party == own && it.contains(&last.operator))
+            && of_firm.as_ref().is_none_or(|it| last.party == own && is_of_firm(last.operator, it))
     };
     let (total, rest) =
         (logs.iter().filter(matches).count(), Vec::from_iter(logs[start..].iter().filter(matches)));
     let next = (rest.len() > limit).then(|| key(&rest[limit - 1][0]));
-    let cases: Vec<_> = reader.with_checker(|checker| {
-        rest.iter().take(limit).map(|log| Case::of(log, checker, &own, now)).collect()
-    });
+    let cases =
+        Vec::from_iter(rest.iter().take(limit).map(|it| Case::of(it, &reader.register, now)));
     let height = reader.register.state().0;
     let (names, removals) = reader.finish(cases.iter().flat_map(Case::shown));
     let asked = json!({ "party": params.party, "operator": params.operator });

@@ -5,14 +5,16 @@ use std::time::Duration;
 use axum::{Json, extract::State, http::request::Parts};
 use precinto_protocol::{
     aeo::{
-        AsOf, CONTRACT, Mra,
-        withholding::{ChangeWithholding, WITHHOLDING_REVISION},
+        AsOf, CONTRACT, ReasonClass,
+        withholding::{ChangeWithholding, PLACEHOLDER_CLASS, WITHHOLDING_REVISION},
     },
     agreements::RecordRef,
     cbor,
     hash::Hash,
     identity::Role,
+    outcome::Status,
     records::RecordId,
+    statement::OnBehalf,
     transaction::TransactionId,
 };
 use precinto_records::RecordType;
@@ -20,7 +22,10 @@ use precinto_register::{Register, Shipment};
 use precinto_wire::withholdings::{GroundsErased, GroundsForm, WithholdingForm};
 use serde_json::{Value, json};
 
-use super::{Reader, Unnamed};
+use super::{
+    Reader,
+    releasing::{prepare_lifting, release_dependent},
+};
 use crate::{
     access::{
         audit::{Act, Kind},
@@ -29,7 +34,8 @@ use crate::{
     },
     codes,
     error::ApiError,
-    grounds::{self, PLACEHOLDER_CLASS, Place},
+    extender::Naming,
+    grounds::{self, Place},
     http::extract::{ApiJson, ApiQuery},
     idempotency::{Reply, submit_one},
     model::{TransactionAnswer, WaitParams},
@@ -41,17 +47,17 @@ use crate::{
             fields,
             times::{TimeForm, takes_effect},
         },
-        filters::removals,
     },
     state::AppState,
 };
 
-/// Longest wait for the refusal of a decision whose client may have left.
+/// Longest wait for the outcome of a decision whose client may have left.
 const OUTCOME_WAIT: Duration = Duration::from_secs(60);
 
 /// Withholds a partner operator's benefits at the border of the caller's member.
 ///
-/// Every answer of this member then has the reason `withheld`, under all arrangements and also after a renewal. The
+/// Every answer of this member then has the reason `withheld`, under all arrangements and also after a renewal. The node
+/// extends the withholding to every operator that it knows or learns to be of the same firm. The
 /// authorization's status and other parties' eligibility do not change. **Every member, auditor and recipient of the operator's
 /// proofs permanently learns the operator's lookup tag, the party and the times.** Only this node stores `class`, `reference` and
 /// `result`. Requires the role `supervisor`.
@@ -73,8 +79,8 @@ pub(crate) async fn withhold(
 
 /// Lifts a withholding of the caller's member.
 ///
-/// The operator is then eligible again, unless its authorization or the arrangement says otherwise. Requires the role
-/// `supervisor`.
+/// Lifting a supervisor's withholding lifts its extensions too. Lifting an extension releases that operator and those that only it
+/// links, by default from the extension's start. An operator stays withheld if it is linked with another withheld one. Requires the role `supervisor`.
 #[utoipa::path(
     post, path = "/v1/aeo/withholdings/lift", operation_id = "lift_withholding", tag = "aeo", params(WaitParams), request_body = WithholdingForm,
     responses(
@@ -103,7 +109,7 @@ async fn decide(
     let limit = wait.limit()?;
     let number = aeo::fields::number(&form.number)?;
     let (class, reference) = (fields::named("class", &form.class)?, reference(form.reference)?);
-    let effective_ms = takes_effect(form.effective.map(TimeForm::Text).as_ref())?;
+    let mut effective_ms = takes_effect(form.effective.map(TimeForm::Text).as_ref())?;
     if revision(node).await? < WITHHOLDING_REVISION {
         let detail = "this channel's aeo contract cannot withhold benefits: it needs an upgrade to release 0.5";
         return Err(ApiError::new(codes::CONTRACT_OUTDATED, detail));
@@ -115,8 +121,12 @@ async fn decide(
         Some(id) => Some(own_result(state, caller, id, operator).await?),
         None => None,
     };
+    if method == "lift" {
+        effective_ms =
+            prepare_lifting(state, supervisor, (operator, mra.clone()), effective_ms).await?;
+    }
     // Blocks retain the arguments of a call, so the grounds are replaced before the node signs.
-    let placeholder = state.grounds.keep(operator, class, reference, result)?;
+    let placeholder = state.grounds.keep(operator, class, reference.clone(), result)?;
     let args = ChangeWithholding {
         operator,
         mra,
@@ -134,17 +144,42 @@ async fn decide(
         state.grounds.discard(&placeholder)?;
     }
     let id = submitted?;
-    tokio::spawn(discard_if_refused(state.clone(), id, placeholder));
-    command_outcome(node, id, limit).await
+    let is_lifting = method == "lift";
+    let completion = tokio::spawn(complete(
+        state.clone(),
+        (id, supervisor),
+        args,
+        is_lifting.then_some((class, reference)),
+    ));
+    let answer = command_outcome(node, id, limit).await?;
+    if node.transaction(id).await?.status == Status::Committed {
+        completion.await.map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))?;
+    }
+    Ok(answer)
 }
 
-/// Erases the grounds of a decision once the ledger refuses it, whether or not the client waits for that.
-async fn discard_if_refused(state: AppState, id: TransactionId, placeholder: String) {
+/// Does what follows from the outcome of a decision, whether or not the client waits for that. A lifting has its grounds.
+async fn complete(
+    state: AppState,
+    (id, supervisor): (TransactionId, OnBehalf),
+    args: ChangeWithholding,
+    lifting: Option<(ReasonClass, String)>,
+) {
     let views = state.node.wait(vec![id], Wait { attested: false, within: OUTCOME_WAIT }).await;
     if views.iter().flatten().any(|it| ApiError::of_transaction(it).is_some()) {
         // The failure is logged, and an erasure of the operator's grounds still removes these.
-        state.grounds.discard(&placeholder).ok();
+        state.grounds.discard(&args.reference).ok();
+        return;
     }
+    if let Some((class, reference)) = lifting
+        && let Err(error) = release_dependent(&state, supervisor, &args, (class, &reference)).await
+    {
+        // Those operators stay on the list of withholdings, where a supervisor can release each.
+        let detail = error.problem().detail;
+        tracing::warn!(detail, "failed to release the operators that depend on a released one");
+    }
+    // Other nodes know only the recorded extensions.
+    state.extender.settle().await;
 }
 
 /// Erases the grounds of the member's decisions on an operator's benefits.
@@ -167,7 +202,7 @@ pub(crate) async fn erase_grounds(
     let register = state.search.register().await?;
     let (operator, _) = operator(&register, &party, form.member.as_deref(), &number)?;
     drop(register);
-    let removals = removals(&*state.node, &state.grounds).await?;
+    let removals = state.extender.recorded().await?;
     let decisions = removals.withholdings().logs().flatten().map(|it| &it.decision);
     let own = decisions.filter(|it| it.operator == operator && it.party == party);
     let places = Vec::from_iter(own.map(|it| grounds::locate(it).0));
@@ -197,7 +232,7 @@ async fn own_result(
     let document: Option<Value> = found.document.and_then(|it| serde_json::from_str(&it).ok());
     let document =
         document.ok_or_else(|| refusal("is the id of a result whose document this node lacks"))?;
-    let reader = Reader::new(state, caller, Unnamed::Fail).await?;
+    let reader = Reader::new(state, caller, Naming::Required).await?;
     match reader.with_checker(|checker| Shipment::read(&document).names(operator, checker, &party))
     {
         true => Ok(id),
@@ -222,11 +257,8 @@ fn operator(
         .partition(|it| it.member == party);
     match &partners[..] {
         [only] => {
-            let is_shared = |mra: &&Mra| {
-                mra.terms.parties.contains(&only.member)
-                    && mra.acceptances.iter().any(|it| it.member == party)
-            };
-            Ok((only.operator, register.mras().iter().find(is_shared).map(|it| it.id.clone())))
+            let mra = register.arrangement_with(party, &only.member);
+            Ok((only.operator, mra.map(|it| it.id.clone())))
         }
         [] if own.is_empty() => {
             let detail = match issuer {

@@ -41,6 +41,8 @@ struct Further {
     changes: Vec<Backdating>,
     withholdings: Vec<WithholdingRow>,
     total_withholdings: usize,
+    extensions: Vec<WithholdingRow>,
+    total_extensions: usize,
     agreements: Vec<AgreementNotice>,
     results: Vec<ResultNotice>,
     total_results: Option<usize>,
@@ -95,6 +97,7 @@ impl Changes {
             let changes = open.changes.len()
                 + open.arrangements.len()
                 + further.withholdings.len()
+                + further.extensions.len()
                 + further.agreements.len();
             output::notice(format_args!(
                 "Dismissed {}{}",
@@ -108,7 +111,7 @@ impl Changes {
 
 /// Dismisses the notices that the Rust client does not know.
 async fn dismiss_further(client: &Client, further: &Further) -> anyhow::Result<()> {
-    let withholdings = further.withholdings.iter().map(|it| &it.last);
+    let withholdings = further.withholdings.iter().chain(&further.extensions).map(|it| &it.last);
     let withholdings = withholdings.map(
         |it| json!({ "party": it.party, "operator": it.operator, "recorded_ms": it.recorded_ms }),
     );
@@ -233,6 +236,12 @@ fn print_changes(open: &StatusChanges, further: &Further) {
         ));
     }
     withholding::print(&further.withholdings, false);
+    if !further.extensions.is_empty() {
+        output::line(format_args!(
+            "Your withholdings extend to these linked operators. If one is another firm, release it with `precinto aeo lift`."
+        ));
+        withholding::print(&further.extensions, false);
+    }
     for AgreementNotice { agreement, partner, change, changed_ms } in &further.agreements {
         output::line(format_args!(
             "{partner} {change} the sharing agreement {agreement} at {} UTC: no records are exchanged with {partner} under it",
@@ -244,6 +253,7 @@ fn print_changes(open: &StatusChanges, further: &Further) {
     let results = further.total_results.unwrap_or(0);
     let rest = if open.changes.len() < open.total
         || further.withholdings.len() < further.total_withholdings
+        || further.extensions.len() < further.total_extensions
         || further.results.len() < results
         || further.own_findings.len() < further.total_own_findings
     {
@@ -257,6 +267,7 @@ fn print_changes(open: &StatusChanges, further: &Further) {
             open.total
                 + open.arrangements.len()
                 + further.total_withholdings
+                + further.total_extensions
                 + further.agreements.len(),
             "change"
         ),

@@ -74,15 +74,6 @@ pub(super) async fn run(
             let (line, hint) = (&document.place, output::plain(&hint));
             output::notice(format_args!("warning: line {line}: {pointer:?} {hint} [{code}]"));
         }
-        for operator in checked.json[at]["operators"].as_array().into_iter().flatten() {
-            if let Some(text) = super::withholding::describe_of_firm(&operator["result"]) {
-                let role = output::plain(operator["role"].as_str().unwrap_or_default());
-                let line = &document.place;
-                output::notice(format_args!(
-                    "warning: line {line}: the {role} is eligible, but {text}"
-                ));
-            }
-        }
     }
     let is_unanswered = |it: &CheckedDeclaration| it.faults.is_empty() && it.findings.is_none();
     anyhow::ensure!(

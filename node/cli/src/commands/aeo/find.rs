@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 use clap::Args;
 use precinto_client::{
     Client, ClientError, Consistency,
-    types::{Asked, DetailedNumber, DetailedSearch, EligibilityAnswer, OperatorHit},
+    types::{
+        Asked, CheckedRow, DetailedNumber, DetailedSearch, EligibilityAnswer, ListCheck,
+        OperatorHit,
+    },
 };
 use serde_json::{Value, json};
 
@@ -159,20 +162,36 @@ impl Eligibility {
             .value
             .similar
             .retain(|it| self.member.as_ref().is_none_or(|member| *member == it.member));
-        for hit in of_one_operator(client, (&text, &search), self.member.as_deref(), json).await? {
-            let found = match client
-                .aeo_number_with_names(&hit.member, &hit.number, &asked)
-                .received()
-                .await
+        let is_number = search.matches.operators.iter().any(|it| it.number == number);
+        let row = if is_number { None } else { checked(client, &text, &asked).await? };
+        let mut hits = match &row {
+            Some(row) => {
+                let all = row.result.authorization.iter().chain(&row.result.others);
+                Vec::from_iter(all.map(|it| (it.member.clone(), it.number.clone())))
+            }
+            None => {
+                let hits = of_one_operator(client, (&text, &search), self.member.as_deref(), json);
+                Vec::from_iter(hits.await?.into_iter().map(|it| (it.member, it.number)))
+            }
+        };
+        hits.retain(|it| self.member.as_ref().is_none_or(|member| *member == it.0));
+        for (member, number) in hits {
+            let found =
+                match client.aeo_number_with_names(&member, &number, &asked).received().await {
+                    // The authorization was recorded after the time that --known specifies.
+                    Err(ClientError::Problem(it)) if it.code == "unknown-authorization" => continue,
+                    found => found?,
+                };
+            let mut answer = client.aeo_eligibility(&member, &number, &asked).received().await?;
+            // A withheld identifier can lead to an operator that a supervisor has released.
+            if let Some(row) = row.as_ref().filter(|it| it.result.decision.reason == "withheld")
+                && answer.arrangements.iter().any(|it| it.due)
             {
-                // The authorization was recorded after the time that --known specifies.
-                Err(ClientError::Problem(it)) if it.code == "unknown-authorization" => continue,
-                found => found?,
-            };
-            results.push((
-                found,
-                client.aeo_eligibility(&hit.member, &hit.number, &asked).received().await?,
-            ));
+                answer.value.arrangements =
+                    serde_json::from_value(row.json["arrangements"].clone())?;
+                answer.json["withheld"] = row.json["withheld"].clone();
+            }
+            results.push((found, answer));
         }
         let due = results.iter().flat_map(|it| &it.1.arrangements).any(|it| it.due);
         let as_of = results.last().map(|it| it.1.as_of);
@@ -211,6 +230,24 @@ impl Eligibility {
         }
         crate::cut_off::verdict(self.check, due)
     }
+}
+
+/// Returns the list check's result for a text, if that names one operator or is an identifier without any.
+async fn checked(
+    client: &Client,
+    text: &str,
+    asked: &Asked,
+) -> anyhow::Result<Option<Received<CheckedRow>>> {
+    let mut list = ListCheck::new([text]);
+    list.date = asked.effective.clone();
+    list.known = asked.known.clone();
+    let mut answer = OPERATORS.shown(client, client.aeo_check(&list).received()).await?;
+    let row = answer
+        .value
+        .rows
+        .pop()
+        .filter(|it| it.result.authorization.is_some() || it.result.read_as.is_some());
+    Ok(row.map(|value| Received { value, json: answer.json["rows"][0].take() }))
 }
 
 /// Returns the matching authorizations, or lists them and fails if they belong to several operators.

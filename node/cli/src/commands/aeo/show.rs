@@ -1,7 +1,5 @@
 //! `aeo show`: one operator and its authorizations.
 
-use std::collections::BTreeSet;
-
 use clap::Args;
 use precinto_client::{
     Client, ClientError, Consistency, ProofOf,
@@ -212,9 +210,13 @@ pub fn name(details: Option<&OperatorDetails>) -> String {
     details.map_or("-", |it| &it.name).to_owned()
 }
 
-fn print_found(answer: &DetailedFound, schedules: &[Schedule]) {
-    if authorizations(answer).next().is_none() {
-        let (scheme, identifier) = (&answer.scheme, &answer.identifier);
+fn print_found(answer: &Received<DetailedFound>, schedules: &[Schedule]) {
+    let DetailedFound { scheme, identifier, .. } = &answer.value;
+    if answer.json["match"] == "ambiguous" {
+        output::line(format_args!(
+            "{scheme} {identifier} fits several operators; to list them, run: precinto aeo check --entry \"{scheme} {identifier}\""
+        ));
+    } else if authorizations(answer).next().is_none() {
         output::line(format_args!("{scheme} {identifier} has no authorization from any member"));
         output::line(format_args!(
             "Other schemes and authorization numbers were not searched; to search them, run: precinto aeo find TEXT"
@@ -234,11 +236,13 @@ fn print_found(answer: &DetailedFound, schedules: &[Schedule]) {
     print_as_known(&answer.as_of);
 }
 
-/// Prints each withholding that a JSON array of authorizations names, once.
+/// Prints the withholdings of each authorization in a JSON array.
 fn print_withholdings(authorizations: &serde_json::Value) {
-    let all = authorizations.as_array().into_iter().flatten().flat_map(withholding::describe_in);
-    for it in BTreeSet::from_iter(all) {
-        output::line(format_args!("{it}"));
+    for authorization in authorizations.as_array().into_iter().flatten() {
+        let number = output::plain(authorization["number"].as_str().unwrap_or_default());
+        for words in withholding::describe_in(authorization) {
+            output::line(format_args!("{number}: {words}"));
+        }
     }
 }
 
@@ -340,7 +344,8 @@ impl History {
             );
         } else if entries.is_empty() {
             let now = Asked::default();
-            print_found(&client.aeo_find_with_names(scheme.name(), identifier, &now).await?, &[]);
+            let found = client.aeo_find_with_names(scheme.name(), identifier, &now).received();
+            print_found(&found.await?, &[]);
         } else {
             print_history(&entries, &versions);
             print_former(client, entries.iter().map(|it| &it.member).collect()).await?;
@@ -472,11 +477,6 @@ impl Benefit {
                 Schedule::read(client, &it.authorization, &answer.as_of).await?.print();
             }
             print_as_known(&answer.as_of);
-        }
-        if let Some(it) =
-            answer.authorization.as_ref().filter(|_| answer.due && question.member.is_none())
-        {
-            withholding::warn_of_firm(client, &it.authorization.operator).await;
         }
         if let Some(head_office) = company(&answer.json, json) {
             question.identifier = head_office.into();

@@ -2,7 +2,7 @@
 
 use clap::Args;
 use precinto_client::{Client, Request, types::TransactionAnswer};
-use precinto_protocol::aeo::{Date, ReasonClass};
+use precinto_protocol::aeo::ReasonClass;
 use precinto_wire::withholdings::{
     GroundsErased, GroundsForm, WithheldAuthorization, WithholdingAnswer, WithholdingForm,
     WithholdingRow, WithholdingsAnswer,
@@ -10,6 +10,7 @@ use precinto_wire::withholdings::{
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::args::normal_number;
 use crate::{
     WAIT,
     commands::tx,
@@ -21,8 +22,6 @@ use crate::{
     },
 };
 
-const OTHER_IDENTIFIER: &str = "under another identifier of the same firm";
-
 const PATH: [&str; 3] = ["v1", "aeo", "withholdings"];
 
 /// What `aeo withhold --help` says about the consequences.
@@ -32,7 +31,7 @@ pub(super) const DISCLOSURE: &str = "Every member, auditor and recipient of the 
 /// `aeo withhold` and `aeo lift`.
 #[derive(Debug, Args)]
 pub struct Decision {
-    /// Number of one of the operator's authorizations; the decision covers all authorizations under the same identifier
+    /// Number of one of the operator's authorizations; the decision covers all of them
     number: String,
     /// Member that granted the authorization, if several partners have the number
     #[arg(long, value_name = "MEMBER")]
@@ -46,7 +45,8 @@ pub struct Decision {
     /// Id of your control result on which the decision rests; it must name the operator's firm
     #[arg(long, value_name = "ID")]
     result: Option<String>,
-    /// Effective time, up to 366 days ago: a date (start of that day in UTC) or a time; default: now
+    /// Effective time, up to 366 days ago: a date (start of that day in UTC) or a time; default: now, or for the lifting of
+    /// an extension its start
     #[arg(long, value_name = "TIME")]
     effective: Option<String>,
 }
@@ -62,14 +62,67 @@ impl Decision {
         let request = client.call(Request::Signed(&form), &path, &wait).received();
         let answer: Received<TransactionAnswer> = OPERATORS.shown(client, request).await?;
         tx::report(&answer, json)?;
-        if withholds {
-            let own = client.status().await?.member;
-            let open = read(client, Some(&own), false).await?;
-            let is_new = |it: &&WithholdingRow| Some(it.last.recorded_ms) == answer.time_ms;
-            open.iter().filter(is_new).for_each(warn_of_uncovered);
-        }
+        let own = client.status().await?.member;
+        let rows = read(client, Some(&own), true).await?;
+        let is_own_decision =
+            |it: &WithholdingAnswer| Some(it.recorded_ms) == answer.time_ms && it.extends.is_none();
+        let number = normal_number(&form.number);
+        let decided = rows.iter().find(|row| {
+            row.authorizations.iter().any(|it| it.number == number)
+                && row.earlier.iter().chain([&row.last]).any(is_own_decision)
+        });
+        decided.into_iter().for_each(|it| print_effects(it, &rows, answer.time_ms));
         Ok(())
     }
+}
+
+/// Says what a decision that was recorded at `time_ms` did to the other operators of its firm.
+fn print_effects(decided: &WithholdingRow, rows: &[WithholdingRow], time_ms: Option<u64>) {
+    let source = Some(&decided.last.operator);
+    for row in rows {
+        let is_open = row.last.action == "withhold";
+        let is_lifted_too = |it: &WithholdingAnswer| {
+            it.action == "lift" && it.extends.as_ref() == source && Some(it.recorded_ms) == time_ms
+        };
+        let was_lifted = row.earlier.iter().chain([&row.last]).any(is_lifted_too);
+        let operator = titles(&row.authorizations);
+        if is_open && row.last.extends.as_ref() == source {
+            output::notice(format_args!("The withholding extends to {operator}"));
+        } else if was_lifted && !is_open {
+            output::notice(format_args!("The extension to {operator} is lifted too"));
+        } else if let Some(other) = row.source.as_ref().filter(|_| is_open)
+            && (was_lifted || row.last.operator == decided.last.operator)
+        {
+            output::notice(format_args!(
+                "warning: {operator} stays withheld, because it is linked with {}. Lift that withholding, or release this \
+                 operator with another `precinto aeo lift`",
+                title(other)
+            ));
+        }
+    }
+    warn_of_unrecorded(rows.iter().filter(|it| it.last.extends.as_ref() == source));
+    let Some(source) = released_from(decided) else { return };
+    let is_released = |it: &&WithholdingRow| {
+        released_from(it) == Some(source) && Some(it.last.recorded_ms) >= time_ms
+    };
+    for row in rows.iter().filter(is_released) {
+        let since = output::time(row.last.effective_ms);
+        output::notice(format_args!(
+            "{} is released from {since} UTC",
+            titles(&row.authorizations)
+        ));
+    }
+    let is_of_firm =
+        |it: &WithholdingAnswer| it.operator == *source || it.extends.as_ref() == Some(source);
+    for row in rows.iter().filter(|it| it.last.action == "withhold" && is_of_firm(&it.last)) {
+        output::notice(format_args!("{} stays withheld", titles(&row.authorizations)));
+    }
+}
+
+/// Returns the source of the extension that a row's last decision has lifted by itself.
+fn released_from(row: &WithholdingRow) -> Option<&String> {
+    let is_lifting = row.last.action == "lift" && row.last.extends.is_none();
+    row.earlier.last().filter(|_| is_lifting)?.extends.as_ref()
 }
 
 /// `aeo erase-grounds`.
@@ -124,8 +177,19 @@ impl List {
             output::line(format_args!("Open withholdings: {open}"));
             crate::cut_off::print();
         }
-        rows.iter().for_each(warn_of_uncovered);
+        warn_of_unrecorded(rows.iter());
         Ok(())
+    }
+}
+
+fn warn_of_unrecorded<'a>(rows: impl Iterator<Item = &'a WithholdingRow>) {
+    let unrecorded = rows.filter(|it| it.last.unrecorded).count();
+    if unrecorded > 0 {
+        output::notice(format_args!(
+            "warning: the ledger lacks {}. This node withholds those benefits, but cannot prove that, and other nodes do not \
+             know it. `precinto status` shows whether the aeo contract needs an upgrade",
+            output::counted(unrecorded, "extension")
+        ));
     }
 }
 
@@ -161,10 +225,15 @@ pub(super) fn print(rows: &[WithholdingRow], earlier: bool) {
         "NAME",
     ]);
     for row in rows {
-        let authorizations = Vec::from_iter(row.authorizations.iter().map(title)).join(", ");
+        let authorizations = titles(&row.authorizations);
         let name = row.authorizations.iter().find_map(|it| it.name.as_deref());
         for it in row.earlier.iter().filter(|_| earlier).chain([&row.last]).cloned() {
-            let (class, reference) = shown_grounds(&it);
+            let (mut class, reference) = shown_grounds(&it);
+            if let Some(source) =
+                row.source.as_ref().filter(|of| it.extends.as_ref() == Some(&of.operator))
+            {
+                class = format!("linked with {}", source.number);
+            }
             table.row([
                 output::time(it.effective_ms),
                 it.action,
@@ -185,6 +254,7 @@ pub(super) fn print(rows: &[WithholdingRow], earlier: bool) {
 /// Returns the reason and the reference of a decision. The placeholders on the ledger mean nothing.
 fn shown_grounds(it: &WithholdingAnswer) -> (String, String) {
     match it.grounds.as_deref() {
+        _ if it.extends.is_some() => ("together with a linked operator".into(), String::new()),
         Some("unavailable") => ("grounds not published".into(), String::new()),
         _ => (it.class.clone(), it.reference.clone()),
     }
@@ -194,34 +264,8 @@ fn title(it: &WithheldAuthorization) -> String {
     format!("{} of {} ({})", it.number, it.member, it.standing)
 }
 
-fn warn_of_uncovered(row: &WithholdingRow) {
-    let withheld = row.authorizations.first().map(title).unwrap_or_default();
-    for it in &row.uncovered {
-        output::notice(format_args!(
-            "warning: the holder of {withheld} stays eligible through {}, which has another identifier. To withhold that \
-             too, run: precinto aeo withhold {} --issuer {} --reason {} --effective {}",
-            title(it),
-            it.number,
-            it.member,
-            row.last.class,
-            Date::of_ms(row.last.effective_ms)
-        ));
-    }
-}
-
-/// Warns if this member withholds the benefits of an eligible operator's firm under another identifier.
-pub(super) async fn warn_of_firm(client: &Client, operator: &str) {
-    let query = [("same_firm", operator)];
-    match client.call::<(), WithholdingsAnswer>(Request::Get, &PATH, &query).await {
-        Ok(page) => page.withholdings.iter().for_each(|it| {
-            output::notice(format_args!("warning: {OTHER_IDENTIFIER}, {}", describe(&it.last)));
-        }),
-        // A node without the route has no withholdings.
-        Err(error) if error.code() == Some("node-outdated") => {}
-        Err(error) => output::notice(format_args!(
-            "warning: the firm's other identifiers were not checked: {error}"
-        )),
-    }
+fn titles(authorizations: &[WithheldAuthorization]) -> String {
+    Vec::from_iter(authorizations.iter().map(title)).join(", ")
 }
 
 /// Describes a decision in words.
@@ -251,11 +295,5 @@ pub(super) fn describe_in(decision: &Value) -> Vec<String> {
     let partners = decision["withheld_by"].as_array().into_iter().flatten();
     let all = [&decision["withheld"]].into_iter().chain(partners);
     let all = all.filter_map(|it| WithholdingAnswer::deserialize(it).ok());
-    all.map(|it| describe(&it)).chain(describe_of_firm(decision)).collect()
-}
-
-/// Describes the withholding of an eligible operator's firm under another identifier.
-pub(super) fn describe_of_firm(result: &Value) -> Option<String> {
-    let decision = WithholdingAnswer::deserialize(&result["firm_withheld"]).ok()?;
-    Some(format!("{OTHER_IDENTIFIER}, {}", describe(&decision)))
+    all.map(|it| describe(&it)).collect()
 }

@@ -170,13 +170,13 @@ impl SharedPort {
     /// Signs for an officer.
     pub(super) async fn sign(
         &self,
-        officer: OnBehalf,
+        officer: Option<OnBehalf>,
         calls: Vec<(Nonce, OfficerCall)>,
     ) -> Vec<Result<Vec<u8>, NodeError>> {
         let (port, count) = (self.0.clone(), calls.len());
         let sign = move || {
             let state = StatePort(port.ledger.view());
-            calls.into_iter().map(|it| port.signer.sign_with(Some(officer), it, &state)).collect()
+            calls.into_iter().map(|it| port.signer.sign_with(officer, it, &state)).collect()
         };
         for_each_of(count, sign).await
     }

@@ -228,7 +228,8 @@ impl Inputs {
         if self.has_key && row.only.is_none() {
             result.identifiers.extend(row.subjects.iter().filter_map(|it| it.identifier.clone()));
         }
-        if let Some(verdict) = self.inquiry.verdict(&reached, mras, removals) {
+        let asked = Vec::from_iter(row.subjects.iter().map(|it| it.tag));
+        if let Some(verdict) = self.inquiry.verdict_for(&asked, &reached, mras, removals) {
             let deciding = &verdict.authorization.authorization;
             (result.reason, result.tie) = (verdict.reason(), self.tie(row, deciding));
             if result.tie == Some(Tie::Published) {

@@ -5,11 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from datetime import datetime
+from itertools import pairwise
 
-from precinto.aeo_types import ReasonClass, StandingAuthorization
+from precinto.aeo_types import ReasonClass
 from precinto.verify.authorizations import _read_person
 from precinto.verify.reader import ProofError, Reader
 from precinto.verify.records import LogEntry, Record
+
+_AUTOMATIC = "not-published/from/"
+"""The start of the reference of an extension, and of its lifting together with its source."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -29,9 +33,10 @@ class Withholding:
     """Id of the party's control result on which the decision rests."""
 
 
-def governing_tags(tag: str, issuer: str, reached: Iterable[StandingAuthorization]) -> set[str]:
-    """Returns the tags under which a withholding stops a benefit, so that an alias is no escape."""
-    return {tag, *(it.operator for it in reached if it.member == issuer)}
+def has_release(log: Iterable[Withholding]) -> bool:
+    """Whether a supervisor lifted an extension by itself, among one party's decisions on an operator."""
+    kinds = ((it.action, it.reference.startswith(_AUTOMATIC)) for it in log)
+    return (("withhold", True), ("lift", False)) in pairwise(kinds)
 
 
 def is_withholding(record: Record) -> bool:

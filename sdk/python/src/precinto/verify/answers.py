@@ -6,7 +6,6 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from precinto.aeo_types import Standing, StandingAuthorization
-from precinto.verify._withholdings import governing_tags
 from precinto.verify.details import Holder
 from precinto.verify.eligibility import BenefitQuestion, Inputs, arrangements
 from precinto.verify.question import Answer, Question, Subject, check_tag
@@ -79,7 +78,8 @@ def _of_benefit(proof: Proof, asked: Question) -> Answer:
     deciding = reached[last.issuer, last.number] if last and last.number is not None else None
     found = Answer(yes=decided.due, reason=decided.reason, authorization=deciding)
     if last and deciding and found.reason == "withheld":
-        tags = governing_tags(asked.tag, last.issuer, inputs.reached(asked.tag, last.party))
+        issued = [it for it in reached.values() if it.member == last.issuer]
+        tags = inputs.governing(deciding, last.party, [asked.tag], issued)
         return replace(found, withheld=inputs.deciding(deciding, last.party, tags))
     return found
 

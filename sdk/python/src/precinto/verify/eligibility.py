@@ -18,7 +18,7 @@ from precinto.aeo_types import (
     Standing,
     StandingAuthorization,
 )
-from precinto.verify._withholdings import Withholding, governing_tags, is_joined_mark
+from precinto.verify._withholdings import Withholding, has_release, is_joined_mark
 from precinto.verify.arrangements import read_alias, read_arrangement
 from precinto.verify.authorizations import ProvenAuthorization
 from precinto.verify.former import Membership
@@ -212,8 +212,11 @@ class Inputs:
             for issuer in issuers if asked.issuer is None else [asked.issuer]:
                 if party != issuer or None not in (asked.party, asked.issuer):
                     issued = [it for it in reached if it.member == issuer]
-                    tags = governing_tags(tag, issuer, reached)
-                    yield from (self.evaluate(mra, party, issuer, it, tags) for it in issued or (None,))
+                    for it in issued:
+                        tags = self.governing(it, party, [tag], issued)
+                        yield self.evaluate(mra, party, issuer, it, tags)
+                    if not issued:
+                        yield self.evaluate(mra, party, issuer, None)
 
     def reached(self, tag: str, party: str | None) -> Iterator[StandingAuthorization]:
         """Yields the authorizations to which the identifier leads `party`, or any member."""
@@ -269,6 +272,22 @@ class Inputs:
             types=tuple(dict.fromkeys(it for it, _ in due)),
             roles=tuple(dict.fromkeys(it for _, it in due)),
         )
+
+    def governing(
+        self,
+        stood: StandingAuthorization,
+        party: str,
+        asked: Collection[str],
+        reached: Collection[StandingAuthorization],
+    ) -> set[str]:
+        """Returns the tags under which a withholding stops an authorization's benefits.
+
+        An alias is no escape, so the other reached operators count too, unless the holder was released.
+        """
+        log = self.withholdings.get(stood.operator, ())
+        if has_release(it for it in log if it.party == party and it.recorded <= self.known):
+            return set(asked)
+        return {*asked, *(it.operator for it in reached)}
 
     def deciding(
         self, stood: StandingAuthorization, party: str, governing: Collection[str]

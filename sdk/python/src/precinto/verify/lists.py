@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 from datetime import datetime
+from functools import partial
 
 from precinto.aeo_types import AeoType, Identifier, Mra, Role, Standing, StandingAuthorization
 from precinto.cbor import encode
@@ -198,10 +199,10 @@ class _Part:
         result = replace(result, proven=True, eligible=False, identifiers=confirmed)
         if not reached:
             return replace(result, reason="no-authorization")
-        governing = {it.operator for it in reached}
-        reason, deciding = max(((self._reason(it, governing), it) for it in reached), key=_closeness)
+        governing = partial(inputs.governing, party=self.party, asked=tags, reached=reached)
+        reason, deciding = max(((self._reason(it, governing(it)), it) for it in reached), key=_closeness)
         if reason == "withheld":
-            result = replace(result, withheld=inputs.deciding(deciding, self.party, governing))
+            result = replace(result, withheld=inputs.deciding(deciding, self.party, governing(deciding)))
         tie = self._tie(row, deciding)
         if holder := self.holders.get((deciding.member, deciding.number)):
             result = replace(result, name=holder.name)

@@ -1,18 +1,20 @@
 //! A party withholds a partner operator's benefits, and lifts that.
 
-use aeo::{MAX_DECISIONS, MAX_OPERATORS_PER_ALIAS, code};
+use aeo::{MAX_OPERATORS_PER_ALIAS, code};
 use precinto_contract::{
     Host, Key,
-    testing::{Failure, MockLedger},
+    testing::{Failure, MockLedger, signer},
 };
 use precinto_contract_testing::Built;
 use precinto_protocol::{
     aeo::{
         AeoStatus, AeoType, AliasMode, AsOf, BenefitAnswer, BenefitQuery, DAY_MS, DeclareAlias,
-        ReasonClass, SupplyChainRole, withholding::ChangeWithholding,
+        ReasonClass, SupplyChainRole,
+        withholding::{ChangeWithholding, ExtendWithholding, MAX_EXTENSIONS},
     },
     call::ContractInput,
     cbor,
+    identity::Role,
     limits::CALL_FUEL,
 };
 
@@ -28,6 +30,9 @@ native_and_wasm![
     a_backdated_decision_changes_the_past_only_as_known_afterwards,
     a_decision_that_changes_nothing_or_has_no_basis_is_refused,
     an_operator_that_an_alias_joins_with_a_withheld_one_is_marked,
+    an_extension_ends_with_its_source_unless_a_supervisor_decided_on_it,
+    an_extension_leaves_the_operators_own_periods_alone,
+    a_withholding_with_all_its_extensions_can_be_lifted,
 ];
 
 /// Brazil has authorized operator 1, and has an arrangement with Chile and Uruguay.
@@ -196,8 +201,86 @@ fn an_operator_that_an_alias_joins_with_a_withheld_one_is_marked(ledger: MockLed
     assert_eq!(marked(&mut ledger), [2, 3, 4, 6, 7, 8]);
 }
 
+fn grant(ledger: &mut MockLedger, tag: u8) {
+    let granted = certify(operator(tag), &format!("BR-{tag}"));
+    ledger.call(&officer("br-rfb"), "certify", &granted).expect("granted");
+}
+
+fn decide_on(ledger: &mut MockLedger, method: &str, tag: u8, ms: Option<u64>) {
+    ledger.call(&supervisor("uy-dna"), method, &args(tag, ms)).expect(method);
+}
+
+/// Has Uruguay's node extend the withholding of operator 1.
+fn extend(ledger: &mut MockLedger, tag: u8, follows: u32) -> Result<Vec<u8>, Failure> {
+    let source = operator(1);
+    let args = ExtendWithholding { operator: operator(tag), source, mra: "mra".into(), follows };
+    ledger.call(&[signer("uy-dna", &[Role::Node])], "extend", &args)
+}
+
+fn reason_at(ledger: &MockLedger, tag: u8, effective_ms: u64) -> &'static str {
+    reason(ledger, "uy-dna", tag, Some(AsOf { effective_ms, recorded_ms: u64::MAX }))
+}
+
+fn an_extension_ends_with_its_source_unless_a_supervisor_decided_on_it(ledger: MockLedger) {
+    let mut ledger = arranged(ledger);
+    (2..=4).for_each(|tag| grant(&mut ledger, tag));
+    assert_eq!(code_of(extend(&mut ledger, 2, 0)), code::NOT_WITHHELD);
+    let since_ms = ledger.time_ms;
+    decide_on(&mut ledger, "withhold", 1, None);
+    ledger.time_ms += DAY_MS;
+    for tag in 2..=4 {
+        extend(&mut ledger, tag, 0).expect("extended");
+    }
+    assert_eq!(code_of(extend(&mut ledger, 2, 0)), code::NOT_NEWEST);
+    assert_eq!(code_of(extend(&mut ledger, 2, 1)), code::ALREADY_WITHHELD);
+    assert_eq!(code_of(extend(&mut ledger, 5, 0)), code::NO_ARRANGEMENT);
+    // The supervisor withholds 3 on its own grounds, and releases 4.
+    decide_on(&mut ledger, "withhold", 3, None);
+    decide_on(&mut ledger, "lift", 4, None);
+    let at = |ledger: &MockLedger, ms| [1, 2, 3, 4].map(|tag| reason_at(ledger, tag, ms));
+    assert_eq!(at(&ledger, since_ms), ["withheld", "withheld", "withheld", "due"]);
+    decide_on(&mut ledger, "lift", 1, None);
+    assert_eq!(at(&ledger, ledger.time_ms), ["due", "due", "withheld", "due"]);
+    assert_eq!(at(&ledger, since_ms), ["withheld", "withheld", "withheld", "due"]);
+}
+
+fn an_extension_leaves_the_operators_own_periods_alone(ledger: MockLedger) {
+    let mut ledger = arranged(ledger);
+    (2..=3).for_each(|tag| grant(&mut ledger, tag));
+    ledger.time_ms += 30 * DAY_MS;
+    let now_ms = ledger.time_ms;
+    let ago = |days: u64| now_ms - days * DAY_MS;
+    decide_on(&mut ledger, "withhold", 2, Some(ago(8)));
+    decide_on(&mut ledger, "lift", 2, Some(ago(6)));
+    decide_on(&mut ledger, "withhold", 3, Some(ago(2)));
+    decide_on(&mut ledger, "withhold", 1, Some(ago(10)));
+    extend(&mut ledger, 2, 2).expect("extended");
+    extend(&mut ledger, 3, 1).expect("extended");
+    assert_eq!(reason_at(&ledger, 3, ago(5)), "withheld");
+    decide_on(&mut ledger, "lift", 1, Some(ago(9)));
+    assert_eq!([7, 5].map(|days| reason_at(&ledger, 2, ago(days))), ["withheld", "due"]);
+    let third = [11, 10, 5, 2].map(|days| reason_at(&ledger, 3, ago(days)));
+    assert_eq!(third, ["due", "withheld", "due", "withheld"]);
+}
+
+fn a_withholding_with_all_its_extensions_can_be_lifted(ledger: MockLedger) {
+    let mut ledger = arranged(ledger);
+    for method in ["withhold", "lift"].iter().cycle().take(201) {
+        decide_on(&mut ledger, method, 1, None);
+    }
+    let last = MAX_EXTENSIONS as u8 + 1;
+    for tag in 2..=last {
+        grant(&mut ledger, tag);
+        extend(&mut ledger, tag, 0).expect("extended");
+    }
+    grant(&mut ledger, last + 1);
+    assert_eq!(code_of(extend(&mut ledger, last + 1, 0)), code::HISTORY_FULL);
+    decide_on(&mut ledger, "lift", 1, None);
+    assert!((1..=last).all(|tag| reason(&ledger, "uy-dna", tag, None) == "due"));
+}
+
 #[test]
-fn full_logs_end_withheld_and_fit_the_fuel_of_a_query() {
+fn long_logs_fit_the_fuel_of_a_query() {
     let mut ledger = arranged(native());
     let early = AsOf { effective_ms: ledger.time_ms - 1, recorded_ms: u64::MAX };
     // The alias leads to as many operators as the issuer and the party can declare.
@@ -206,11 +289,10 @@ fn full_logs_end_withheld_and_fit_the_fuel_of_a_query() {
         ledger.call(&officer("br-rfb"), "certify", &granted).expect("granted");
         let declarer = [("br-rfb", AliasMode::Common), ("uy-dna", AliasMode::Receiver)];
         declare(&mut ledger, declarer[usize::from(tag % 2)], tag);
-        for method in ["withhold", "lift"].iter().cycle().take(MAX_DECISIONS as usize + 1) {
+        for method in ["withhold", "lift"].iter().cycle().take(65) {
             ledger.call(&supervisor("uy-dna"), method, &args(tag, None)).expect(method);
         }
     }
-    assert_eq!(code_of(decide(&mut ledger, "lift", None)), code::HISTORY_FULL);
     assert_eq!(reason(&ledger, "uy-dna", 99, None), "withheld");
     let args = cbor::encode(&query("uy-dna", 99, Some(early)));
     let fuel =

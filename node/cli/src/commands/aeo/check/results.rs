@@ -49,12 +49,6 @@ impl Remarks {
         let caveat = caveat.unwrap_or_default();
         for (at, (remarks, row)) in all.iter_mut().zip(&checked.rows).enumerate() {
             remarks.withheld = withholding::describe_in(&checked.json["rows"][at]);
-            if let Some(text) = withholding::describe_of_firm(&checked.json["rows"][at]) {
-                output::notice(format_args!(
-                    "warning: {} is eligible, but {text}",
-                    clipped(&row.entry)
-                ));
-            }
             remarks.findings = row.findings.map(|count| format!("{count}{caveat}"));
         }
         Ok(all)

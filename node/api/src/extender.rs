@@ -1,0 +1,266 @@
+//! The only source of the [`Removals`] from which the node answers, and the task that records the extensions of the member's
+//! withholdings ([`precinto_register::Extensions`]).
+//!
+//! An answer counts an extension as soon as the node knows the link. A request that meets a missing extension first tries to
+//! record it, so that the answer can be proven. That fails while the node is cut off, or the channel has an earlier contract.
+
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
+
+use precinto_protocol::{
+    aeo::{
+        CONTRACT, Scheme,
+        withholding::{EXTENDING_REVISION, ExtendWithholding},
+    },
+    cbor,
+    proof::Removals,
+};
+use precinto_register::{Checker, Extended, Extensions, NameIndex, Register};
+use tokio::{
+    sync::Mutex,
+    time::{Instant, sleep, timeout},
+};
+
+use crate::{
+    codes,
+    error::ApiError,
+    grounds::Grounds,
+    http::limits::{INDEX_WAIT, NAMES_WAIT},
+    ports::{
+        port::{NodePort, OfficerCall, Wait},
+        search::{Held, SearchPort},
+    },
+    routes::aeo::guarding::revision,
+};
+
+/// Interval at which the task looks for missing extensions.
+const LOOK_EVERY: Duration = Duration::from_millis(500);
+
+/// Longest wait of a request for the recording of extensions.
+const RECORD_WAIT: Duration = Duration::from_secs(2);
+
+/// Pause before a call is repeated, so that a refusal cannot fill the ledger.
+const PAUSE: Duration = Duration::from_secs(5);
+
+/// Calls that one attempt submits.
+const MAX_CALLS: usize = 100;
+
+/// Whether a request needs the names in the private records.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Naming {
+    /// The result depends on the names, so the request fails while the node is indexing them.
+    Required,
+    /// The response has no names while the node is indexing them.
+    Preferred,
+    /// The response never has names.
+    Unneeded,
+}
+
+/// The register at one state of the ledger, with the removals that apply to it. The indexes wait for this to be dropped before
+/// they follow the ledger.
+pub(crate) struct Snapshot {
+    /// Present also if only the extensions needed them, whatever the caller may read.
+    pub(crate) names: Option<Held<NameIndex>>,
+    pub(crate) register: Held<Register>,
+    pub(crate) removals: Removals,
+    pub(crate) extended: Arc<Extended>,
+}
+
+/// The extensions of one channel.
+pub(crate) struct Extender {
+    node: Arc<dyn NodePort>,
+    search: Arc<dyn SearchPort>,
+    grounds: Arc<Grounds>,
+    /// Whether the member has ever withheld. Until then, no answer needs the names for an extension.
+    has_decided: AtomicBool,
+    extensions: Arc<Mutex<Extensions>>,
+    /// The calls of the last [`PAUSE`], with their times. The lock is held during an attempt.
+    submitted: Mutex<Vec<(ExtendWithholding, Instant)>>,
+}
+
+impl Extender {
+    /// Starts the task, which ends when the node stops.
+    pub(crate) fn start(
+        node: Arc<dyn NodePort>,
+        search: Arc<dyn SearchPort>,
+        grounds: Arc<Grounds>,
+    ) -> Arc<Extender> {
+        let heights = node.heights();
+        let extender = Arc::new(Extender {
+            node,
+            search,
+            grounds,
+            has_decided: AtomicBool::new(false),
+            extensions: Arc::default(),
+            submitted: Mutex::default(),
+        });
+        let weak = Arc::downgrade(&extender);
+        tokio::spawn(async move {
+            loop {
+                sleep(LOOK_EVERY).await;
+                let Some(it) = weak.upgrade().filter(|_| heights.has_changed().is_ok()) else {
+                    return;
+                };
+                if let Err(error) = it.record().await
+                    && !error.problem().retryable
+                {
+                    let detail = error.problem().detail;
+                    tracing::warn!(detail, "failed to extend the withholdings");
+                    sleep(PAUSE).await;
+                }
+            }
+        });
+        extender
+    }
+
+    /// Returns the removals of members and the withholdings, with the member's own grounds and extensions. Read them after the
+    /// data that they apply to, so that none is missed. The caller must hold neither the register nor the names.
+    pub(crate) async fn removals(&self) -> Result<Removals, ApiError> {
+        let recorded = self.recorded().await?;
+        match self.has_decided.load(Ordering::Relaxed) {
+            true => Ok(self.snapshot(Naming::Unneeded).await?.removals),
+            false => Ok(recorded),
+        }
+    }
+
+    /// Like [`Extender::removals`], with only what the ledger has. It waits for no index.
+    pub(crate) async fn recorded(&self) -> Result<Removals, ApiError> {
+        let member = self.node.member();
+        let former = self.node.former_members().await?;
+        let all = self.grounds.restore(self.node.withholdings().await?, &member);
+        if !self.has_decided.load(Ordering::Relaxed)
+            && all.logs().any(|log| log[0].decision.party == member)
+        {
+            self.has_decided.store(true, Ordering::Relaxed);
+        }
+        Ok(Removals::new(former).with_withholdings(all))
+    }
+
+    /// Returns the register with its removals, after a short attempt to record the missing extensions.
+    pub(crate) async fn snapshot(&self, naming: Naming) -> Result<Snapshot, ApiError> {
+        let snapshot = self.read(naming).await?;
+        if !self.can_record(&snapshot.extended).await? {
+            return Ok(snapshot);
+        }
+        drop(snapshot);
+        self.settle().await;
+        self.read(naming).await
+    }
+
+    /// Tries for a short time to record the missing extensions. The task repeats and reports what fails here.
+    pub(crate) async fn settle(&self) {
+        timeout(RECORD_WAIT, self.record()).await.ok();
+    }
+
+    /// Lets the extensions [`learn`](Extensions::learn) from a question. Returns whether that may change an answer.
+    pub(crate) async fn learn(&self, learn: impl FnOnce(&mut Extensions) -> bool) -> bool {
+        learn(&mut *self.extensions.lock().await) && self.has_decided.load(Ordering::Relaxed)
+    }
+
+    async fn read(&self, naming: Naming) -> Result<Snapshot, ApiError> {
+        loop {
+            let has_decided = self.has_decided.load(Ordering::Relaxed);
+            let names = self.names(if has_decided { Naming::Required } else { naming }).await?;
+            let register = self.search.register().await?;
+            let removals = self.recorded().await?;
+            let snapshot = Snapshot { names, register, removals, extended: Arc::default() };
+            if has_decided {
+                return self.extend(snapshot).await;
+            }
+            // The member's first decision makes the names necessary, and they must be locked before the register.
+            if !self.has_decided.load(Ordering::Relaxed) {
+                return Ok(snapshot);
+            }
+        }
+    }
+
+    async fn names(&self, naming: Naming) -> Result<Option<Held<NameIndex>>, ApiError> {
+        match naming {
+            Naming::Required => match self.search.names(INDEX_WAIT).await {
+                // After a restart without a quorum, identifiers and numbers must still find their operators.
+                Err(it) if it.code == codes::NOT_CAUGHT_UP && self.node.cut_off().is_some() => {
+                    Ok(None)
+                }
+                names => Ok(Some(names?)),
+            },
+            Naming::Preferred => Ok(self.search.names(NAMES_WAIT).await.ok()),
+            Naming::Unneeded => Ok(None),
+        }
+    }
+
+    /// Adds the implied periods to a snapshot's recorded decisions.
+    async fn extend(&self, snapshot: Snapshot) -> Result<Snapshot, ApiError> {
+        let mut extensions = self.extensions.clone().lock_owned().await;
+        let Snapshot { register, removals, .. } = &snapshot;
+        if let Some(it) = extensions.current(register, snapshot.index(), removals.withholdings()) {
+            return Ok(snapshot.with(it));
+        }
+        let node = self.node.clone();
+        let follow = move || {
+            let checker = Checker {
+                register: &snapshot.register,
+                names: snapshot.index(),
+                removals: &snapshot.removals,
+                members: &[],
+                countries: &[],
+                tag: &|scheme: Scheme, identifier: &str| node.lookup_tag(scheme, identifier),
+                country: precinto_import::country,
+            };
+            let extended = extensions.follow(&checker, &node.member());
+            snapshot.with(extended)
+        };
+        let followed = tokio::task::spawn_blocking(follow).await;
+        followed.map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))
+    }
+
+    async fn can_record(&self, extended: &Extended) -> Result<bool, ApiError> {
+        Ok(!extended.missing.is_empty()
+            && self.node.cut_off().is_none()
+            && revision(&*self.node).await? >= EXTENDING_REVISION)
+    }
+
+    /// Submits the missing extensions, and waits for their outcomes. The contract refuses what another node was first to record.
+    async fn record(&self) -> Result<(), ApiError> {
+        let mut submitted = self.submitted.lock().await;
+        self.recorded().await?;
+        if !self.has_decided.load(Ordering::Relaxed) {
+            return Ok(());
+        }
+        let extended = self.read(Naming::Unneeded).await?.extended;
+        if !self.can_record(&extended).await? {
+            return Ok(());
+        }
+        let call = |args| OfficerCall {
+            contract: CONTRACT.into(),
+            method: "extend".into(),
+            args: cbor::encode(args),
+        };
+        submitted.retain(|it| it.1.elapsed() < PAUSE);
+        let new = extended.missing.iter().filter(|it| submitted.iter().all(|old| old.0 != **it));
+        let new = Vec::from_iter(new.take(MAX_CALLS));
+        if new.is_empty() {
+            return Ok(());
+        }
+        submitted.extend(new.iter().map(|it| ((*it).clone(), Instant::now())));
+        let ids = self.node.call_own(new.into_iter().map(call).collect()).await;
+        let ids = ids.into_iter().collect::<Result<_, _>>()?;
+        self.node.wait(ids, Wait { attested: false, within: PAUSE }).await?;
+        Ok(())
+    }
+}
+
+impl Snapshot {
+    fn index(&self) -> Option<&NameIndex> {
+        self.names.as_ref().map(|it| &***it)
+    }
+
+    fn with(self, extended: Arc<Extended>) -> Snapshot {
+        let removals = self.removals.with_withholdings(extended.withholdings.clone());
+        Snapshot { removals, extended, ..self }
+    }
+}

@@ -1,0 +1,126 @@
+//! The list check's lookup, for the routes that ask about one identifier.
+
+use precinto_protocol::{
+    aeo::{self, Mra, StandingAuthorization, establishment::head_office, verdict::Inquiry},
+    hash::Hash,
+    proof::Removals,
+};
+use precinto_register::{Checked, Match, Part};
+
+use super::{Reader, reads_names};
+use crate::{
+    access::auth::Caller,
+    error::ApiError,
+    extender::Naming,
+    routes::aeo::{answers::AsKnown, fields::Operator, names::Names},
+    state::AppState,
+};
+
+/// A lookup tag under which an identifier was found.
+pub(in crate::routes) struct Found {
+    pub(in crate::routes) tag: Hash,
+    /// The identifier of the tag, unless it is private. A proof must name it.
+    pub(in crate::routes) operator: Option<Operator>,
+    /// The authorizations to which the tag leads, by operator, issuer and number.
+    pub(in crate::routes) authorizations: Vec<StandingAuthorization>,
+}
+
+/// What an identifier names for one party.
+pub(in crate::routes) struct Identified {
+    pub(in crate::routes) matched: Match,
+    /// Empty if the identifier names no single operator.
+    pub(in crate::routes) found: Vec<Found>,
+    /// The identifier of the head office, if the asked one is that of a branch which the head office covers.
+    pub(in crate::routes) head_office: Option<String>,
+    /// All arrangements.
+    pub(in crate::routes) mras: Vec<Mra>,
+    pub(in crate::routes) removals: Removals,
+    pub(in crate::routes) height: u64,
+    pub(in crate::routes) as_of: AsKnown,
+}
+
+impl Identified {
+    /// Looks up an identifier, which the caller wrote as `text`.
+    pub(in crate::routes) async fn read(
+        state: &AppState,
+        caller: &Caller,
+        (text, operator): (&str, &Operator),
+        party: &str,
+        requested: Option<aeo::AsOf>,
+    ) -> Result<Identified, ApiError> {
+        // Only an identifier that the ledger does not know must wait for the private records.
+        let mut naming = Naming::Unneeded;
+        loop {
+            let reader = Reader::new(state, caller, naming).await?;
+            let inquiry = Inquiry::new(party.into(), reader.as_of(requested).times());
+            let identifier = (operator.scheme, operator.identifier.clone());
+            let checked = reader.with_checker(|it| it.identify(text, identifier, &inquiry));
+            if checked.matched == Match::None && naming == Naming::Unneeded && reads_names(caller) {
+                naming = Naming::Required;
+            } else if !reader.learns(state, vec![&checked]).await {
+                let head_office = head_office(operator.scheme, &operator.identifier);
+                return Ok(Identified {
+                    matched: checked.matched,
+                    found: found(&reader, &checked, &inquiry),
+                    head_office: head_office.filter(|_| checked.evidence.contains(&Part::Branch)),
+                    mras: reader.register.mras().to_vec(),
+                    height: reader.register.state().0,
+                    as_of: reader.as_of(requested),
+                    removals: reader.removals,
+                });
+            }
+        }
+    }
+
+    /// Returns all authorizations that were found.
+    pub(in crate::routes) fn authorizations(&self) -> impl Iterator<Item = &StandingAuthorization> {
+        self.found.iter().flat_map(|it| &it.authorizations)
+    }
+
+    /// Whether only a private record has the identifier. The answer then discloses that record, whatever it shows.
+    pub(in crate::routes) fn is_private(&self) -> bool {
+        self.matched == Match::OtherIdentifier
+    }
+
+    /// Reports the reads of `names`, and returns the names if they are `wanted`.
+    pub(in crate::routes) async fn report(
+        &self,
+        state: &AppState,
+        caller: &Caller,
+        names: Names,
+        wanted: bool,
+    ) -> Result<Names, ApiError> {
+        let names = match self.is_private() {
+            true => names.report(state, caller).await?,
+            false => names.reported(state, caller).await,
+        };
+        Ok(if wanted { names } else { Names::default() })
+    }
+}
+
+fn found(reader: &Reader, checked: &Checked, inquiry: &Inquiry) -> Vec<Found> {
+    let numbered = checked.verdict.as_ref().filter(|_| checked.matched == Match::Number);
+    let mut all = Vec::new();
+    for (tag, identifier) in checked.subjects.iter().cloned() {
+        let mut authorizations = reader.register.reach(tag, &inquiry.party, inquiry.as_of);
+        authorizations.retain(|it| numbered.is_none_or(|only| only.authorization == *it));
+        authorizations.sort_by_cached_key(|it| {
+            let it = &it.authorization;
+            (it.operator, it.member.clone(), it.number.clone())
+        });
+        let own = authorizations.iter().map(|it| &it.authorization).filter(|it| it.operator == tag);
+        let mut published = own.filter_map(|it| it.terms.identifier.as_ref());
+        let published = published.find_map(|it| Some((it.scheme.parse().ok()?, it.value.clone())));
+        // A proof about the holder's identifier would cover its other authorizations too.
+        let identifier = identifier.or(published).filter(|_| numbered.is_none());
+        let operator = identifier.map(|(scheme, identifier)| Operator { scheme, identifier, tag });
+        all.push(Found { tag, operator, authorizations });
+    }
+    all
+}
+
+/// Returns the refusal to prove an answer by an identifier that the ledger does not have.
+pub(in crate::routes) fn not_on_ledger() -> ApiError {
+    let rule = "the ledger has the operator under another identifier; prove the authorization by its number, or in a list check";
+    ApiError::parameter("proof", rule)
+}

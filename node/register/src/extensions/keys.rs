@@ -1,0 +1,215 @@
+//! The keys that link operators for a withholding. Two operators are linked if they share a key.
+//!
+//! An operator's keys are its own tag, the tags of its aliases, and the tags of all spellings of its identifiers. The spellings
+//! of a branch include its head office, so a company and its branches are linked in both directions. An identifier counts if
+//! it was ever published, or if it is in the operator's record and no other firm claims it. A question can also [teach](Spellings::learn) the
+//! spellings of a tag. Names never link.
+
+use std::{
+    collections::{BTreeMap, BTreeSet, HashMap},
+    hash::{DefaultHasher, Hash as _, Hasher},
+    rc::Rc,
+    sync::Arc,
+};
+
+use precinto_protocol::{
+    aeo::{AliasMode, PublicIdentifier, Scheme},
+    hash::Hash,
+};
+
+use precinto_records::equivalent_identifier;
+
+use crate::{Checker, Links, links::read, register::Entry};
+
+/// A step to a key or an operator.
+#[derive(Clone, Copy)]
+pub(super) struct Link {
+    pub(super) to: Hash,
+    /// The ledger time since which the link is known. A private record counts from the grant of its authorization.
+    pub(super) known_ms: u64,
+    /// The tag of the identifier that makes the link.
+    pub(super) identifier: Option<Hash>,
+}
+
+impl Link {
+    pub(super) fn direct(to: Hash, known_ms: u64) -> Link {
+        Link { to, known_ms, identifier: None }
+    }
+}
+
+/// A key of an operator.
+#[derive(Clone, Copy)]
+struct Key {
+    link: Link,
+    /// The ledger time at which an alias was retired.
+    until_ms: u64,
+    /// Whether the key is the operator's own identifier, as a tax number or as a TIN.
+    is_own: bool,
+}
+
+/// Returns the tags of an identifier's spellings, its own first. The flag is false for those of a branch's head office.
+fn spellings(checker: &Checker<'_>, identifier: &(Scheme, String)) -> Vec<(Hash, bool)> {
+    let same = 1 + usize::from(equivalent_identifier(identifier.0, &identifier.1).is_some());
+    checker.tags_of(identifier).into_iter().enumerate().map(|(at, it)| (it, at < same)).collect()
+}
+
+/// Finds the authorizations whose identifiers spell a tag. It never forgets one, so its results are only candidates.
+#[derive(Default)]
+pub(super) struct Spellings {
+    /// For each entry of the register, a digest of the identifiers that are indexed.
+    indexed: Vec<u64>,
+    /// The first bytes of a spelling's tag, and the entry.
+    entries: BTreeSet<(u64, usize)>,
+    /// The pairs of tags that questions have shown to be spellings, in both orders, with the flag of [`spellings`].
+    taught: BTreeMap<Hash, BTreeMap<Hash, bool>>,
+}
+
+fn prefix(tag: &Hash) -> u64 {
+    u64::from_be_bytes(std::array::from_fn(|at| tag.0[at]))
+}
+
+impl Spellings {
+    /// Notes the spellings of an identifier that somebody asked about. The ledger must know its tag, which bounds their number.
+    /// Only tags are kept. Returns whether they are new.
+    pub(super) fn learn(&mut self, checker: &Checker<'_>, identifier: &(Scheme, String)) -> bool {
+        let all = spellings(checker, identifier);
+        let asked = all[0].0;
+        let mut is_new = false;
+        for (tag, is_same) in all[1..].iter().filter(|_| checker.register.knows(&asked)) {
+            is_new |= self.taught.entry(asked).or_default().insert(*tag, *is_same).is_none();
+            self.taught.entry(*tag).or_default().insert(asked, *is_same);
+        }
+        is_new
+    }
+
+    /// Indexes the identifiers that are new.
+    pub(super) fn follow(&mut self, checker: &Checker<'_>) {
+        let register = checker.register;
+        self.indexed.resize(register.entries.len(), 0);
+        for (at, entry) in register.entries.iter().enumerate() {
+            let operator = entry.present.authorization.operator;
+            let identifiers = || {
+                let aliases = register.declared_for(operator).flat_map(|it| &it.identifier);
+                entry.published().map(|it| it.0).chain(aliases).chain(recorded(checker, entry))
+            };
+            let mut digest = DefaultHasher::new();
+            entry.name_key.hash(&mut digest);
+            identifiers().for_each(|it| (&it.scheme, &it.value).hash(&mut digest));
+            if std::mem::replace(&mut self.indexed[at], digest.finish()) != digest.finish() {
+                let tags = identifiers().filter_map(read).flat_map(|it| checker.tags_of(&it));
+                self.entries.extend(tags.filter(|it| *it != operator).map(|it| (prefix(&it), at)));
+            }
+        }
+    }
+}
+
+/// Returns the identifiers in an authorization's private record.
+fn recorded<'a>(checker: &Checker<'a>, entry: &Entry) -> &'a [PublicIdentifier] {
+    let (member, number) = entry.key();
+    checker.names.and_then(|it| it.details(member, number)).map_or(&[], |it| &it.identifiers)
+}
+
+/// The keys of all operators for one party, each computed at its first use.
+pub(super) struct Keys<'a> {
+    checker: &'a Checker<'a>,
+    party: &'a str,
+    spellings: &'a Spellings,
+    links: Arc<Links>,
+    by_operator: HashMap<Hash, Rc<[Key]>>,
+}
+
+impl<'a> Keys<'a> {
+    pub(super) fn new(
+        checker: &'a Checker<'a>,
+        party: &'a str,
+        spellings: &'a Spellings,
+    ) -> Keys<'a> {
+        let links = checker.register.links(party, checker.tag);
+        Keys { checker, party, spellings, links, by_operator: HashMap::new() }
+    }
+
+    /// Returns the keys that an operator has had at any time after `since_ms`.
+    pub(super) fn of(&mut self, operator: Hash, since_ms: u64) -> Vec<Link> {
+        self.all(operator).iter().filter(|it| it.until_ms > since_ms).map(|it| it.link).collect()
+    }
+
+    /// Returns the operators that have had a key at any time after `since_ms`.
+    pub(super) fn holders(&mut self, key: Hash, since_ms: u64) -> Vec<Link> {
+        let register = self.checker.register;
+        let spelling = self.spellings.entries.range((prefix(&key), 0)..=(prefix(&key), usize::MAX));
+        let spelling = spelling.filter_map(|it| register.entries.get(it.1));
+        let mut candidates = BTreeSet::from_iter(register.meanings(&key).chain([key]));
+        candidates.extend(spelling.map(|it| it.present.authorization.operator));
+        let mut holders = Vec::new();
+        for operator in candidates {
+            let keys = self.of(operator, since_ms).into_iter();
+            holders.extend(keys.filter(|it| it.to == key).map(|it| Link { to: operator, ..it }));
+        }
+        holders
+    }
+
+    /// Returns the keys that questions have shown to be spellings of a key.
+    pub(super) fn taught(&self, key: Hash) -> Vec<Link> {
+        let others = self.spellings.taught.get(&key).into_iter().flat_map(BTreeMap::keys);
+        others.map(|it| Link::direct(*it, 0)).collect()
+    }
+
+    /// Returns the tags of an operator's own identifier, as a tax number and as a TIN.
+    pub(super) fn same_identifier(&mut self, operator: Hash) -> BTreeSet<Hash> {
+        let taught = self.spellings.taught.get(&operator).into_iter().flatten();
+        let mut same = BTreeSet::from_iter(taught.filter(|it| *it.1).map(|it| *it.0));
+        for holder in self.holders(operator, 0) {
+            let keys = self.all(holder.to);
+            let own = Vec::from_iter(keys.iter().filter(|it| it.is_own).map(|it| it.link.to));
+            same.extend(own.iter().filter(|_| own.contains(&operator)));
+        }
+        same
+    }
+
+    fn all(&mut self, operator: Hash) -> Rc<[Key]> {
+        let keys = self.by_operator.get(&operator).cloned();
+        let keys = keys.unwrap_or_else(|| self.compute(operator).into());
+        self.by_operator.insert(operator, keys.clone());
+        keys
+    }
+
+    fn compute(&self, operator: Hash) -> Vec<Key> {
+        let register = self.checker.register;
+        let entries = || register.entries_of(&operator);
+        let Some(granted_ms) = entries().map(Entry::first_recorded_ms).min() else {
+            return Vec::new();
+        };
+        let mut keys = Vec::new();
+        let mut add = |tags: &[(Hash, bool)], from_ms: u64, until_ms: u64| {
+            let identifier = tags.first().map(|it| it.0);
+            keys.extend(tags.iter().map(|(to, is_same)| Key {
+                link: Link { to: *to, known_ms: from_ms.max(granted_ms), identifier },
+                until_ms,
+                is_own: *is_same && identifier == Some(operator),
+            }));
+        };
+        let spelt = |it| read(it).map(|it| spellings(self.checker, &it));
+        add(&[(operator, true)], 0, u64::MAX);
+        for entry in entries() {
+            for (identifier, recorded_ms) in entry.published() {
+                add(&spelt(identifier).unwrap_or_default(), recorded_ms, u64::MAX);
+            }
+            let listed = recorded(self.checker, entry).iter().filter_map(read);
+            for identifier in listed.filter(|it| self.checker.is_of(it, operator, &self.links)) {
+                add(&spellings(self.checker, &identifier), entry.first_recorded_ms(), u64::MAX);
+            }
+        }
+        for alias in register.declared_for(operator) {
+            let published = alias.identifier.as_ref().and_then(spelt).unwrap_or_default();
+            let tags = [&[(alias.alias, true)], &published[..]].concat();
+            let periods = alias.periods.iter();
+            // Another receiver's translation holds only at its own border.
+            for period in
+                periods.filter(|it| it.mode != AliasMode::Receiver || alias.member == self.party)
+            {
+                add(&tags, period.from_ms, period.until_ms.unwrap_or(u64::MAX));
+            }
+        }
+        keys
+    }
+}

@@ -1,0 +1,115 @@
+//! A party's log of one operator as periods of withholding.
+
+use precinto_protocol::{
+    aeo::withholding::{RecordedWithholding, Withholding, Withholdings},
+    hash::Hash,
+};
+
+/// One withholding or extension, with what ends it.
+pub(super) struct Period<'a> {
+    pub(super) start: &'a RecordedWithholding,
+    /// The later liftings that end the period, each earlier than the one before it.
+    liftings: Vec<&'a RecordedWithholding>,
+    /// The operator on which a supervisor decided.
+    pub(super) source: Hash,
+    /// The recorded time of that decision.
+    pub(super) decided_ms: u64,
+}
+
+/// Whether an entry is a supervisor's own withholding.
+pub(super) fn is_decided(entry: &RecordedWithholding) -> bool {
+    entry.decision.is_withheld && !entry.decision.is_automatic()
+}
+
+/// Returns the recorded time of the supervisor's last withholding in a log by a time. The contract repeats an open withholding
+/// after each automatic entry, and such a repetition is no decision.
+pub(super) fn decided_ms(log: &[RecordedWithholding], by_ms: u64) -> u64 {
+    let is_repetition = |at: usize| {
+        let earlier = &log[..at];
+        let entry = &log[at];
+        let before = earlier.last().filter(|it| it.recorded_ms == entry.recorded_ms);
+        before.is_some_and(|it| it.decision.is_automatic())
+            && earlier.iter().any(|it| it.decision == entry.decision)
+    };
+    let is_decision =
+        |at: &usize| is_decided(&log[*at]) && log[*at].recorded_ms <= by_ms && !is_repetition(*at);
+    (0..log.len()).rfind(is_decision).map_or(0, |at| log[at].recorded_ms)
+}
+
+/// Returns the effective time at which the liftings among some entries end a period.
+pub(super) fn end_ms<'a>(entries: impl IntoIterator<Item = &'a RecordedWithholding>) -> u64 {
+    let liftings = entries.into_iter().filter(|it| !it.decision.is_withheld);
+    liftings.map(|it| it.decision.effective_ms).min().unwrap_or(u64::MAX)
+}
+
+impl<'a> Period<'a> {
+    /// Returns the periods of one of the logs in `all`.
+    pub(super) fn of_log(log: &'a [RecordedWithholding], all: &'a Withholdings) -> Vec<Period<'a>> {
+        let mut periods = Vec::new();
+        for (at, start) in log.iter().enumerate().filter(|it| it.1.decision.is_withheld) {
+            let source = start.decision.source().unwrap_or(start.decision.operator);
+            let of_source = all.log(&source, &start.decision.party);
+            let mut later = Vec::from_iter(&log[at + 1..]);
+            // An extension that another withholding has overlaid gets no lifting of its own.
+            if start.decision.is_automatic()
+                && later.first().is_some_and(|it| it.decision.is_withheld)
+            {
+                let since = of_source.iter().filter(|it| it.recorded_ms >= start.recorded_ms);
+                later.extend(since.filter(|it| !it.decision.is_automatic()));
+                later.sort_by_key(|it| it.recorded_ms);
+            }
+            let mut liftings = Vec::new();
+            for entry in later.into_iter().filter(|it| !it.decision.is_withheld) {
+                if entry.decision.effective_ms < end_ms(liftings.last().copied()) {
+                    liftings.push(entry);
+                }
+            }
+            let decided_ms = decided_ms(of_source, start.recorded_ms);
+            periods.push(Period { start, liftings, source, decided_ms });
+        }
+        periods
+    }
+
+    /// Returns the effective time at which the period ends.
+    pub(super) fn end_ms(&self) -> u64 {
+        end_ms(self.liftings.iter().copied())
+    }
+
+    /// Returns the ledger time at which the period was first lifted.
+    pub(super) fn lifted_ms(&self) -> u64 {
+        self.liftings.first().map_or(u64::MAX, |it| it.recorded_ms)
+    }
+
+    /// Whether an implied period of the same operator and decision contains this one.
+    pub(super) fn is_within(&self, implied: &[RecordedWithholding]) -> bool {
+        let start = &implied[0];
+        start.decision.source() == Some(self.source)
+            && start.decision.effective_ms <= self.start.decision.effective_ms
+            && start.recorded_ms <= self.start.recorded_ms
+            && end_ms(implied) >= self.end_ms()
+    }
+
+    /// Returns the period that this one implies for an operator whose link is known since `known_ms`. The result is empty if
+    /// the operator was never withheld, because the period had been lifted from its start by then.
+    pub(super) fn implied(
+        &self,
+        operator: Hash,
+        known_ms: u64,
+        release: Option<&RecordedWithholding>,
+    ) -> Vec<RecordedWithholding> {
+        let liftings = self.liftings.iter().copied().chain(release);
+        let known = liftings.clone().filter(|it| it.recorded_ms <= known_ms);
+        if end_ms(known) <= self.start.decision.effective_ms {
+            return Vec::new();
+        }
+        let copy = |it: &RecordedWithholding| {
+            let of_source = Withholding { operator: self.source, ..it.decision.clone() };
+            RecordedWithholding {
+                recorded_ms: it.recorded_ms.max(known_ms),
+                decision: of_source.extended_to(operator),
+                is_implied: true,
+            }
+        };
+        [self.start].into_iter().chain(liftings).map(copy).collect()
+    }
+}

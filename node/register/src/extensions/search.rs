@@ -1,0 +1,167 @@
+//! The search for the operators that one period of withholding reaches.
+//!
+//! The search follows shared [keys](super::keys), and the successors of annulled authorizations. It never goes back from a
+//! successor, because the annulled identifier may be a stranger's. A recorded extension is a link too, so the link outlasts
+//! the private record that revealed it.
+//!
+//! A release ends the period for an operator, for its identifier in other spellings, and for all that only these link.
+
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet, BinaryHeap},
+};
+
+use precinto_protocol::{
+    aeo::{
+        AeoStatus,
+        withholding::{RecordedWithholding, Withholdings},
+    },
+    hash::Hash,
+};
+
+use super::{
+    keys::{Keys, Link},
+    periods::Period,
+};
+use crate::Register;
+
+/// An operator that a period reaches.
+pub(super) struct Reached<'a> {
+    pub(super) operator: Hash,
+    /// The ledger time since which the link is known.
+    pub(super) known_ms: u64,
+    /// The release that ends the period for this operator. It may be that of another operator.
+    pub(super) release: Option<&'a RecordedWithholding>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Node {
+    Operator(Hash),
+    Key(Hash),
+}
+
+/// A path to a node. The greatest path withholds longest, and among those is known first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Path {
+    /// The earliest effective time of a release on the path.
+    until_ms: u64,
+    /// The ledger time since which every link on the path is known.
+    known_ms: Reverse<u64>,
+    node: Node,
+    /// The tag with that release.
+    released: Option<Hash>,
+}
+
+/// The link that a recorded extension states.
+struct Recorded {
+    link: Link,
+    source: Hash,
+    /// The ledger time at which the extension was lifted. Backdating a lifting does not deny the link.
+    until_ms: u64,
+}
+
+/// What the searches for all periods of one party share.
+pub(super) struct Search<'a> {
+    register: &'a Register,
+    keys: Keys<'a>,
+    /// The releases from each source.
+    releases: BTreeMap<Hash, Vec<&'a RecordedWithholding>>,
+    /// The extensions of each operator, and from it.
+    recorded: BTreeMap<Hash, Vec<Recorded>>,
+}
+
+impl<'a> Search<'a> {
+    pub(super) fn new(
+        register: &'a Register,
+        keys: Keys<'a>,
+        periods: &[Period<'a>],
+        all: &'a Withholdings,
+    ) -> Search<'a> {
+        let mut search =
+            Search { register, keys, releases: BTreeMap::new(), recorded: BTreeMap::new() };
+        for period in periods.iter().filter(|it| it.start.decision.is_automatic()) {
+            let Period { start, source, .. } = *period;
+            let operator = start.decision.operator;
+            let mut releases = all.releases(&operator, &start.decision.party);
+            if let Some((_, release)) = releases.find(|it| std::ptr::eq(it.0, start)) {
+                search.releases.entry(source).or_default().push(release);
+            } else if register.held_by(&source).all(|it| it.status != AeoStatus::Annulled) {
+                for (from, to) in [(operator, source), (source, operator)] {
+                    let link = Link::direct(to, start.recorded_ms);
+                    let recorded = Recorded { link, source, until_ms: period.lifted_ms() };
+                    search.recorded.entry(from).or_default().push(recorded);
+                }
+            }
+        }
+        search
+    }
+
+    /// Returns the other operators that a period reaches.
+    pub(super) fn reached(&mut self, period: &Period<'_>) -> Vec<Reached<'a>> {
+        let start = &period.start.decision;
+        let released = self.released(period);
+        let follow = |path: Path, node: fn(Hash) -> Node, link: Link| {
+            let known_ms = Reverse(path.known_ms.0.max(link.known_ms));
+            let mut next = Path { node: node(link.to), known_ms, ..path };
+            let entered = (next.node == Node::Operator(link.to)).then_some(link.to);
+            for tag in link.identifier.into_iter().chain(entered) {
+                let until_ms = released.get(&tag).map_or(u64::MAX, |it| it.decision.effective_ms);
+                if until_ms < next.until_ms {
+                    next = Path { until_ms, released: Some(tag), ..next };
+                }
+            }
+            next
+        };
+        let node = Node::Operator(start.operator);
+        let first = Path { until_ms: u64::MAX, known_ms: Reverse(0), node, released: None };
+        let mut open = BinaryHeap::from([first]);
+        let mut seen = BTreeSet::new();
+        let mut reached = Vec::new();
+        while let Some(path) = open.pop() {
+            if !seen.insert(path.node) {
+                continue;
+            }
+            let (keys, operators) = match path.node {
+                Node::Key(key) => {
+                    (self.keys.taught(key), self.keys.holders(key, start.effective_ms))
+                }
+                Node::Operator(operator) => {
+                    if operator != start.operator {
+                        let release = path.released.map(|it| released[&it]);
+                        reached.push(Reached { operator, known_ms: path.known_ms.0, release });
+                    }
+                    (self.keys.of(operator, start.effective_ms), self.neighbours(operator, period))
+                }
+            };
+            open.extend(keys.into_iter().map(|it| follow(path, Node::Key, it)));
+            open.extend(operators.into_iter().map(|it| follow(path, Node::Operator, it)));
+        }
+        reached
+    }
+
+    /// Returns the tags that are released from a period's decision, each with its release.
+    fn released(&mut self, period: &Period<'_>) -> BTreeMap<Hash, &'a RecordedWithholding> {
+        let releases = self.releases.get(&period.source).into_iter().flatten().copied();
+        let releases = Vec::from_iter(releases.filter(|it| it.recorded_ms > period.decided_ms));
+        let mut released = BTreeMap::new();
+        for release in &releases {
+            released.entry(release.decision.operator).or_insert(*release);
+        }
+        for release in releases {
+            let same = self.keys.same_identifier(release.decision.operator);
+            for tag in same.iter().filter(|_| !same.contains(&period.source)) {
+                released.entry(*tag).or_insert(release);
+            }
+        }
+        released
+    }
+
+    /// Returns an operator's successors, and those that an extension of another decision has joined with it since a period began.
+    fn neighbours(&self, operator: Hash, period: &Period<'_>) -> Vec<Link> {
+        let successors = self.register.successors(&operator).into_iter();
+        let recorded = self.recorded.get(&operator).into_iter().flatten().filter(|it| {
+            it.source != period.source && it.until_ms > period.start.decision.effective_ms
+        });
+        successors.map(|it| Link::direct(it.0, it.1)).chain(recorded.map(|it| it.link)).collect()
+    }
+}
