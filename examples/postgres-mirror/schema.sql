@@ -90,6 +90,14 @@ CREATE TABLE IF NOT EXISTS aeo_answer (
 -- The lookup tags of the operator and of its aliases; NULL until the feed has sent the row again.
 ALTER TABLE aeo_answer ADD COLUMN IF NOT EXISTS tags text[];
 CREATE INDEX IF NOT EXISTS aeo_answer_tags ON aeo_answer USING gin (tags);
+-- Whether your member withholds the operator's benefits, whatever the status. An earlier database lacks the values, so it
+-- drops its cursor, and the feed lists every authorization again.
+DO $$ BEGIN
+    IF NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = 'aeo_answer'::regclass AND attname = 'withheld') THEN
+        ALTER TABLE aeo_answer ADD COLUMN withheld boolean;
+        UPDATE mirror_state SET aeo_cursor = NULL;
+    END IF;
+END $$;
 
 -- An earlier database computed the statuses. They serve until the feed has replaced them.
 DO $$ BEGIN
@@ -120,7 +128,8 @@ SELECT
     n.eligible AND lapse.standing IS NULL AS eligible,
     coalesce(lapse.standing, n.reason) AS reason,
     CASE WHEN lapse.standing IS NULL THEN n.arrangements ELSE '[]' END AS arrangements,
-    n.tags
+    n.tags,
+    n.withheld
 FROM aeo_authorization a
 JOIN aeo_answer n USING (member, number)
 LEFT JOIN LATERAL (
@@ -145,6 +154,26 @@ SELECT
     valid_from, valid_until, since, eligible, reason, arrangements, tags
 FROM aeo_standing
 WHERE standing = 'valid';
+
+-- The authorizations that decide about an identifier, from its `lookups` of /v1/aeo/tags. This is the function of
+-- docs/integrating/FEED.md.
+CREATE OR REPLACE FUNCTION aeo_lookup(own text[], head_office text[]) RETURNS SETOF aeo_standing
+LANGUAGE sql STABLE AS $$
+    WITH asked AS (
+        SELECT CASE
+            WHEN EXISTS (
+                SELECT FROM aeo_standing
+                WHERE tags && own AND (standing IN ('valid', 'suspended', 'unknown') OR withheld IS NOT false)
+            ) OR NOT EXISTS (SELECT FROM aeo_standing WHERE tags && head_office) THEN own
+            ELSE head_office
+        END AS tags
+    ), refused AS (
+        SELECT s.* FROM aeo_standing s, asked WHERE s.operator = ANY (asked.tags) AND s.withheld
+    )
+    SELECT * FROM refused
+    UNION ALL
+    SELECT s.* FROM aeo_standing s, asked WHERE s.tags && asked.tags AND NOT EXISTS (SELECT FROM refused)
+$$;
 
 -- Control results of the own administration, and those that partners share: one row per record, as its
 -- newest version. A record disappears when the node no longer has its document.

@@ -287,8 +287,21 @@ def test_an_earlier_database_gets_the_statuses_that_no_recording_announces(
             shows("MI-86", "valid", True, "due")
             shows("MI-85", "suspended", False, "suspended")
             example = (HERE / "README.md").read_text().split("```sql")[1].split("```")[0]
-            example = example.replace("uy-rut", "aeo").replace("229992960011", "MIRROR86")
-            assert [it[0] for it in postgres.rows(example)] == ["MI-86"]
+            example = example.replace(":own", "%s").replace(":head_office", "%s")
+            branch, head, alias = (
+                postgres.rows("SELECT tags FROM aeo_standing WHERE number = %s", f"MI-{it}")[0][0]
+                for it in (88, 86, 89)
+            )
+
+            def found(*lookup: list[str]) -> list[str]:
+                return [it[0] for it in postgres.rows(example, *lookup)]
+
+            uruguay.aeo.withdraw(change(88))
+            shows("MI-88", "withdrawn", False, "withdrawn")
+            assert found(head, []) == found(branch, head) == ["MI-86"]
+            run("br-rfb", "supervisor", "aeo", "withhold", "MI-88", "--reason", "security")
+            eventually("the withheld branch has no head office", lambda: not found(branch, head))
+            assert (found(alias, []), found(branch + alias, [])) == (["MI-89"], [])
             due = datetime.now(UTC) + timedelta(seconds=1)
             uruguay.aeo.suspend(change(86, effective=due))
             # Ledger time advances only with blocks.

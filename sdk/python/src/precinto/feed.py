@@ -7,7 +7,7 @@ everything, and at `Synced` the consumer deletes what was not listed. Items are 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import date, datetime
 from typing import Any
 
@@ -69,6 +69,8 @@ class AuthorizationState:
     """Number of entries in the authorization's history."""
     tags: tuple[str, ...] = ()
     """The lookup tags of the operator and of its aliases; empty from a node before release 0.5."""
+    withheld: dict[str, Any] | None = field(default=None, hash=False)
+    """The member's withholding of the operator's benefits, as the API returns it, whatever the status."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
