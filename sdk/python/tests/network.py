@@ -51,7 +51,9 @@ def new_address() -> str:
 class Network:
     """Three voters and a learner."""
 
-    def __init__(self, directory: Path, reading_period_ms: int = 3_600_000) -> None:
+    def __init__(
+        self, directory: Path, reading_period_ms: int = 3_600_000, contracts: Path = CONTRACTS
+    ) -> None:
         for needed in (PROGRAM, CONTRACTS / "aeo.wasm"):
             assert needed.exists(), f"there is no {needed}: scripts/python.sh builds it, or `make build`"
         self.address = new_address()
@@ -62,7 +64,7 @@ class Network:
         self.directory = directory / "network"
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
         init: list[str | Path] = [PROGRAM, "network", "init", "--dir", self.directory]
-        init += ["--config", config, "--contracts", CONTRACTS]
+        init += ["--config", config, "--contracts", contracts]
         made = subprocess.run(init, capture_output=True, text=True, check=False)
         assert made.returncode == 0, made.stderr
         # A release build, as in a benchmark, ignores the variable.
