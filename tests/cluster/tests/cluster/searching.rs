@@ -148,7 +148,9 @@ async fn find_operators(network: &Network) {
         let text = printed(network, &format!("--at br-rfb aeo {command}"));
         assert!(text.contains("Molino Peñarol S.A."), "{command}: {text}");
     }
-    assert_fails(network, &words("aeo show aeo UY-1 --check"), 5, &["aeo show --number UY-1"]);
+    // As in a declaration, the scheme `aeo` takes an authorization number.
+    assert!(printed(network, "aeo show aeo UY-1 --check").contains("Molino Peñarol S.A."));
+    assert_fails(network, &words("aeo show tin UY-1 --check"), 5, &["aeo show --number UY-1"]);
     let identities = get(network, 1, "identities").await;
     assert_eq!(identities["identities"][0]["member"], "uy-dna", "{identities}");
 }
