@@ -10,9 +10,12 @@ use super::{Scheme, Standing, StandingAuthorization};
 /// Number of leading characters of a CNPJ that identify the company.
 pub const CNPJ_ROOT_CHARS: usize = 8;
 
+/// The number of the head office among a company's establishments.
+const HEAD_OFFICE: &str = "0001";
+
 /// Returns the CNPJ of the head office of the company with this root.
 pub fn of_root(root: &str) -> Option<String> {
-    let mut cnpj = format!("{root}0001");
+    let mut cnpj = format!("{root}{HEAD_OFFICE}");
     for _ in 0..2 {
         cnpj.push(super::identifier::cnpj_check_digit(&cnpj)?);
     }
@@ -26,8 +29,9 @@ pub fn head_office(scheme: Scheme, identifier: &str) -> Option<String> {
         Scheme::Tin => ("BR", identifier.strip_prefix("BR")?),
         _ => return None,
     };
+    cnpj.get(CNPJ_ROOT_CHARS..).filter(|it| !it.starts_with(HEAD_OFFICE))?;
     Scheme::BrCnpj.normalize_stored(cnpj).ok().filter(|it| it == cnpj)?;
-    of_root(&cnpj[..CNPJ_ROOT_CHARS]).filter(|it| it != cnpj).map(|it| format!("{country}{it}"))
+    of_root(&cnpj[..CNPJ_ROOT_CHARS]).map(|it| format!("{country}{it}"))
 }
 
 /// Whether a branch's `own` authorizations take precedence over its head office's: true if one is valid or suspended.

@@ -95,7 +95,7 @@ impl Withholdings {
         let is_released =
             self.releases(&own, party).any(|(_, it)| it.recorded_ms <= as_of.recorded_ms);
         let reached = reached.into_iter().filter(|_| !is_released);
-        let tags = asked.iter().copied().chain(reached).chain([own]);
+        let tags = asked.iter().copied().chain(reached).filter(|it| *it != own).chain([own]);
         let all = tags.filter_map(|it| self.deciding(&it, party, as_of));
         strongest(all, |it| (it.decision.operator != own, it.decision.operator))
     }
