@@ -96,7 +96,7 @@ class Routes:
         self.extensions = set()
 
     def follow(self, stories):
-        """Waits until the party has the issuer's last act, shows it all identifiers, and updates the copy."""
+        """Waits for the issuer's last act, shows the party all identifiers, and updates the copy."""
         expected = {number: it.name for story in stories for number, it in story.granted.items()}
         self.party.get("aeo/mras/south", consistency="linearizable")
 
