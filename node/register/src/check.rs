@@ -38,6 +38,8 @@ pub(crate) struct Hit {
     authorizations: Vec<StandingAuthorization>,
     /// Whether the reading added a check digit to digits that may be a complete identifier of another register.
     is_completed: bool,
+    /// See [`Checked::revealing`].
+    revealing: Vec<(Scheme, String)>,
 }
 
 impl Hit {
@@ -354,16 +356,21 @@ impl Checker<'_> {
     pub(crate) fn lookup(&self, readings: &Readings, inquiry: &Inquiry) -> Vec<Hit> {
         let mut hits = Vec::new();
         for group in &readings.identifiers {
-            let own = self.of_identifiers(Part::Identifier, group.iter().cloned(), inquiry);
+            let (own, mut revealing) =
+                self.of_identifiers(Part::Identifier, group.iter().cloned(), inquiry);
             let heads = group.iter().filter_map(|it| Some((it.0, head_office(it.0, &it.1)?)));
+            if revealing.len() == 1 && heads.clone().next().is_none() {
+                revealing.clear();
+            }
             let is_alone = own.as_ref().is_some_and(|it| {
                 decides_alone(&it.authorizations) || self.is_withheld(it, inquiry)
             });
-            hits.extend(if is_alone {
+            let hit = if is_alone {
                 own
             } else {
-                self.of_identifiers(Part::Branch, heads, inquiry).or(own)
-            });
+                self.of_identifiers(Part::Branch, heads, inquiry).0.or(own)
+            };
+            hits.extend(hit.map(|it| Hit { revealing, ..it }));
         }
         let numbered =
             readings.number.iter().flat_map(|it| self.register.numbered(it, inquiry.as_of));
@@ -373,6 +380,7 @@ impl Checker<'_> {
             subjects: vec![(it.authorization.operator, None)],
             authorizations: vec![it],
             is_completed: false,
+            revealing: Vec::new(),
         }));
         if !hits.is_empty() {
             return hits;
@@ -398,29 +406,35 @@ impl Checker<'_> {
         decisions.any(|it| it.decision.is_withheld)
     }
 
-    /// Returns the hit of the identifiers of one company, if the ledger knows any of them.
+    /// Returns the hit of the identifiers of one company, if any leads to an authorization, and those that the ledger knows.
     fn of_identifiers(
         &self,
         part: Part,
         identifiers: impl Iterator<Item = (Scheme, String)>,
         Inquiry { party, as_of, .. }: &Inquiry,
-    ) -> Option<Hit> {
+    ) -> (Option<Hit>, Vec<(Scheme, String)>) {
+        let mut known = Vec::new();
         let mut hit = Hit {
             matched: Match::Identifier,
             part,
             subjects: Vec::new(),
             authorizations: Vec::new(),
             is_completed: false,
+            revealing: Vec::new(),
         };
         for identifier in identifiers {
             let tag = (self.tag)(identifier.0, &identifier.1);
+            if !self.register.knows(&tag) {
+                continue;
+            }
+            known.push(identifier.clone());
             let reached = self.register.reach(tag, party, *as_of);
             if !reached.is_empty() {
                 hit.subjects.push((tag, Some(identifier)));
                 hit.authorizations.extend(reached);
             }
         }
-        Some(hit).filter(|it| !it.subjects.is_empty())
+        (Some(hit).filter(|it| !it.subjects.is_empty()), known)
     }
 
     /// Returns a hit for each operator that has one of the records.
@@ -442,6 +456,7 @@ impl Checker<'_> {
             subjects: vec![(tag, None)],
             authorizations: self.register.reach(tag, party, *as_of),
             is_completed: false,
+            revealing: Vec::new(),
         };
         // Another part may choose among these, so a cut would hide a namesake.
         operators.into_iter().map(hit).collect()
@@ -464,7 +479,7 @@ impl Checker<'_> {
             let candidates = hits.into_iter().flat_map(|it| it.authorizations).collect();
             return Checked::without_verdict(Match::Ambiguous, candidates);
         }
-        let Hit { matched, part, subjects, authorizations, .. } = hits.swap_remove(0);
+        let Hit { matched, part, subjects, authorizations, revealing, .. } = hits.swap_remove(0);
         let asked = Vec::from_iter(subjects.iter().map(|it| it.0));
         let verdict =
             inquiry.verdict_for(&asked, &authorizations, self.register.mras(), self.removals);
@@ -486,7 +501,13 @@ impl Checker<'_> {
         evidence.push(part);
         evidence.sort();
         evidence.dedup();
-        Checked { verdict, subjects, evidence, ..Checked::without_verdict(matched, others) }
+        Checked {
+            verdict,
+            subjects,
+            evidence,
+            revealing,
+            ..Checked::without_verdict(matched, others)
+        }
     }
 }
 

@@ -88,6 +88,8 @@ pub struct Checked {
     pub others: Vec<StandingAuthorization>,
     /// The lookup tags on which the result rests, each with the identifier if the entry is one.
     pub subjects: Vec<(Hash, Option<(Scheme, String)>)>,
+    /// The entry's spellings that the ledger knows as tags, if they link it with another tag: its TIN's or its head office's.
+    pub(crate) revealing: Vec<(Scheme, String)>,
     /// The reason why the entry is invalid. With [`Match::None`], the reason why it may be.
     pub flaw: Option<Flaw>,
     /// With a verdict, the parts of the entry that fit the operator.
@@ -107,6 +109,7 @@ impl Checked {
             verdict: None,
             others: valid_first(others),
             subjects: Vec::new(),
+            revealing: Vec::new(),
             flaw: None,
             evidence: Vec::new(),
             differs: None,

@@ -15,10 +15,7 @@ use std::{
 };
 
 use precinto_protocol::{
-    aeo::{
-        establishment::head_office,
-        withholding::{ExtendWithholding, MAX_EXTENSIONS, Withholdings},
-    },
+    aeo::withholding::{ExtendWithholding, MAX_EXTENSIONS, Withholdings},
     hash::Hash,
 };
 
@@ -77,12 +74,8 @@ impl Extensions {
         results: impl Iterator<Item = &'a Checked>,
     ) -> bool {
         let mut is_new = false;
-        for subjects in results.map(|it| &it.subjects) {
-            for identifier in subjects.iter().filter_map(|it| it.1.as_ref()) {
-                if subjects.len() > 1 || head_office(identifier.0, &identifier.1).is_some() {
-                    is_new |= self.spellings.learn(checker, identifier);
-                }
-            }
+        for identifier in results.flat_map(|it| &it.revealing) {
+            is_new |= self.spellings.learn(checker, identifier);
         }
         self.last.take_if(|_| is_new);
         is_new

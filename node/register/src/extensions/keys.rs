@@ -75,7 +75,7 @@ impl Spellings {
         let all = spellings(checker, identifier);
         let asked = all[0].0;
         let mut is_new = false;
-        for (tag, is_same) in all[1..].iter().filter(|_| checker.register.knows(&asked)) {
+        for (tag, is_same) in &all[1..] {
             is_new |= self.taught.entry(asked).or_default().insert(*tag, *is_same).is_none();
             self.taught.entry(*tag).or_default().insert(asked, *is_same);
         }

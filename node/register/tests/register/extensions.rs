@@ -256,3 +256,23 @@ fn a_question_reveals_a_branch_that_the_ledger_has_only_as_a_tag() {
     assert_eq!(extended(&world).missing, []);
     assert_eq!(world.with_checker(|it| extensions.follow(it, BR)).missing.len(), 1);
 }
+
+#[test]
+fn a_question_reveals_that_a_retired_alias_was_an_operators_tin() {
+    let mut world = world();
+    world.grant(UY, "HEAD", (Scheme::BrCnpj, HEAD), "");
+    let mode = AliasMode::Sender;
+    world.register.set_alias(Alias {
+        alias: tag(Scheme::Tin, &format!("BR{HEAD}")),
+        operator: operator(&world, "A"),
+        member: UY.into(),
+        mode,
+        identifier: None,
+        periods: vec![Period { from_ms: 0, until_ms: Some(day(60)), mode }],
+    });
+    decide(&mut world, "A", true, 50);
+    let mut extensions = Extensions::default();
+    let checked = world.check(HEAD);
+    assert!(world.with_checker(|it| extensions.learn(it, [&checked].into_iter())));
+    assert_eq!(world.with_checker(|it| extensions.follow(it, BR)).missing.len(), 1);
+}
