@@ -79,7 +79,9 @@ fn numbers(network: &Network) {
     }
     let history = cli(network, &["aeo", "history", "uy-rut", RUT, "--number", "UY OEC 0901"]);
     assert_eq!(history["entries"].as_array().unwrap().len(), 1);
-    let missed = printed(network, &["aeo", "show", "tin", "UY217770090017"]);
+    let by_tin = printed(network, &["aeo", "show", "tin", "UY217770090017"]);
+    assert!(by_tin.contains("UY-OEC-0901"), "{by_tin}");
+    let missed = printed(network, &["aeo", "show", "aeo", RUT]);
     assert!(missed.contains("were not searched"), "{missed}");
     for text in ["UY217770090017", "uy oec/0901"] {
         let found = cli(network, &["aeo", "find", text]);
