@@ -94,6 +94,8 @@ class Routes:
         self.refused = {}
         """The questions of each story that a recorded entry made ineligible at the last step."""
         self.extensions = set()
+        self.failures = {}
+        """The acts and the failure of each story that has ended, while the others go on."""
 
     def follow(self, stories):
         """Waits for the issuer's last act, shows the party all identifiers, and updates the copy."""
@@ -125,7 +127,7 @@ class Routes:
                 assert self.refused.get(story.seed, set()) <= refused, "only a lifting ends a withholding"
             self.refused[story.seed] = refused
         except AssertionError as error:
-            raise AssertionError("\n".join([f"seed {story.seed}:", *story.log, str(error)])) from error
+            self.failures[story.seed] = "\n".join([f"seed {story.seed}:", *story.log, str(error)])
 
     def compare_at(self, story, time, is_past):
         """Returns the operators that are withheld by a recorded entry."""
@@ -260,6 +262,9 @@ def test_every_route_gives_one_verdict_whatever_the_issuer_does(network, tmp_pat
                 network.start(node)
                 routes.follow(stories)
             list(pool.map(routes.compare, stories))
+            stories = [it for it in stories if it.seed not in routes.failures]
+            assert stories, "\n\n".join(routes.failures.values())
+        assert not routes.failures, "\n\n".join(routes.failures.values())
         assert routes.extensions == {False, True}, "the stories had recorded and unrecorded extensions"
         assert not any(
             it.get("unrecorded") for it in accounts[2].get("aeo/withholdings", limit=1000)["withholdings"]
