@@ -8,6 +8,7 @@ import shlex
 import ssl
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
@@ -24,13 +25,14 @@ from federation_data import MEMBERS, contributor, plan_of, run_all
 from network import NODES, eventually, new_address
 from precinto.federation import aggregation
 from precinto.federation.__main__ import main
+from precinto.federation._meanings import check_meanings, declared_meanings
 from precinto.federation.connection import Connection, connect
 from precinto.federation.documents import encode
 from precinto.federation.hiding import History, grouped, hidden, summed
 from precinto.federation.keys import Key
 from precinto.federation.plan import Plan
 from precinto.federation.server import serve
-from precinto.federation.sums import Sums
+from precinto.federation.sums import Counts, Sums, Totals
 from precinto.library.__main__ import main as library
 from precinto.training import TrainingError
 from precinto.training.__main__ import main as training
@@ -294,6 +296,8 @@ def test_a_participant_sends_only_counts_keys_and_masked_sums(tmp_path, sent, mo
         "bit_depths": [],
         "unreviewed": False,
         "research": False,
+        "table": "",
+        "meanings": [],
     }
     assert (counts, ready, accepted) == ({}, {"reply": b""}, {"reply": outcome.digest.encode()})
     assert [*public, *shares, *unmask] == ["pk1", "pk2", "dsts", "ctxts", "nids", "shares"]
@@ -317,6 +321,38 @@ def test_one_failure_ends_the_run_for_everyone(tmp_path, sent, step):
     assert "scan 1234" in own
     assert all("without a model: uy-dna failed" in it and "1234" not in it for it in others)
     assert any(it.metadata.message_type == "train" for it in sent) == (step == "before_accepting")
+
+
+@pytest.mark.parametrize(
+    ("table", "meanings", "refusal"),
+    [
+        ("ours", None, None),
+        ("theirs", {"a": "Pistol", "b": "Knife", "unplanned": "Drill"}, None),
+        ("theirs", {"a": "Banknotes", "b": "Knife"}, "br-rfb and uy-dna give a different meanings"),
+        ("theirs", {"a": "Pistol", "b": None}, "do not both describe b"),
+        ("theirs", None, "built the set of uy-dna"),
+    ],
+)
+def test_participants_need_one_table_or_equal_descriptions(tmp_path, table, meanings, refusal):
+    plan, _ = plan_of(tmp_path, "ab", WIDTH)
+
+    def counts(table, meanings):
+        declared = declared_meanings(SimpleNamespace(meanings=meanings), plan)
+        return Counts(scans=10, natures=(10, 0, 0), positives=(5, 5), table=table, meanings=declared)
+
+    ours = counts("ours", {"a": "Pistol", "b": "Knife"})
+    totals = Totals(counts={"br-rfb": ours, "pe-sunat": ours, "uy-dna": counts(table, meanings)})
+    with pytest.raises(TrainingError, match=refusal) if refusal else nullcontext():
+        check_meanings(plan, totals)
+
+
+def test_another_meaning_ends_the_run_before_any_sum_is_sent(tmp_path, sent):
+    plan, keys = plan_of(tmp_path, "abc", WIDTH, MEMBERS[:2])
+    everyone = [contributor(plan, *it) for it in members_data(2)]
+    for it, own in zip(everyone, "xy", strict=True):
+        it.counts = replace(it.counts, table=own, meanings=("1", own, "3"))
+    assert all("give b different meanings" in str(it.exception()) for it in run_all(plan, keys, everyone))
+    assert not any(it.metadata.message_type == "train" for it in sent)
 
 
 def test_only_the_keys_and_the_certificate_of_the_plan_connect(tmp_path):

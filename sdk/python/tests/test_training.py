@@ -23,7 +23,7 @@ from network import ROOT
 from precinto.library.__main__ import main as library
 from precinto.training import TrainingError, cautions
 from precinto.training.__main__ import BACKBONE, main
-from precinto.training.dataset import Case, Scan
+from precinto.training.dataset import Case, Scan, read_set
 from precinto.training.evaluation import compare, weighted_auc
 from precinto.training.fitting import baseline_scores
 from precinto.training.images import read_image
@@ -64,6 +64,7 @@ def write_set(root, groups, image=lambda rng, label: encode(draw(rng, label)), *
             "member": OWN,
             "taxonomy": {"table": "common/cargo-labels", "version": "2026-1", "sha256": "0" * 64},
             "classes": [PALLET, BRICKS, DRILL, PISTOL],
+            "meanings": {PISTOL: "Pistol", PALLET: None},
             "unreviewed": False,
             "research": False,
             **header,
@@ -367,6 +368,13 @@ def test_a_bad_manifest_is_refused(tmp_path, old, new, cause):
     manifest.write_text(manifest.read_text().replace(old, new))
     assert cause in refusal("train", tmp_path, "--out", tmp_path / "model")
     assert not (tmp_path / "model").exists()
+
+
+def test_a_set_without_meanings_opens_with_a_warning(tmp_path):
+    manifest = write_set(tmp_path, SMALL) / "manifest.jsonl"
+    assert list(cautions.of_meanings(read_set(tmp_path))) == []
+    manifest.write_text(manifest.read_text().replace('"meanings"', '"other"'))
+    assert "Build the set again" in dict(cautions.of_meanings(read_set(tmp_path)))["meanings-not-compared"]
 
 
 def test_a_changed_set_and_a_used_directory_are_refused(tmp_path):

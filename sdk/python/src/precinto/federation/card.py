@@ -66,6 +66,7 @@ def card_of_run(plan: Plan, own: OwnData, outcome: Outcome) -> dict[str, Any]:
         *cautions.of_terms(
             unreviewed=any(it.unreviewed for it in declared), research=any(it.research for it in declared)
         ),
+        *cautions.of_meanings(own.found),
         *own.images.warnings,
     ]
     positives = dict(zip(plan.labels, outcome.totals.sizes[1:], strict=True))

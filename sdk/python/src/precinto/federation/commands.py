@@ -14,7 +14,8 @@ from precinto.training import TrainingError
 from precinto.training.report import report
 
 _CAUTIONS = """The sums cannot be recalled, and have no differential privacy (docs/using/FEDERATION.md):
-- Every participant sees your counts. The coordinator sees each label's average features.
+- Every participant sees your counts, and digests of your label table and of its descriptions.
+- The coordinator sees each label's average features.
 - The coordinator can test whether an image that it already has was used.
 - If the participants differ from another run's, the coordinator gets the sums of those who joined or left.
 - A member contributes scans only if {0} or more have the same labels. A label with fewer is not learnt."""

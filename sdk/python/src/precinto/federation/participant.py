@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from precinto import Client
 from precinto.federation import ledger
+from precinto.federation._meanings import declared_meanings
 from precinto.federation.card import OwnData, baselines, card_of_run
 from precinto.federation.hiding import History, grouped
 from precinto.federation.keys import Key
@@ -19,7 +20,7 @@ from precinto.federation.rounds import Contributor, Outcome
 from precinto.federation.sums import Counts, Sums
 from precinto.training import TrainingError, cautions, say
 from precinto.training._contents import content_of, stored_features
-from precinto.training.dataset import NATURES, Case, TrainingSet, read_set
+from precinto.training.dataset import NATURES, REBUILD, Case, TrainingSet, read_set
 from precinto.training.evaluation import truth_of
 from precinto.training.train import CheckedImages, check_empty, check_images, count, depths_of, write
 
@@ -83,6 +84,8 @@ def join(
         bit_depths=tuple(depths_of(contributed)),
         unreviewed=found.unreviewed,
         research=found.research,
+        table=found.table_sha256,
+        meanings=declared_meanings(found, plan),
     )
     contributor = Contributor(
         plan=plan, counts=counts, sums=sums, before_sending=record, before_accepting=evaluate
@@ -99,6 +102,8 @@ def _own_part(found: TrainingSet, plan: Plan, member: str) -> TrainingSet:
         raise TrainingError(
             f"the set's label table {found.taxonomy['table']} lacks the plan's {cautions.listed(unknown)}"
         )
+    if not found.table_sha256:
+        raise TrainingError(f"the set does not state the SHA-256 digest of its label table; {REBUILD}")
     own = [it for it in found.cases if it.scan.member == member]
     if len(own) < len(found.cases):
         say(f"Ignoring {len(found.cases) - len(own)} images of partners: a member contributes only its own")

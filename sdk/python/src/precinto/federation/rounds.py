@@ -22,6 +22,7 @@ import numpy as np
 from flwr.app import ConfigRecord, Message, MessageType, RecordDict
 
 from precinto.errors import PrecintoError
+from precinto.federation._meanings import check_meanings
 from precinto.federation.aggregation import Addend, add
 from precinto.federation.connection import Connection, connect
 from precinto.federation.documents import decode, encode
@@ -115,6 +116,7 @@ def _check_totals(plan: Plan, totals: Totals) -> None:
         raise TrainingError("the counts are not those of the plan's participants")
     if wrong := [member for member, it in totals.counts.items() if not it.fits(plan)]:
         raise TrainingError(f"the counts of {', '.join(wrong)} do not fit the plan")
+    check_meanings(plan, totals)
     if not totals.learnt(plan.labels):
         raise TrainingError(
             "no label can be learnt: the participants must contribute scans with and without it"

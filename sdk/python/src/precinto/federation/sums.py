@@ -46,6 +46,10 @@ class Counts:
     bit_depths: tuple[int, ...] = ()
     unreviewed: bool = False
     research: bool = False
+    table: str = ""
+    """SHA-256 of the file of the participant's label table."""
+    meanings: tuple[str, ...] = ()
+    """SHA-256 of the description of each label of the plan; empty for a label without one."""
 
     @property
     def images(self) -> int:
@@ -56,6 +60,7 @@ class Counts:
         """Whether the counts are possible in this run."""
         return (
             (len(self.natures), len(self.positives)) == (len(NATURES), len(plan.labels))
+            and len(self.meanings) in (0, len(plan.labels))
             and plan.min_scans <= self.scans <= self.images <= MAX_IMAGES
             and all(0 <= it <= self.images for it in (*self.natures, *self.positives))
             and all(BYTE_BITS < it <= WORD_BITS for it in self.bit_depths)

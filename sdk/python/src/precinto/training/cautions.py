@@ -107,6 +107,16 @@ def of_terms(*, unreviewed: bool, research: bool) -> Cautions:
         yield "research-licence", "The set includes images whose licence allows only research and teaching."
 
 
+def of_meanings(found: TrainingSet) -> Cautions:
+    """Warns of a set whose builder did not compare the meanings of labels."""
+    if found.meanings is None:
+        yield (
+            "meanings-not-compared",
+            "A release before 0.6 built the set, and may have merged labels that have the same code but"
+            " another meaning. Build the set again.",
+        )
+
+
 def unlearnt(found: TrainingSet, train: Sequence[Case]) -> str:
     """Names the labels that lack positive or negative training images."""
     counts = Counter(label for it in train for label in it.labels)

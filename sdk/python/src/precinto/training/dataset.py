@@ -64,6 +64,11 @@ class TrainingSet:
     unreviewed: bool
     research: bool
     cases: list[Case]
+    table_sha256: str = ""
+    """SHA-256 of the label table's file; empty if the set does not state it."""
+    meanings: dict[str, str | None] | None = None
+    """The description of each class that has one. `None` for a set of a release before 0.6, which pooled
+    labels by the name of their table."""
 
 
 def read_set(root: Path) -> TrainingSet:
@@ -100,7 +105,16 @@ def _header(line: Any) -> TrainingSet:
         unreviewed=_field(line, "unreviewed", bool),
         research=_field(line, "research", bool),
         cases=[],
+        table_sha256=_field(taxonomy, "sha256", str) if "sha256" in taxonomy else "",
+        meanings=_meanings(line) if "meanings" in line else None,
     )
+
+
+def _meanings(line: Any) -> dict[str, str | None]:
+    meanings = _field(line, "meanings", dict)
+    if not all(isinstance(it, str | None) for it in meanings.values()):
+        raise ValueError("`meanings` has a description that is not text")
+    return meanings
 
 
 def _cases(line: Any, root: Path, classes: list[str], seen: set[str]) -> list[Case]:

@@ -81,6 +81,7 @@ def train(root: Path, out: Path, source: str, pixels: int) -> dict[str, Any]:
         *cautions.of_baseline(comparisons),
         *cautions.of_pooling(comparisons, has_partners=not own.all(), labels=labels, local=local),
         *cautions.of_data(found, labels, training, validation),
+        *cautions.of_meanings(found),
         *images.warnings,
     ]
     cases = [*training, *validation]

@@ -1,0 +1,48 @@
+"""Ensures that all participants of a run mean the same by each label of the plan."""
+
+from __future__ import annotations
+
+import hashlib
+from itertools import combinations
+
+from precinto.federation.plan import Plan
+from precinto.federation.sums import Counts, Totals
+from precinto.training import TrainingError
+from precinto.training.cautions import listed
+from precinto.training.dataset import TrainingSet
+
+
+def declared_meanings(found: TrainingSet, plan: Plan) -> tuple[str, ...]:
+    """Returns `Counts.meanings`: digests, because the run's agreement does not share the label table."""
+    if found.meanings is None:
+        return ()
+    descriptions = (found.meanings.get(it) for it in plan.labels)
+    return tuple(hashlib.sha256(it.encode()).hexdigest() if it else "" for it in descriptions)
+
+
+def check_meanings(plan: Plan, totals: Totals) -> None:
+    """Refuses unless any two participants have the same table file, or describe each label equally."""
+    for one, other in combinations(totals.counts, 2):
+        if totals.counts[one].table != totals.counts[other].table:
+            _compare(plan, {it: totals.counts[it] for it in (one, other)})
+
+
+def _compare(plan: Plan, pair: dict[str, Counts]) -> None:
+    members = " and ".join(pair)
+    if outdated := [member for member, it in pair.items() if not it.meanings]:
+        raise TrainingError(
+            f"{members} may have different label tables, and a release before 0.6 built the set of"
+            f" {' and '.join(outdated)}; upgrade, and build that set again"
+        )
+    rows = zip(plan.labels, *(it.meanings for it in pair.values()), strict=True)
+    meanings = {label: set(digests) for label, *digests in rows}
+    remedy = "all participants must build their sets with one common table (--table)"
+    if undescribed := [label for label, it in meanings.items() if "" in it]:
+        raise TrainingError(
+            f"{members} have different label tables, which do not both describe"
+            f" {listed(undescribed, limit=5)}; {remedy}"
+        )
+    if differing := [label for label, it in meanings.items() if len(it) > 1]:
+        raise TrainingError(
+            f"the label tables of {members} give {listed(differing, limit=5)} different meanings; {remedy}"
+        )
