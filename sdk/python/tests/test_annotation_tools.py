@@ -146,8 +146,9 @@ def test_contested_objects_are_not_exported(run):
     run("annotate record.json ana.json luis.json --images images")
     for it in ("coco", "voc", "yolo"):
         assert "contested objects left out: 2" in run(f"to-{it} record.json {it}")
-    assert shapes(from_coco(Path("coco").read_text())) == [pallet[1]]
-    assert Path("yolo/classes.txt").read_text() == "pallet\n"
+    # With the pallet alone, the image would teach the gun as background.
+    assert json.loads(Path("coco").read_text())["images"] == []
+    assert [*Path("voc").iterdir(), *Path("yolo").iterdir()] == [Path("yolo/classes.txt")]
     run("to-coco record.json all --rejected")
     assert len(from_coco(Path("all").read_text()).annotations) == 5
 
@@ -212,9 +213,19 @@ def test_every_command_matches_other_spellings_of_a_name(run, name):
     write("labels/classes.txt", "knife")
     write(f"labels/{unicodedata.normalize('NFD', 'CAMIÓN')}.TXT", "0 0.5 0.5 0.2 0.1")
     run("from-yolo labels luis.json --images images")
-    assert run("compare ana.json luis.json --consensus agreed.json") == ""
-    assert run("annotate record.json ana.json --images images") == ""
+    for line in (
+        "compare ana.json luis.json --consensus agreed.json",
+        "annotate record.json ana.json --images images",
+    ):
+        (warning,) = run(line).splitlines()
+        assert warning.startswith(f"warning: the command {line.split()[0]} is deprecated")
     assert shapes(read("agreed.json")) == shapes(read("record.json")) == shapes(ana)
+
+
+def test_the_help_omits_the_deprecated_commands(capsys):
+    with pytest.raises(SystemExit, match="0"):
+        main(["--help"])
+    assert not {"compare", "annotate", "adjudicate"} & {*capsys.readouterr().out.split()}
 
 
 def test_compare_fails_without_a_common_image(run):

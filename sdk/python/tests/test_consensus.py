@@ -27,9 +27,14 @@ def test_the_consensus_is_that_of_the_node(name, caplog):
     undecided = [[it.id for it in found.members] for found in objects if found.holding(stated) is None]
     assert undecided == case["open"]
 
-    is_unreviewed = objects[0].annotators == 1 and stated is None
-    included = [it for ids in case["open"] for it in ids] if is_unreviewed else []
-    assert [it.id for it in standing(text).annotations] == sorted(case["holds"] + included)
+    is_unreviewed = stated is None and all(it.annotators == 1 for it in objects)
+    unsettled = {found.members[0].image for found in objects if found.holding(stated) is None}
+    if is_unreviewed:
+        exported = case["holds"] + [it for ids in case["open"] for it in ids]
+    else:
+        drawn = from_json(text).annotations
+        exported = [it.id for it in drawn if it.id in case["holds"] and it.image not in unsettled]
+    assert sorted(it.id for it in standing(text).annotations) == sorted(exported)
     assert not undecided or ("are included" if is_unreviewed else "left out") in caplog.text
 
 
@@ -39,3 +44,29 @@ def test_an_export_names_the_object_of_a_minority_and_leaves_it_out(tmp_path, ca
     assert main(["to-coco", str(source), str(target)]) == 0
     assert [it.label for it in from_coco(target.read_text()).annotations] == ["pallet"]
     assert "left out 4 (gun): most of 3 annotators saw nothing" in capsys.readouterr().err
+
+
+def answers(count):
+    return [{"author": f"{n}" * 32} for n in range(count)]
+
+
+def test_a_listed_minority_keeps_its_image_out_of_an_export(caplog):
+    document = json.loads(record("one of three annotators drew an object")) | {"answers": answers(3)}
+    assert standing(json.dumps(document)).images == ()
+    assert "no consensus on 4 (gun)" in caplog.text
+
+
+@pytest.mark.parametrize(
+    ("fields", "is_background"),
+    [
+        ({"answers": answers(2), "goods": {}}, True),
+        ({"answers": answers(1), "goods": {}}, True),
+        ({"answers": answers(2), "goods": {"irregularities": ["drugs"]}}, False),
+        ({"goods": {"irregularities": []}}, False),
+    ],
+)
+def test_an_export_has_an_empty_image_only_if_somebody_examined_it(fields, is_background, caplog):
+    exported = standing(json.dumps({"images": VECTORS["images"], **fields}))
+    assert bool(exported.images) == is_background
+    assert ("left out the image" in caplog.text) != is_background
+    assert ("no second person" in caplog.text) == (len(fields.get("answers", ())) == 1)

@@ -9,7 +9,6 @@ import shlex
 import struct
 import subprocess
 import sys
-from hashlib import sha256
 from pathlib import Path
 
 import pytest
@@ -66,7 +65,7 @@ def test_the_quick_start(
 
 
 def annotated_images(folder: Path) -> None:
-    """Three images, annotated by Ana as COCO and by Luis as YOLO, and a record on them."""
+    """Three images, annotated by Ana as COCO and by Luis as YOLO."""
     drawn = [
         (1, 3, [100, 50, 200, 40]),
         (2, 3, [10.5, 20, 60, 30.25]),
@@ -89,16 +88,12 @@ def annotated_images(folder: Path) -> None:
     labels.mkdir(parents=True)
     images.mkdir()
     (labels / "classes.txt").write_text("knife\nclothes\n")
-    record = []
     for n, line in enumerate(
         ["0 0.25 0.175 0.25 0.1", "0 0.050625 0.087813 0.075 0.075625", "1 0.5 0.5 1 1"], 1
     ):
         (labels / f"truck-{n}.txt").write_text(line)
         png = b"\x89PNG\r\n\x1a\n" + struct.pack(">I4sIIB", 13, b"IHDR", 800, 400, n)
         (images / f"truck-{n}.png").write_bytes(png)
-        record.append({"sha256": sha256(png).hexdigest(), "format": "png", "width": 800, "height": 400})
-    taxonomy = {"table": "threats", "version": "2026"}
-    (folder / "record.json").write_text(json.dumps({"images": record, "taxonomy": taxonomy}))
 
 
 def run_commands(module: str, folder: Path, address: str = "127.0.0.1") -> None:

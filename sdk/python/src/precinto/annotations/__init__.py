@@ -2,8 +2,9 @@
 
 An `AnnotationSet` holds images and their annotations in the format of reference data records. COCO, Pascal
 VOC and YOLO files are converted to and from it, and a round trip preserves each shape exactly. An invalid
-file raises one `AnnotationError` that lists all problems with their locations. `compare` measures agreement
-between annotators and proposes the majority's labels; `adjudicate` records a decision where they disagree.
+file raises one `AnnotationError` that lists all problems with their locations. `standing` returns what a
+record's review has settled. The commands `compare`, `annotate` and `adjudicate` are deprecated, because a
+node reviews its scans (`Client.library`).
 For the command line, see `python -m precinto.annotations --help`. The logger `precinto.annotations` gets a
 warning for everything that a conversion changes or omits.
 """

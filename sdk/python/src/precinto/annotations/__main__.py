@@ -1,4 +1,4 @@
-"""Converts annotations of images, and compares those of several annotators.
+"""Converts annotations of images.
 
 The exit status is 0 on success, 1 if a file is invalid (its problems are listed), and 2 for a usage error.
 """
@@ -58,6 +58,8 @@ def main(arguments: list[str]) -> int:
     handler = logging.StreamHandler(sys.stderr)
     handler.setFormatter(logging.Formatter("warning: %(message)s"))
     LOG.addHandler(handler)
+    if asked.deprecation:
+        print(f"warning: {asked.deprecation}", file=sys.stderr)
     try:
         print(_COMMANDS[asked.command](asked))
     except AnnotationError as error:

@@ -20,8 +20,10 @@ class ScanObject:
 
     members: tuple[Annotation, ...]
     annotators: int
-    """Number of the scan's annotators, including those who drew nothing."""
+    """Number of the scan's annotators, including those who drew nothing, without the adjudicator."""
     majority: Annotation | None
+    can_be_outvoted: bool
+    """Whether the annotators who saw nothing can outvote the object, as in a record without `answers`."""
 
     @property
     def is_unanimous(self) -> bool:
@@ -33,7 +35,7 @@ class ScanObject:
 
         The consensus that the record has `stated` comes first, then the reviews, then the majority.
         """
-        most_saw_nothing = 2 * len(self.members) < self.annotators
+        most_saw_nothing = self.can_be_outvoted and 2 * len(self.members) < self.annotators
         members = [it for it in self.members if it.review is not Review.REJECTED]
         if not members:
             return []
@@ -49,11 +51,31 @@ class ScanObject:
         return [] if most_saw_nothing else None
 
 
+def annotators_of(root: Value, drawn: AnnotationSet) -> int:
+    """Counts the people who have answered, with or without shapes, apart from the adjudicator."""
+    authors = {it.author for it in drawn.annotations if not _is_final(root, it)}
+    answers = root["answers"].value
+    stated = root["agreement"]["annotators"].value
+    return max(
+        len(authors),
+        len(answers) if isinstance(answers, list) else 0,
+        stated if isinstance(stated, int) else 0,
+    )
+
+
+def _is_final(root: Value, annotation: Annotation) -> bool:
+    """Whether an annotation is a shape of the adjudicator's decision."""
+    if root["adjudication"].value is None or not annotation.id.startswith("final:"):
+        return False
+    # An agreement may have withheld either pseudonym.
+    adjudicator = root["adjudication"]["by"].value
+    return adjudicator is None or annotation.author in (None, adjudicator)
+
+
 def objects_of(root: Value, drawn: AnnotationSet, least: Fraction = HALF) -> list[ScanObject]:
     """Groups the annotations that were `drawn` in the document `root` into objects, image by image."""
-    agreement = root["agreement"].value
-    stated = agreement.get("annotators") if isinstance(agreement, dict) else None
-    annotators = max(len(drawn.by_author()), stated if isinstance(stated, int) else 0)
+    annotators = annotators_of(root, drawn)
+    can_be_outvoted = root["answers"].value is None
     found = []
     for image in drawn.by_image():
         # An agreement may have withheld the authors, and any two shapes may then be of two annotators.
@@ -61,5 +83,7 @@ def objects_of(root: Value, drawn: AnnotationSet, least: Fraction = HALF) -> lis
         groups, overlaps = match_shapes(owned, least)
         for group in sorted(groups):
             members = tuple(image[at] for at in group)
-            found.append(ScanObject(members, annotators, majority(owned, group, annotators, overlaps)))
+            votes = [at for at in group if not _is_final(root, image[at])]
+            winner = majority(owned, votes, annotators, overlaps) if votes else None
+            found.append(ScanObject(members, annotators, winner, can_be_outvoted))
     return found

@@ -8,7 +8,8 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from fractions import Fraction
 
-from precinto.annotations._consensus import ScanObject, objects_of
+from precinto.annotations._background import without_doubtful_images
+from precinto.annotations._consensus import ScanObject, annotators_of, objects_of
 from precinto.annotations.agreement import HALF
 from precinto.annotations.reading import LOG, AnnotationError, read_json
 from precinto.annotations.records import AnnotationSet, Review, from_json
@@ -80,6 +81,8 @@ def standing(text: str | bytes) -> AnnotationSet:
     The node's rule decides: the listed consensus, or else the accepted annotations, or else the label of
     more than half of all annotators. Omitted objects are logged, unless a reviewer rejected them. The
     unreviewed work of a single annotator is returned too, although the node does not count it yet.
+    An image of a record is omitted if it has a contested object, or if it has no object and is not known to
+    be background.
     `AnnotationError` lists all problems.
     """
     root, drawn = read_json(text), from_json(text)
@@ -87,6 +90,7 @@ def standing(text: str | bytes) -> AnnotationSet:
     stated = {str(it) for it in consensus} if isinstance(consensus, list) else None
     is_record = any(it["sha256"].value for it in root["images"].items())
     kept: set[str] = set()
+    unsettled: set[int] = set()
     contested = disputed = unreviewed = 0
     for found in objects_of(root, drawn):
         holding = found.holding(stated)
@@ -103,6 +107,7 @@ def standing(text: str | bytes) -> AnnotationSet:
         image, listed = drawn.images[said[0].image].name, ", ".join(f"{it.id} ({it.label})" for it in said)
         if holding is None:
             contested += 1
+            unsettled.add(said[0].image)
             disputed += not found.is_unanimous
             LOG.warning("%s: no consensus on %s", image, listed)
         else:
@@ -110,12 +115,15 @@ def standing(text: str | bytes) -> AnnotationSet:
                 "%s: left out %s: most of %d annotators saw nothing", image, listed, found.annotators
             )
     if contested:
-        # `adjudicate` decides only disagreements, and a list may also omit an agreed object.
-        remedy = "run `adjudicate` to decide them" if disputed else "they are not listed in `consensus`"
+        # A list may also omit an agreed object.
+        remedy = "adjudicate the scan at its node" if disputed else "they are not listed in `consensus`"
         LOG.warning("contested objects left out: %d; %s", contested, remedy)
     if unreviewed and is_record:
         LOG.warning("objects that no second person has reviewed are included: %d", unreviewed)
-    return replace(drawn, annotations=tuple(it for it in drawn.annotations if it.id in kept))
+    holding_only = replace(drawn, annotations=tuple(it for it in drawn.annotations if it.id in kept))
+    if not is_record:
+        return holding_only
+    return without_doubtful_images(root, holding_only, unsettled, annotators_of(root, drawn))
 
 
 def _unknown(drawn: AnnotationSet, ids: Iterable[str]) -> list[str]:

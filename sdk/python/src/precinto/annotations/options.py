@@ -10,12 +10,14 @@ from pathlib import Path
 from precinto.annotations.adjudication import ROLES
 from precinto.annotations.yolo import COLUMNS
 
+_REPLACEMENT = "file the scans with `python -m precinto.library file`, and review them at the node"
+
 
 def parse(arguments: Sequence[str]) -> argparse.Namespace:
     """Parses the arguments; `command` is the subcommand's name. Exits with a hint on a usage error."""
     parser = argparse.ArgumentParser(
         prog="python -m precinto.annotations",
-        description="Convert annotations of X-ray images, and compare the work of several annotators.",
+        description="Convert annotations of X-ray images.",
         epilog="Run COMMAND --help for details. ANNOTATIONS are JSON files that these commands write,"
         " or reference data records.",
     )
@@ -24,6 +26,13 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
     def command(name: str, help: str) -> argparse.ArgumentParser:
         return commands.add_parser(name, help=help, description=f"{help[0].upper()}{help[1:]}.")
 
+    def deprecated(name: str, summary: str) -> argparse.ArgumentParser:
+        # A command without `help` is not listed.
+        added = commands.add_parser(name, description=f"{summary}. Deprecated: {_REPLACEMENT}.")
+        added.set_defaults(deprecation=f"the command {name} is deprecated: {_REPLACEMENT}")
+        return added
+
+    parser.set_defaults(deprecation=None)
     _add_imports(
         command("from-coco", "read a COCO file"),
         command("from-voc", "read a directory of Pascal VOC files"),
@@ -35,10 +44,10 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
         command("to-yolo", "write a directory of YOLO files"),
     )
     _add_annotators(
-        command("compare", "measure agreement between annotators, and list their disagreements"),
-        command("annotate", "add annotations to a reference data record"),
+        deprecated("compare", "Measure agreement between annotators, and list their disagreements"),
+        deprecated("annotate", "Add annotations to a reference data record"),
     )
-    _add_adjudicator(command("adjudicate", "resolve disagreements between a record's annotators"))
+    _add_adjudicator(deprecated("adjudicate", "Resolve disagreements between a record's annotators"))
     return parser.parse_args(arguments)
 
 
@@ -85,7 +94,7 @@ def _add_exports(
         it.add_argument("--taxonomy", type=Path, metavar="FILE", help=labels)
         images = "take the EXIF orientations from this directory of images"
         it.add_argument("--images", type=Path, metavar="FOLDER", help=images)
-        rejected = "write every annotator's annotations, including rejected and contested ones"
+        rejected = "write all images and every annotator's annotations, also rejected and contested ones"
         it.add_argument("--rejected", action="store_true", help=rejected)
     _path(coco, "target", "TO", "the COCO file to write")
     _path(voc, "target", "TO", "the directory to write; must be new or empty")

@@ -19,7 +19,7 @@ from precinto.annotations.shapes import Image, plain
 
 _LABEL = re.compile(r"[A-Za-z0-9./_:-]{1,64}")
 _PSEUDONYM = re.compile(r"[0-9a-f]{32}")
-_REPLACED = ("annotations", "agreement", "consensus", "adjudication")
+_REPLACED = ("annotations", "answers", "agreement", "consensus", "adjudication")
 _AGREEMENT_STEP = Decimal("0.0001")
 
 

@@ -1,0 +1,52 @@
+"""Keeps the images of a record out of an export if a model would wrongly learn them as background."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import replace
+
+from precinto.annotations.reading import LOG, Value
+from precinto.annotations.records import AnnotationSet, Review
+
+
+def without_doubtful_images(
+    root: Value, holding: AnnotationSet, unsettled: Collection[int], annotators: int
+) -> AnnotationSet:
+    """Returns the annotations that hold in the record `root`, without the doubtful images.
+
+    `unsettled` has the positions of the images with a contested object.
+    """
+    positions: dict[int, int] = {}
+    for position, drawn in enumerate(holding.by_image()):
+        name = holding.images[position].name
+        if position in unsettled or (unsettled and not drawn):
+            doubt: str | None = "the scan is contested"
+        else:
+            doubt = None if drawn else _doubt(root, holding, annotators)
+        if doubt:
+            LOG.warning("%s: left out the image, because %s; --rejected exports it", name, doubt)
+        else:
+            positions[position] = len(positions)
+    if positions and not holding.annotations and annotators == 1 and _is_unconfirmed(root):
+        LOG.warning("an empty answer that no second person has reviewed is included")
+    kept = (replace(it, image=positions[it.image]) for it in holding.annotations if it.image in positions)
+    return AnnotationSet(tuple(holding.images[it] for it in positions), tuple(kept))
+
+
+def _doubt(root: Value, holding: AnnotationSet, annotators: int) -> str | None:
+    """Returns why an image without objects is not known to be background."""
+    irregularities = root["goods"]["irregularities"].value
+    if not annotators:
+        return "nobody has examined the scan, or its annotations are withheld"
+    if irregularities:
+        return "the scan has an irregularity that the image does not mark"
+    if holding.annotations and irregularities is None:
+        return "only other views are annotated, and the record does not state that nothing is irregular"
+    return None
+
+
+def _is_unconfirmed(root: Value) -> bool:
+    answers = root["answers"]
+    if not isinstance(answers.value, list):
+        return False
+    return all(it["review"].value != Review.ACCEPTED for it in answers.items())
