@@ -14,7 +14,7 @@ use super::{
     benefit::BenefitArgs,
     claims,
     description::Description,
-    exported,
+    exported, listed,
     newest::{About, Ask, Part, key_of},
     question::{Answered, cut_off, operator},
     shown::{self, Names, Shown},
@@ -173,8 +173,15 @@ impl Verify {
         let (unaltered, is_current) =
             record.as_ref().map_or((Ok(()), true), |it| (it.check(), it.current));
         shown.extend(record.map(Shown::Record));
+        let files = listed::files(&shown);
+        let has_files = !files.is_empty();
+        let listed = files.into_iter().find(
+            |it| matches!(subject, Some(Subject::Document { digest, .. }) if *digest == it.sha256),
+        );
+        let listing = listed.as_ref().map(listed::ShownFile::answer);
+        shown.extend(listed.map(Shown::File));
         let stored = file.question.as_ref().map(|it| opened.answer(it)).transpose()?;
-        let about = subject.map_or(Ok(()), |subject| subject.check(&shown));
+        let about = subject.map_or(Ok(()), |subject| subject.check(&shown, has_files));
         let mut warnings = Vec::new();
         if let Some(id) = trust::unnamed_contract(trusted, bundle) {
             // The answer may be in the records that cannot be interpreted, so "no" would be a guess.
@@ -233,13 +240,19 @@ impl Verify {
         let has_key = asked.tag.is_some() && with.key()?.is_some();
         let has_key =
             has_key || (subject.is_some() && self.lookup_key.is_some() && other.is_none());
-        let rows = claims::all(&shown, |it| subject.is_none_or(|subject| subject.has(it)));
+        let rows = claims::all(&shown, |it| {
+            subject.is_none_or(|subject| subject.has(it))
+                || (listing.is_some() && matches!(it, Shown::Versions { .. }))
+        });
         let mut finding = stored
             .as_ref()
             .map_or_else(|| claims::finding(&rows), |it| it.finding(proven_ms, has_key));
         if stored.is_none() && shown.iter().any(Shown::depends_on_time) {
             let (on, cut_off) = (output::time(as_of.effective_ms), cut_off(as_of, proven_ms));
             finding.question = format!("none; the result is for {on} UTC{cut_off}");
+        }
+        if let Some(listing) = listing.filter(|_| stored.is_none()) {
+            finding.answer = format!("{listing}; {}", finding.answer);
         }
         if let Err(altered) = &unaltered {
             finding.answer = altered.to_string();

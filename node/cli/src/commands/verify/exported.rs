@@ -10,7 +10,7 @@ use precinto_protocol::{
 use precinto_server::keyfile;
 use serde::Serialize;
 
-use super::{record, refused, shown::Shown};
+use super::{listed::Revealed, record, refused, shown::Shown};
 use crate::{
     commands::record::export::{ExportedRecord, FORMAT},
     exit::Failure,
@@ -28,6 +28,8 @@ const MAX_SHOWN: usize = 50;
 pub(super) struct ShownRecord {
     #[serde(rename = "type")]
     record_type: String,
+    #[serde(skip)]
+    notarized: (RecordType, BTreeMap<String, serde_json::Value>),
     pub(super) member: String,
     pub(super) id: String,
     pub(super) number: u32,
@@ -119,8 +121,10 @@ pub(super) fn compare(
     }
     let found = Record::read(record_type, disclosure.schema, exported.record.get())
         .map_err(|error| Failure::failed("record-altered", format!("ALTERED: {error}"), HINT))?;
+    let values = notarized.fields().iter().map(|it| (it.pointer.clone(), record::json(&it.value)));
     Ok(ShownRecord {
         record_type: record_type.name().into(),
+        notarized: (record_type, values.collect()),
         member: member.clone(),
         id: id.clone(),
         number: *number,
@@ -161,6 +165,12 @@ impl ShownRecord {
             "ALTERED: the document differs from the notarized record (fields: {count}, first {first:?})"
         );
         Err(Failure::failed("record-altered", message, HINT))
+    }
+
+    /// Returns the fields as the owner notarized them, whatever the exported document says.
+    pub(super) fn revealed(&self) -> Revealed<'_> {
+        let ShownRecord { notarized: (record_type, fields), member, id, number, .. } = self;
+        Revealed { record_type: *record_type, member, id, number: *number, fields }
     }
 
     pub(super) fn print(&self) {

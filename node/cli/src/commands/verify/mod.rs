@@ -11,6 +11,7 @@ mod description;
 mod documents;
 mod exported;
 pub(crate) mod list;
+mod listed;
 mod lookup;
 mod newest;
 mod note;
@@ -99,7 +100,7 @@ pub struct Verify {
     /// channel, beside the genesis or in the network directory
     #[arg(long, value_name = "FILE")]
     lookup_key: Option<PathBuf>,
-    /// Document that the proof must be about: the document's file or its SHA-256
+    /// File that the proof must be about, or its SHA-256: a document, or an image or photo that the record lists
     #[arg(long, value_name = "FILE|SHA256", conflicts_with = "operator")]
     document: Option<PathBuf>,
     /// Show the status of authorizations or documents at this effective time: a date (end of that day) or a time;

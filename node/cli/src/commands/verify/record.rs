@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use precinto_protocol::{
     cbor,
-    commitment::Value,
+    commitment::{RecordType, Value},
     proof::{Listing, ProofBundle, Record, RecordValue},
     records::{
         self, AnyFacts, Category, ControlFacts, DetailFacts, DocumentFacts, ModelFacts,
@@ -13,6 +13,7 @@ use precinto_protocol::{
 };
 use serde::Serialize;
 
+use super::listed::Revealed;
 use crate::output;
 
 type Facts = BTreeMap<&'static str, String>;
@@ -56,11 +57,20 @@ pub(super) fn record_type(contract: &str) -> Option<&'static str> {
 /// Fields of a record, and of which version.
 #[derive(Debug, Serialize)]
 pub(super) struct ShownFields {
+    #[serde(skip)]
+    record_type: RecordType,
     pub(super) member: String,
     pub(super) id: String,
     pub(super) number: u32,
     /// By JSON pointer.
     pub(super) fields: BTreeMap<String, serde_json::Value>,
+}
+
+impl ShownFields {
+    pub(super) fn revealed(&self) -> Revealed<'_> {
+        let ShownFields { record_type, member, id, number, fields } = self;
+        Revealed { record_type: *record_type, member, id, number: *number, fields }
+    }
 }
 
 /// The versions of a listing of this contract; `None` if it is of something else.
@@ -151,9 +161,11 @@ fn names(categories: &[Category]) -> String {
 /// The fields that a verified bundle discloses, if any.
 pub(super) fn disclosed(bundle: &ProofBundle) -> Option<ShownFields> {
     let Version::<AnyFacts> { member, id, number, .. } = bundle.disclosed().ok()??;
-    let fields = bundle.disclosure.iter().flat_map(|it| &it.fields);
-    let field = fields.map(|it| (it.field.pointer.clone(), json(&it.field.value)));
-    Some(ShownFields { member, id: id.to_string(), number, fields: field.collect() })
+    let disclosure = bundle.disclosure.as_ref()?;
+    let record_type = disclosure.record_type;
+    let field =
+        disclosure.fields.iter().map(|it| (it.field.pointer.clone(), json(&it.field.value)));
+    Some(ShownFields { record_type, member, id: id.to_string(), number, fields: field.collect() })
 }
 
 pub(super) fn json(value: &Value) -> serde_json::Value {
@@ -184,7 +196,7 @@ pub(super) fn print_versions(versions: &[ShownVersion]) {
 
 /// Prints disclosed fields for people.
 pub(super) fn print_fields(it: &ShownFields) {
-    let ShownFields { member, id, number, fields } = it;
+    let ShownFields { member, id, number, fields, .. } = it;
     output::line(format_args!("Fields of record {id}, version {number}, as {member} recorded it:"));
     for (pointer, value) in fields {
         output::line(format_args!("  {pointer:?}: {value}"));

@@ -26,6 +26,7 @@ use super::{
     call::About,
     documents::{ShownDocument, ShownMovements},
     exported::ShownRecord,
+    listed::ShownFile,
     question,
     record::{self, ShownFields, ShownVersion},
     subject::Subject,
@@ -57,6 +58,8 @@ pub(super) enum Shown {
     Fields(ShownFields),
     /// A whole record, compared with its notarized version.
     Record(ShownRecord),
+    /// The file of `--document`, which a record lists.
+    File(ShownFile),
     /// A document that is shown at a border.
     Document(ShownDocument),
     /// The movements under an ATA carnet.
@@ -238,7 +241,10 @@ impl Shown {
 
     /// Whether `--check` can ask about it.
     pub(super) fn has_status(&self) -> bool {
-        matches!(self, Shown::Authorizations(_) | Shown::Document(_) | Shown::Record(_))
+        matches!(
+            self,
+            Shown::Authorizations(_) | Shown::Document(_) | Shown::Record(_) | Shown::File(_)
+        )
     }
 
     /// Whether an authorization or a document in force is among it.
@@ -248,6 +254,7 @@ impl Shown {
             Shown::Authorizations(all) => all.authorizations.iter().any(|it| it.standing == valid),
             Shown::Document(document) => document.in_force(),
             Shown::Record(record) => record.current,
+            Shown::File(file) => file.in_force(),
             _ => false,
         }
     }
@@ -390,6 +397,9 @@ pub(super) fn print(shown: &Shown, names: &Names) {
         Shown::Versions { versions } => record::print_versions(versions),
         Shown::Record(record) => record.print(),
         Shown::Fields(fields) => record::print_fields(fields),
+        Shown::File(file) => {
+            output::line(format_args!("{}, with SHA-256 {}", file.answer(), file.sha256))
+        }
         Shown::FormerMember { member, removed_ms } => {
             output::line(format_args!("{}", members::left(member, *removed_ms)));
         }

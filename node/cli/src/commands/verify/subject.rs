@@ -48,12 +48,13 @@ impl Subject {
         match (self, shown) {
             (Subject::Operator { tag, .. }, Shown::Authorizations(it)) => it.operator == *tag,
             (Subject::Document { digest, .. }, Shown::Document(it)) => it.document == *digest,
+            (Subject::Document { digest, .. }, Shown::File(it)) => it.sha256 == *digest,
             _ => false,
         }
     }
 
-    /// Refuses a proof of other things.
-    pub(super) fn check(&self, shown: &[Shown]) -> Result<(), Failure> {
+    /// Refuses a proof of other things. `has_files` says whether the proof reveals the digest of any record's file.
+    pub(super) fn check(&self, shown: &[Shown], has_files: bool) -> Result<(), Failure> {
         if shown.iter().any(|it| self.has(it)) {
             return Ok(());
         }
@@ -77,7 +78,12 @@ impl Subject {
                 "request a proof about this operator from a node",
             ),
             Subject::Document { file, .. } => {
-                let hint = "the file was changed, or the proof is about another document";
+                let has_document = shown.iter().any(|it| matches!(it, Shown::Document(_)));
+                let hint = if has_files || has_document {
+                    "the file was changed, or the proof is about another document"
+                } else {
+                    "the proof has no file's digest, so the file may be genuine: request a proof that covers the file"
+                };
                 ("another-document", format!("the file {file}"), hint)
             }
         };

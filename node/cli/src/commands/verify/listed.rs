@@ -1,0 +1,115 @@
+//! The files whose digests a verified record lists, such as the images of a scan.
+
+use std::collections::BTreeMap;
+
+use precinto_protocol::commitment::RecordType;
+use serde::Serialize;
+use serde_json::Value;
+
+use super::shown::Shown;
+use crate::output::plain;
+
+/// The notarized fields that a file reveals of one version of a record.
+pub(super) struct Revealed<'a> {
+    pub(super) record_type: RecordType,
+    pub(super) member: &'a str,
+    pub(super) id: &'a str,
+    pub(super) number: u32,
+    /// The values, by JSON pointer.
+    pub(super) fields: &'a BTreeMap<String, Value>,
+}
+
+/// A file that a notarized record lists.
+#[derive(Debug, Serialize)]
+pub(super) struct ShownFile {
+    pub(super) sha256: String,
+    member: String,
+    id: String,
+    number: u32,
+    /// The JSON pointer of the file's entry in the record, such as `/images/0`.
+    pointer: String,
+    /// The direction from which an image was taken.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    view: Option<String>,
+    /// Whether the proof shows that this is the record's newest document, and that the record is not withdrawn.
+    current: bool,
+    /// Whether the file has a status of its own on the ledger, which its record does not prove.
+    #[serde(skip)]
+    has_own_status: bool,
+}
+
+/// Returns the files that an exported record or the disclosed fields of a record list.
+pub(super) fn files(shown: &[Shown]) -> Vec<ShownFile> {
+    let records = shown.iter().filter_map(|it| match it {
+        Shown::Record(record) => Some(record.revealed()),
+        Shown::Fields(fields) => Some(fields.revealed()),
+        _ => None,
+    });
+    records.flat_map(|it| it.files(shown)).collect()
+}
+
+impl Revealed<'_> {
+    /// Returns the listed files. `shown` has the proven versions of the record.
+    fn files(&self, shown: &[Shown]) -> Vec<ShownFile> {
+        let current = self.is_current(shown);
+        let file = |(pointer, digest): (&String, &Value)| {
+            let pointer = pointer.strip_suffix("/sha256")?;
+            let view = self.fields.get(&format!("{pointer}/view")).and_then(Value::as_str);
+            Some(ShownFile {
+                sha256: digest.as_str()?.into(),
+                member: self.member.into(),
+                id: self.id.into(),
+                number: self.number,
+                pointer: pointer.into(),
+                view: view.map(Into::into),
+                current,
+                has_own_status: !matches!(
+                    self.record_type,
+                    RecordType::ReferenceData | RecordType::ControlResult
+                ),
+            })
+        };
+        self.fields.iter().filter_map(file).collect()
+    }
+
+    fn is_current(&self, shown: &[Shown]) -> bool {
+        let all = shown.iter().flat_map(|it| match it {
+            Shown::Versions { versions } => &versions[..],
+            _ => &[],
+        });
+        // An owner could notarize the same commitment in another contract, and hide a withdrawal behind it.
+        let contract = precinto_records::contract(self.record_type);
+        let versions = all.filter(|it| {
+            it.member == self.member && it.id == self.id && Some(it.contract.as_str()) == contract
+        });
+        let own = versions.clone().find(|it| it.number == self.number);
+        let newest = versions.max_by_key(|it| it.number).filter(|it| it.withdrawn.is_none());
+        own.zip(newest).is_some_and(|(own, newest)| own.commitment == newest.commitment)
+    }
+}
+
+impl ShownFile {
+    /// Whether `--check` passes for this file.
+    pub(super) fn in_force(&self) -> bool {
+        self.current && !self.has_own_status
+    }
+
+    /// Says which of the record's files this is.
+    pub(super) fn answer(&self) -> String {
+        let (list, position) =
+            self.pointer.trim_start_matches('/').split_once('/').unwrap_or_default();
+        let noun = match list {
+            "images" => "view",
+            "spectra" => "spectrum",
+            "photos" => "photo",
+            _ => "",
+        };
+        let place = match position.parse::<u32>() {
+            Ok(position) if !noun.is_empty() => format!("{noun} {}", position.saturating_add(1)),
+            _ => format!("the entry {}", self.pointer),
+        };
+        let view = self.view.as_ref().map(|it| format!(" ({it})")).unwrap_or_default();
+        let limit = if self.has_own_status { "; the file's own status is not proven" } else { "" };
+        plain(&format!("GENUINE FILE: {place}{view} of the record{limit}"))
+    }
+}
