@@ -102,8 +102,8 @@ pub use ports::{
     reader::Reader,
     records::{
         ChangedSince, Checked, Coverage, CoveredRecords, EarlierCopy, FileState, Filed, KeptRecord,
-        LabelTable, Mentioning, Mentions, Opened, Pending, PendingPage, Proposed, RecordQuestion,
-        RecordsFound, RecordsPort, Sharing, TableObstacle, TableReceivers, Unfiled,
+        Mentioning, Mentions, Opened, Pending, PendingPage, Proposed, RecordQuestion, RecordsFound,
+        RecordsPort, Sharing, TableObstacle, TableReceivers, Unfiled,
     },
     search::{
         CategoryCount, ChapterCount, ControlSummary, DelayCount, Held, HitRateRow, LeftOut,

@@ -17,8 +17,9 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 use crate::{
+    labels::{LabelTables, Labelling},
     matching::{Matching, entries},
-    report::NO_THREAT,
+    report::{NO_THREAT, UNKNOWN_THREAT},
     review::{ReviewState, ScanReview},
 };
 
@@ -54,6 +55,9 @@ pub struct ScanOutline {
     /// The owner's reference.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reference: Option<String>,
+    /// Original name of the image's file. Only the owner has it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub file_name: Option<String>,
     /// Time of the capture (RFC 3339).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub captured: Option<String>,
@@ -63,10 +67,13 @@ pub struct ScanOutline {
     pub licence: &'static str,
     /// Categories of the irregularities, such as `narcotics`.
     pub threats: Vec<&'static str>,
+    /// Whether the scan is known to show no threat. Without `threats`, `false` means that this is not known.
+    pub clean: bool,
     /// Maker and model of the scanner.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub scanner: Option<String>,
-    /// Labels of the annotations that were not rejected.
+    /// Labels of the annotations that were not rejected. A label that differs from the member's own label with that code,
+    /// or has none there, also names its table: `T1 (pe-sunat/cargo-labels 1)`.
     pub labels: Vec<String>,
     /// Progress of the annotation.
     pub review: ReviewState,
@@ -77,6 +84,17 @@ pub struct ScanOutline {
     /// The first image that has a preview, or else the first image.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cover: Option<ScanCover>,
+}
+
+impl ScanOutline {
+    /// Returns the names under which the scan is counted and filtered by threat.
+    pub(crate) fn threat_names(&self) -> Vec<&'static str> {
+        match self.threats[..] {
+            [] if self.clean => vec![NO_THREAT],
+            [] => vec![UNKNOWN_THREAT],
+            _ => self.threats.clone(),
+        }
+    }
 }
 
 /// A page of the gallery.
@@ -100,7 +118,7 @@ pub struct ScanFilter {
     pub member: Option<String>,
     /// Origin of the images.
     pub nature: Option<Nature>,
-    /// Category of an irregularity, or `none`.
+    /// Category of an irregularity, `none` or `unknown`.
     pub threat: Option<String>,
     /// Label of an annotation that was not rejected.
     pub label: Option<String>,
@@ -108,26 +126,33 @@ pub struct ScanFilter {
     pub scanner: Option<String>,
     /// Progress of the annotation.
     pub review: Option<ReviewState>,
-    /// A part of the reference, in any letter case.
+    /// A part of the reference or of the original file name, in any letter case.
     pub reference: Option<String>,
+    /// The pseudonym of an annotator, and whether that person has answered.
+    pub answered: Option<(String, bool)>,
+    /// Id of the linked control result.
+    pub control_result: Option<RecordId>,
 }
 
 impl ScanFilter {
-    fn matches(&self, scan: &ScanOutline) -> bool {
-        let has_threat = |it: &String| match it.as_str() {
-            NO_THREAT => scan.threats.is_empty(),
-            threat => scan.threats.contains(&threat),
+    fn matches(&self, scan: &Scan, tables: &LabelTables) -> bool {
+        let outline = &scan.outline;
+        let has_label = |text: &String| {
+            outline.labels.iter().any(|it| tables.matches(text, &scan.labelling, it))
         };
         let has_reference = |part: &String| {
-            let reference = scan.reference.as_deref().unwrap_or_default();
-            reference.to_ascii_lowercase().contains(&part.to_ascii_lowercase())
+            let part = part.to_lowercase();
+            let mut names = outline.reference.iter().chain(&outline.file_name);
+            part.is_empty() || names.any(|it| it.to_lowercase().contains(&part))
         };
-        let scanner = scan.scanner.as_deref().unwrap_or_default();
-        self.member.as_ref().is_none_or(|it| *it == scan.member)
-            && self.nature.is_none_or(|it| it.name() == scan.nature)
-            && self.review.is_none_or(|it| it == scan.review)
-            && self.threat.as_ref().is_none_or(has_threat)
-            && self.label.as_ref().is_none_or(|it| scan.labels.contains(it))
+        let scanner = outline.scanner.as_deref().unwrap_or_default();
+        self.member.as_ref().is_none_or(|it| *it == outline.member)
+            && self.nature.is_none_or(|it| it.name() == outline.nature)
+            && self.review.is_none_or(|it| it == outline.review)
+            && self.control_result.is_none_or(|it| scan.control_result == Some(it))
+            && self.answered.as_ref().is_none_or(|it| scan.authors.contains(&it.0) == it.1)
+            && self.threat.as_deref().is_none_or(|it| outline.threat_names().contains(&it))
+            && self.label.as_ref().is_none_or(has_label)
             && self.scanner.as_ref().is_none_or(|it| it == scanner)
             && self.reference.as_ref().is_none_or(has_reference)
     }
@@ -179,10 +204,23 @@ pub(crate) struct LabelUse {
 
 /// A scan in the catalogue.
 pub(crate) struct Scan {
+    /// The outline, with the bare codes of its labels. The names of their classes change when a table is published.
     pub(crate) outline: ScanOutline,
+    pub(crate) labelling: Labelling,
+    /// Pseudonyms of the annotators.
+    authors: Vec<String>,
+    control_result: Option<RecordId>,
     pub(crate) labels: Vec<(String, LabelUse)>,
     /// With several annotators: the objects, the unanimous objects, and their mean overlap.
     pub(crate) agreement: Option<(u64, u64, f64)>,
+}
+
+impl Scan {
+    /// Returns the outline with the names of its labels' classes.
+    fn described(&self, tables: &LabelTables) -> ScanOutline {
+        let labels = self.outline.labels.iter().map(|it| tables.class(&self.labelling, it));
+        ScanOutline { labels: labels.collect(), ..self.outline.clone() }
+    }
 }
 
 /// The scans that a member may use.
@@ -193,14 +231,19 @@ pub struct Catalogue {
 }
 
 impl Catalogue {
-    /// Adds a record, and returns its key; `None` if the record is not a scan.
-    pub fn add(&mut self, version: &Version<Facts>, document: &Value) -> Option<ScanKey> {
+    /// Adds a record whose document was filed at `filed_ms`, and returns its key; `None` if the record is not a scan.
+    pub fn add(
+        &mut self,
+        version: &Version<Facts>,
+        document: &Value,
+        filed_ms: u64,
+    ) -> Option<ScanKey> {
         let Facts::Reference(facts) = &version.facts else { return None };
         if facts.modality != Modality::XRay {
             return None;
         }
         let matching = Matching::of(document);
-        let review = ScanReview::of_matching(document, &matching);
+        let review = ScanReview::of_matching(document, &matching, Some(facts));
         let text = |name: &str| document[name].as_str().map(str::to_owned);
         let device = ["maker", "model"].iter().filter_map(|it| document["device"][it].as_str());
         let standing = matching.annotations.iter().filter(|it| it.review != Some("rejected"));
@@ -210,10 +253,12 @@ impl Catalogue {
             id: version.id.to_string(),
             version: version.number,
             reference: text("reference"),
+            file_name: text("file_name"),
             captured: text("captured"),
             nature: facts.nature.name(),
             licence: facts.licence.name(),
             threats: facts.categories.iter().map(|it| it.name()).collect(),
+            clean: review.clean,
             scanner: Some(Vec::from_iter(device).join(" ")).filter(|it| !it.is_empty()),
             labels: labels.into_iter().map(str::to_owned).collect(),
             review: review.state,
@@ -227,11 +272,18 @@ impl Catalogue {
             member: version.member.clone(),
             id: version.id,
         };
-        let unanimous = review.objects.iter().filter(|it| it.unanimous).count() as u64;
-        let agreement = review.overlap.map(|it| (review.objects.len() as u64, unanimous, it));
-        let labels = label_uses(&matching, &review);
+        let objects = matching.compared().count() as u64;
+        let unanimous = matching.compared().filter(|it| it.unanimous).count() as u64;
+        let scan = Scan {
+            outline,
+            labelling: Labelling::of(&version.member, document, filed_ms),
+            control_result: text("control_result").and_then(|it| it.parse().ok()),
+            labels: label_uses(&matching, &review),
+            agreement: review.overlap.map(|it| (objects, unanimous, it)),
+            authors: review.authors,
+        };
         self.records.insert((key.member.clone(), key.id));
-        self.scans.insert(key.clone(), Scan { outline, labels, agreement });
+        self.scans.insert(key.clone(), scan);
         Some(key)
     }
 
@@ -252,15 +304,22 @@ impl Catalogue {
     }
 
     /// Returns up to `limit` matching scans that follow `after`.
-    pub fn page(&self, filter: &ScanFilter, after: Option<&ScanKey>, limit: usize) -> ScanPage {
-        let (mut page, mut last) = (ScanPage::default(), None);
-        for (key, scan) in self.scans.iter().filter(|(_, it)| filter.matches(&it.outline)) {
+    pub fn page(
+        &self,
+        tables: &LabelTables,
+        filter: &ScanFilter,
+        after: Option<&ScanKey>,
+        limit: usize,
+    ) -> ScanPage {
+        let mut page = ScanPage::default();
+        let mut last = None;
+        for (key, scan) in self.scans.iter().filter(|(_, it)| filter.matches(it, tables)) {
             page.total += 1;
             if after.is_some_and(|after| key <= after) {
                 continue;
             }
             if page.scans.len() < limit {
-                page.scans.push(scan.outline.clone());
+                page.scans.push(scan.described(tables));
                 last = Some(key);
             } else if let Some(last) = last.take() {
                 page.next = Some(last.to_string());
@@ -290,9 +349,9 @@ fn label_uses(matching: &Matching<'_>, review: &ScanReview) -> Vec<(String, Labe
     for (label, _) in shown {
         uses.entry(label).or_default().images += 1;
     }
-    for object in matching.objects.iter().filter(|_| matching.annotators > 1) {
-        for label in BTreeSet::from_iter(matching.members(object).iter().filter_map(|it| it.label))
-        {
+    for object in matching.compared() {
+        let votes = matching.members(object).into_iter().filter(|it| !it.is_final);
+        for label in BTreeSet::from_iter(votes.filter_map(|it| it.label)) {
             let counts = uses.entry(label).or_default();
             counts.objects += 1;
             counts.unanimous += u64::from(object.unanimous);

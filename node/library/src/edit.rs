@@ -1,14 +1,18 @@
-//! New versions of a scan: one annotator's shapes, or an adjudicator's decision.
+//! A new version of a scan with one annotator's answer.
 //!
 //! The functions check only what they need. The caller validates the result as a record.
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value, json};
+use serde::Deserialize;
+use serde_json::{Value, json};
 use utoipa::ToSchema;
 
-use crate::matching::{Matching, entries, stated_annotators};
+use crate::{
+    labels::LabelTableName,
+    matching::{FINAL, Matching, authors, entries, is_final, stated_annotators},
+    shape::Shape,
+};
 
 /// Annotations of one record, as its schema limits them.
 pub const MAX_ANNOTATIONS: usize = 5_000;
@@ -28,35 +32,6 @@ pub struct Drawn {
     pub shape: Value,
 }
 
-/// A version of a published table of labels.
-#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct LabelTableName {
-    /// Name of the table.
-    #[schema(example = "cargo-labels")]
-    pub table: String,
-    /// Label of the version.
-    #[schema(example = "2026-1")]
-    pub version: String,
-}
-
-/// An adjudicator's decision on every object that is not unanimous.
-#[derive(Clone, Copy, Debug)]
-pub struct Decision<'a> {
-    /// Pseudonym of the adjudicator.
-    pub by: &'a str,
-    /// Role of the adjudicator.
-    pub role: &'a str,
-    /// Time of the decision (RFC 3339).
-    pub decided: &'a str,
-    /// Ids of the annotations that hold.
-    pub accept: &'a [String],
-    /// Ids of annotations at whose place there is nothing.
-    pub reject: &'a [String],
-    /// Reason for the decision.
-    pub reason: Option<&'a str>,
-}
-
 /// The reason why a scan cannot be changed as requested.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EditError {
@@ -66,9 +41,6 @@ pub enum EditError {
     /// Neither the record nor the request names a table of labels.
     #[error("taxonomy: is required, because the record names no table of labels")]
     NoTaxonomy,
-    /// The request names another table than the record.
-    #[error("taxonomy: differs from the table of labels that the record names")]
-    OtherTaxonomy,
     /// The record would exceed [`MAX_ANNOTATIONS`].
     #[error("annotations: a record can have at most {MAX_ANNOTATIONS} annotations")]
     TooMany,
@@ -87,54 +59,80 @@ pub enum EditError {
     /// The adjudicator is a party to the disagreement.
     #[error("you are the author of annotation {0}: a different person must adjudicate")]
     OwnAnnotation(String),
+    /// Fewer than two people have answered, apart from the adjudicator.
+    #[error("an adjudicator is a third person: two other people must annotate the scan first")]
+    NoThirdPerson,
+    /// A choice among the annotators' shapes would lose those of an earlier adjudicator.
+    #[error("an adjudicator has drawn the final shapes: send new ones as `annotations`")]
+    HasFinalShapes,
 }
 
-/// Replaces the annotations of `author`, and computes agreement, reviews and consensus again. An
-/// adjudication no longer applies, and is removed. Unchanged shapes leave the document as it is.
+/// Replaces the answer of `author`, and computes agreement, reviews and consensus again. No shapes are the answer that
+/// there is nothing. An unchanged answer changes only the table of labels.
+///
+/// A changed answer ends an adjudication. The adjudicator's shapes then count as one more answer, so that no object is lost.
 ///
 /// # Errors
-/// If the record has no images, the taxonomy is missing or differs, or a limit is exceeded.
+/// If the record has no images, the taxonomy is missing, or a limit is exceeded.
 pub fn annotate(
-    document: &Value,
+    source: &Value,
     author: &str,
     taxonomy: Option<&LabelTableName>,
     drawn: &[Drawn],
 ) -> Result<Value, EditError> {
-    let fields = document.as_object().filter(|it| it.contains_key("images"));
-    let mut fields = fields.ok_or(EditError::NoImages)?.clone();
-    match (fields.get("taxonomy"), taxonomy.map(|it| json!(it))) {
-        (Some(present), Some(named)) if *present != named => return Err(EditError::OtherTaxonomy),
-        (None, Some(named)) => drop(fields.insert("taxonomy".into(), named)),
-        (None, None) if !drawn.is_empty() => return Err(EditError::NoTaxonomy),
-        _ => {}
+    let mut document = with_taxonomy(source, taxonomy, drawn)?;
+    let before = Vec::from_iter(entries(&source["annotations"]));
+    let mut annotations = replace(&before, author, drawn, "a")?;
+    let mut annotators = authors(source);
+    annotators.extend(drawing_adjudicator(source));
+    let is_new = annotators.insert(author);
+    if !is_new && annotations.iter().eq(before.iter().copied()) {
+        return Ok(document);
     }
-    let before: Vec<&Value> = entries(&document["annotations"]).collect();
-    if before.iter().filter(|it| it["author"] != author).count() + drawn.len() > MAX_ANNOTATIONS {
-        return Err(EditError::TooMany);
+    let mut ids = unused_ids(&Vec::from_iter(&annotations), "a");
+    for annotation in annotations.iter_mut().filter(|it| is_final(source, it)) {
+        annotation["id"] = ids.next().into();
     }
-    let annotations = replace(&before, author, drawn);
-    let mut authors: BTreeSet<_> = annotations.iter().map(|it| it["author"].as_str()).collect();
-    let counted = authors.len().max(stated_annotators(document));
-    authors.insert(Some(author));
-    let annotators = counted.max(authors.len());
-    if annotations.iter().eq(before) && (annotators == counted || annotations.is_empty()) {
-        return Ok(document.clone());
+    // A record without a list of answers only counts the people who saw nothing. A new annotator may be one of them.
+    let count = annotators.len().max(stated_annotators(source));
+    set_answers(&mut document, annotations, &annotators, count)?;
+    Ok(document)
+}
+
+/// Returns a copy of a scan that names the table of labels, if one is given.
+pub(crate) fn with_taxonomy(
+    source: &Value,
+    taxonomy: Option<&LabelTableName>,
+    drawn: &[Drawn],
+) -> Result<Value, EditError> {
+    source.get("images").ok_or(EditError::NoImages)?;
+    let mut document = source.clone();
+    if let Some(taxonomy) = taxonomy {
+        document["taxonomy"] = json!(taxonomy);
     }
-    for name in ["annotations", "agreement", "consensus", "adjudication"] {
-        fields.remove(name);
+    if document.get("taxonomy").is_none() && !drawn.is_empty() {
+        return Err(EditError::NoTaxonomy);
     }
-    if !annotations.is_empty() {
-        fields.insert("annotations".into(), annotations.into());
-        if annotators > 1 {
-            return compared(fields, annotators);
-        }
-    }
-    Ok(fields.into())
+    Ok(document)
+}
+
+/// Returns the adjudicator if the consensus consists of that person's own shapes, or is empty.
+fn drawing_adjudicator(document: &Value) -> Option<&str> {
+    let is_own = |id: &Value| id.as_str().is_some_and(|it| it.starts_with(FINAL));
+    document["adjudication"]["by"].as_str().filter(|_| entries(&document["consensus"]).all(is_own))
 }
 
 /// Returns the annotations of the other authors, and those of `author`. An unchanged annotation keeps
-/// its position, id, method and confidence.
-fn replace(before: &[&Value], author: &str, drawn: &[Drawn]) -> Vec<Value> {
+/// its position, id, method and confidence. The id of a new one begins with `prefix`.
+pub(crate) fn replace(
+    before: &[&Value],
+    author: &str,
+    drawn: &[Drawn],
+    prefix: &'static str,
+) -> Result<Vec<Value>, EditError> {
+    if before.iter().filter(|it| it["author"] != author).count() + drawn.len() > MAX_ANNOTATIONS {
+        return Err(EditError::TooMany);
+    }
     let mut new: Vec<&Drawn> = drawn.iter().collect();
     let mut is_kept = |old: &Value| {
         let is_same = |it: &&Drawn| {
@@ -144,22 +142,68 @@ fn replace(before: &[&Value], author: &str, drawn: &[Drawn]) -> Vec<Value> {
     };
     let mut annotations: Vec<Value> =
         before.iter().copied().filter(|it| is_kept(it)).cloned().collect();
-    let used: BTreeSet<&str> = before.iter().filter_map(|it| it["id"].as_str()).collect();
-    let ids = (1..).map(|it: u32| format!("a{it}")).filter(|it| !used.contains(it.as_str()));
+    let ids = unused_ids(before, prefix);
     annotations.extend(new.into_iter().zip(ids).map(|(it, id)| {
         json!({
             "id": id, "image": it.image, "label": it.label, "shape": it.shape,
             "author": author, "method": "person", "review": "proposed",
         })
     }));
-    annotations
+    Ok(annotations)
 }
 
-/// Adds the agreement and the consensus of several annotators, and accepts the unanimous objects.
-fn compared(fields: Map<String, Value>, annotators: usize) -> Result<Value, EditError> {
-    let mut source = Value::from(fields);
-    source["agreement"] = json!({ "measure": "mean-iou", "annotators": annotators });
-    let (matching, mut document) = (matching(&source)?, source.clone());
+/// Returns the ids of `prefix` and a number that no annotation has.
+fn unused_ids(
+    annotations: &[&Value],
+    prefix: &'static str,
+) -> impl Iterator<Item = String> + use<> {
+    let used = annotations.iter().filter_map(|it| it["id"].as_str());
+    let used = BTreeSet::from_iter(used.map(str::to_owned));
+    (1..).map(move |it: u32| format!("{prefix}{it}")).filter(move |it| !used.contains(it))
+}
+
+/// Stores the answers of `count` annotators, with their comparison and without an adjudication.
+pub(crate) fn set_answers(
+    document: &mut Value,
+    mut annotations: Vec<Value>,
+    annotators: &BTreeSet<&str>,
+    count: usize,
+) -> Result<(), EditError> {
+    let fields = document.as_object_mut().ok_or(EditError::NoImages)?;
+    for name in ["annotations", "answers", "agreement", "consensus", "adjudication"] {
+        fields.remove(name);
+    }
+    let drawing = BTreeSet::from_iter(annotations.iter().filter_map(|it| it["author"].as_str()));
+    let mut needs_list = annotators.iter().any(|it| !drawing.contains(it));
+    if count > 1 {
+        sort(&mut annotations);
+    }
+    if !annotations.is_empty() {
+        document["annotations"] = annotations.into();
+        needs_list |= count > 1 && compare(document, count)?;
+    }
+    // Without the list, the record fits an older schema, and nodes of earlier releases can receive it.
+    if needs_list {
+        document["answers"] = annotators.iter().map(|it| json!({ "author": it })).collect();
+    }
+    Ok(())
+}
+
+/// Sorts annotations by their content. The comparison breaks ties by position, which must not depend on who answered first.
+fn sort(annotations: &mut [Value]) {
+    annotations.sort_by_cached_key(|it| {
+        let left = Shape::read(&it["shape"]).map(|shape| shape.left() as u64);
+        let texts = ["shape", "label", "author"].map(|name| it[name].to_string());
+        (it["image"].as_u64(), left, texts)
+    });
+}
+
+/// Adds the agreement and the consensus of several annotators, and accepts the unanimous objects. Returns whether a
+/// minority drew an object.
+fn compare(document: &mut Value, annotators: usize) -> Result<bool, EditError> {
+    document["agreement"] = json!({ "measure": "mean-iou", "annotators": annotators });
+    let source = document.clone();
+    let matching = matching(&source)?;
     let overlap = format!("{:.4}", matching.overlap().unwrap_or(0.0));
     document["agreement"]["value"] = overlap.trim_end_matches('0').trim_end_matches('.').into();
     let majority = matching.objects.iter().filter_map(|it| it.majority);
@@ -168,61 +212,10 @@ fn compared(fields: Map<String, Value>, annotators: usize) -> Result<Value, Edit
         let review = if object.unanimous { "accepted" } else { "proposed" };
         object.members.iter().for_each(|at| document["annotations"][at]["review"] = review.into());
     }
-    Ok(document)
+    Ok(matching.objects.iter().any(|it| matching.is_of_minority(it)))
 }
 
-/// Decides every object that is not unanimous, and records the decision.
-///
-/// # Errors
-/// If the decision is incomplete or contradictory, or the adjudicator drew a disputed shape.
-pub fn adjudicate(source: &Value, decision: &Decision<'_>) -> Result<Value, EditError> {
-    let matching = matching(source)?;
-    let disputed = matching.objects.iter().filter(|it| !it.unanimous);
-    let disputed: Vec<_> = disputed.flat_map(|it| matching.members(it)).collect();
-    if disputed.is_empty() {
-        return Err(EditError::NothingToDecide);
-    }
-    if let Some(own) = disputed.iter().find(|it| it.author == Some(decision.by)) {
-        return Err(EditError::OwnAnnotation(own.id.into()));
-    }
-    let known: BTreeSet<&str> = disputed.iter().map(|it| it.id).collect();
-    let [accept, reject] = [decision.accept, decision.reject]
-        .map(|ids| BTreeSet::from_iter(ids.iter().map(String::as_str)));
-    if let Some(id) = accept.union(&reject).find(|it| !known.contains(**it)) {
-        return Err(EditError::NotDisputed(id.chars().take(64).collect()));
-    }
-    let (mut document, mut consensus) = (source.clone(), Vec::new());
-    for object in &matching.objects {
-        let members = matching.members(object);
-        let chosen: Vec<_> = members.iter().copied().filter(|it| accept.contains(it.id)).collect();
-        let holds = match (&chosen[..], members.iter().any(|it| reject.contains(it.id))) {
-            _ if object.unanimous => object.majority.map(|at| &matching.annotations[at]),
-            ([one], false) => Some(*one),
-            ([], true) => None,
-            _ => {
-                return Err(EditError::Undecided(
-                    Vec::from_iter(members.iter().map(|it| it.id)).join(", "),
-                ));
-            }
-        };
-        for (at, annotation) in object.members.iter().zip(members) {
-            let is_right = holds.is_some_and(|it| it.label == annotation.label);
-            document["annotations"][at]["review"] =
-                if is_right { "accepted" } else { "rejected" }.into();
-        }
-        consensus.extend(holds.map(|it| it.id));
-    }
-    document["consensus"] = consensus.into();
-    let Decision { by, role, decided, reason, .. } = *decision;
-    let contested = Vec::from_iter(disputed.iter().map(|it| it.id));
-    document["adjudication"] =
-        json!({ "by": by, "role": role, "decided": decided, "contested": contested });
-    if let Some(reason) = reason {
-        document["adjudication"]["reason"] = reason.into();
-    }
-    Ok(document)
-}
-
-fn matching(document: &Value) -> Result<Matching<'_>, EditError> {
+/// Groups the annotations of a document, and refuses one that is too complex.
+pub(crate) fn matching(document: &Value) -> Result<Matching<'_>, EditError> {
     Some(Matching::of(document)).filter(|it| !it.truncated).ok_or(EditError::TooComplex)
 }

@@ -7,27 +7,35 @@
 //! ```
 //! A *scan* is a reference-data record with images. Shapes of different annotators that overlap form
 //! one *object*. A [`ScanReview`] states which annotation holds for each object, so the gallery, the
-//! report and the training set share one definition of consensus.
+//! report and the training set share one definition of consensus. [`LabelTables`] decides for all three
+//! whether the labels of two tables are the same class.
 //!
 //! # Invariants
 //! * Any JSON value can be reviewed: an agreement may withhold any field of a partner's document.
 //! * The work for one document and the memory for one image are bounded.
+//! * The order in which annotators answer changes neither the review nor the shapes that hold.
 //! * [`annotate`] and [`adjudicate`] group shapes as the Python package `precinto.annotations` does.
 //!
 //! # What this crate must never depend on
 //! Storage, network, clocks and randomness.
 #![forbid(unsafe_code)]
 
+mod adjudication;
 mod catalogue;
 mod edit;
+mod labels;
 mod matching;
 mod preview;
 mod report;
 mod review;
 mod shape;
 
+pub use adjudication::{Decision, Ruling, adjudicate};
 pub use catalogue::{Catalogue, ScanCover, ScanFilter, ScanKey, ScanOutline, ScanPage};
-pub use edit::{Decision, Drawn, EditError, LabelTableName, MAX_ANNOTATIONS, adjudicate, annotate};
+pub use edit::{Drawn, EditError, MAX_ANNOTATIONS, annotate};
+pub use labels::{
+    LabelTable, LabelTableName, LabelTables, Labelling, PublishedLabels, ScanLabels, ScanTable,
+};
 pub use preview::{MAX_FILE_BYTES, MAX_PIXELS, PreviewError, PreviewSize, WIDTHS, preview};
 pub use report::{
     AnnotatorAgreement, LabelCount, LibraryCount, LibraryReport, PartnerImages, UnsharedImages,

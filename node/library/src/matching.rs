@@ -16,6 +16,9 @@ const STEPS: usize = 100_000_000;
 /// Steps that a matching pair of shapes costs, which bounds the memory for the pairs.
 const STEPS_PER_MATCH: usize = 500;
 
+/// The start of the ids of an adjudicator's shapes.
+pub(crate) const FINAL: &str = "final:";
+
 /// An annotation of a document. An agreement may have withheld any of its fields.
 pub(crate) struct Annotation<'a> {
     pub(crate) id: &'a str,
@@ -23,6 +26,8 @@ pub(crate) struct Annotation<'a> {
     pub(crate) label: Option<&'a str>,
     pub(crate) author: Option<&'a str>,
     pub(crate) review: Option<&'a str>,
+    /// Whether the adjudicator drew the shape. Such a shape is no annotator's vote.
+    pub(crate) is_final: bool,
     shape: Option<Shape>,
 }
 
@@ -41,6 +46,8 @@ pub(crate) struct Object {
     pub(crate) overlap: f64,
     /// Whether all annotators gave the same label.
     pub(crate) unanimous: bool,
+    /// Whether any annotator drew the object, and not the adjudicator alone.
+    pub(crate) has_votes: bool,
     /// Of the annotations with the label that most annotators gave, the one that best overlaps the others.
     pub(crate) majority: Option<usize>,
 }
@@ -50,6 +57,8 @@ pub(crate) struct Matching<'a> {
     pub(crate) annotations: Vec<Annotation<'a>>,
     /// Number of annotators, including those who drew nothing.
     pub(crate) annotators: usize,
+    /// Whether the document lists its annotators. Only an adjudicator can then discard an object.
+    pub(crate) has_answers: bool,
     pub(crate) objects: Vec<Object>,
     /// Whether the budget ended before all pairs were compared.
     pub(crate) truncated: bool,
@@ -67,22 +76,37 @@ impl<'a> Matching<'a> {
                 label: it["label"].as_str(),
                 author: it["author"].as_str(),
                 review: it["review"].as_str(),
+                is_final: is_final(document, it),
                 shape: Shape::read(&it["shape"]),
             })
             .collect();
-        let authors: BTreeSet<_> = annotations.iter().map(|it| it.author).collect();
-        let annotators = authors.len().max(stated_annotators(document));
+        let votes = annotations.iter().filter(|it| !it.is_final);
+        let authors: BTreeSet<_> = votes.map(|it| it.author).collect();
+        let answers = entries(&document["answers"]).count();
+        let annotators = authors.len().max(answers).max(stated_annotators(document));
         let mut matches = Matches::new();
         let truncated = annotators > 1 && compare(&annotations, &mut matches).is_none();
         let object = |members| object(members, &annotations, annotators, &matches);
         let objects = group(annotations.len(), &matches).map(object).collect();
-        Matching { annotations, annotators, objects, truncated }
+        Matching { annotations, annotators, has_answers: answers > 0, objects, truncated }
     }
 
-    /// Returns the mean overlap of the objects; `None` without objects or a second annotator.
+    /// Returns the objects that annotators drew, if there is a second annotator.
+    pub(crate) fn compared(&self) -> impl Iterator<Item = &Object> {
+        self.objects.iter().filter(|it| it.has_votes && self.annotators > 1)
+    }
+
+    /// Returns the mean overlap of the compared objects; `None` if there is none.
     pub(crate) fn overlap(&self) -> Option<f64> {
-        let sum: f64 = self.objects.iter().map(|it| it.overlap).sum();
-        (self.annotators > 1 && !self.objects.is_empty()).then(|| sum / self.objects.len() as f64)
+        let sum: f64 = self.compared().map(|it| it.overlap).sum();
+        let count = self.compared().count();
+        (count > 0).then(|| sum / count as f64)
+    }
+
+    /// Whether fewer than half of the annotators drew an object.
+    pub(crate) fn is_of_minority(&self, object: &Object) -> bool {
+        let votes = object.members.iter().filter(|at| !self.annotations[**at].is_final);
+        2 * votes.count() < self.annotators
     }
 
     /// Returns the annotations of an object.
@@ -94,6 +118,20 @@ impl<'a> Matching<'a> {
 /// Returns the entries of a JSON array, and nothing for other values.
 pub(crate) fn entries(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
+}
+
+/// Whether an annotation is a shape of the document's adjudicator.
+pub(crate) fn is_final(document: &Value, annotation: &Value) -> bool {
+    let Some(adjudication) = document.get("adjudication") else { return false };
+    let persons = adjudication["by"].as_str().zip(annotation["author"].as_str());
+    annotation["id"].as_str().is_some_and(|it| it.starts_with(FINAL))
+        && persons.is_none_or(|(adjudicator, author)| adjudicator == author)
+}
+
+/// Returns the annotators that a document names, without its adjudicator.
+pub(crate) fn authors(document: &Value) -> BTreeSet<&str> {
+    let votes = entries(&document["annotations"]).filter(|it| !is_final(document, it));
+    votes.chain(entries(&document["answers"])).filter_map(|it| it["author"].as_str()).collect()
 }
 
 /// Returns the number of annotators that a document states, or 0.
@@ -151,21 +189,23 @@ fn object(
     annotators: usize,
     matches: &Matches,
 ) -> Object {
+    let voters = Vec::from_iter(members.iter().copied().filter(|at| !annotations[*at].is_final));
     // An empty `sum` of floats is -0, which is not a valid overlap in a record.
     let closeness = |a: &usize| {
-        members.iter().filter_map(|b| overlap(matches, *a, *b)).fold(0.0, |sum, it| sum + it)
+        voters.iter().filter_map(|b| overlap(matches, *a, *b)).fold(0.0, |sum, it| sum + it)
     };
     let votes = |a: &usize| {
-        members.iter().filter(|b| annotations[**b].label == annotations[*a].label).count()
+        voters.iter().filter(|b| annotations[**b].label == annotations[*a].label).count()
     };
     let ordered_pairs = annotators * annotators.saturating_sub(1);
-    let of_majority = members.iter().filter(|it| 2 * votes(it) > annotators);
+    let of_majority = voters.iter().filter(|it| 2 * votes(it) > annotators);
     Object {
         overlap: match ordered_pairs {
             0 => 1.0,
-            pairs => (members.iter().map(closeness).sum::<f64>() / pairs as f64).min(1.0),
+            pairs => (voters.iter().map(closeness).sum::<f64>() / pairs as f64).min(1.0),
         },
-        unanimous: votes(&members[0]) >= annotators,
+        unanimous: voters.first().is_some_and(|it| votes(it) >= annotators),
+        has_votes: !voters.is_empty(),
         // `min_by` returns the first of equal elements.
         majority: of_majority.min_by(|a, b| closeness(b).total_cmp(&closeness(a))).copied(),
         members,

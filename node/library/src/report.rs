@@ -6,12 +6,18 @@ use precinto_protocol::records::reference::Nature;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::catalogue::{Catalogue, ScanOutline};
+use crate::{
+    catalogue::{Catalogue, ScanOutline},
+    labels::LabelTables,
+};
 
-/// The name under which scans without an irregularity are counted and filtered.
+/// The name under which clean scans are counted and filtered.
 pub(crate) const NO_THREAT: &str = "none";
 
-/// Returns the names under which a scan with these categories of irregularities is counted.
+/// The name for the scans that list no irregularity, and are not known to be clean.
+pub(crate) const UNKNOWN_THREAT: &str = "unknown";
+
+/// Returns the names under which a scan is counted of which only the public categories of irregularities are known.
 pub fn threats(categories: impl IntoIterator<Item = &'static str>) -> Vec<&'static str> {
     Some(Vec::from_iter(categories)).filter(|it| !it.is_empty()).unwrap_or_else(|| vec![NO_THREAT])
 }
@@ -64,8 +70,11 @@ pub struct PartnerImages {
 /// The images that have a consensus annotation of one label.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
 pub struct LabelCount {
-    /// The label.
+    /// The label, named as in a scan's outline.
     pub label: String,
+    /// The description in the label's table.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub description: Option<String>,
     /// Number of images of this node's member.
     pub own: u64,
     /// Number of real images of this node's member.
@@ -86,7 +95,7 @@ pub struct LabelCount {
 pub struct UnsharedImages {
     /// Id of the owner.
     pub member: String,
-    /// Category of an irregularity, or `none`.
+    /// Category of an irregularity, or `none` if the ledger lists no category.
     pub threat: &'static str,
     /// Number of images.
     pub images: u64,
@@ -105,7 +114,8 @@ pub struct LibraryReport {
     pub scans: u64,
     /// Number of images.
     pub images: u64,
-    /// Counts by category of irregularity. A scan counts under each of its categories, or under `none`.
+    /// Counts by category of irregularity. A scan counts under each of its categories, or under `none` if it is
+    /// known to be clean, or else under `unknown`.
     pub threats: Vec<LibraryCount>,
     /// Counts by owner.
     pub members: Vec<LibraryCount>,
@@ -125,20 +135,20 @@ pub struct LibraryReport {
 
 impl Catalogue {
     /// Counts the scans from the view of `member`. The caller adds `indexing` and `unshared`.
-    pub fn report(&self, member: &str, few: u64) -> LibraryReport {
+    pub fn report(&self, tables: &LabelTables, member: &str, few: u64) -> LibraryReport {
         let members = self.count(member, |it| vec![&it.member]);
         LibraryReport {
             member: member.into(),
             few,
             scans: self.scans.len() as u64,
             images: members.iter().map(|it| it.images).sum(),
-            threats: self.count(member, |it| threats(it.threats.iter().copied())),
+            threats: self.count(member, |it| it.threat_names()),
             members,
             scanners: self.count(member, |it| vec![it.scanner.as_deref().unwrap_or_default()]),
             natures: self.count(member, |it| vec![it.nature]),
             reviews: self.count(member, |it| vec![it.review.name()]),
             agreement: self.agreement(),
-            labels: self.labels(member, few),
+            labels: self.labels(tables, member, few),
             ..LibraryReport::default()
         }
     }
@@ -181,13 +191,18 @@ impl Catalogue {
         sums.into_iter().map(mean).collect()
     }
 
-    fn labels(&self, member: &str, few: u64) -> Vec<LabelCount> {
+    fn labels(&self, tables: &LabelTables, member: &str, few: u64) -> Vec<LabelCount> {
         /// All images and the real images of each owner.
         type ByOwner<'a> = BTreeMap<&'a str, (u64, u64)>;
-        let mut labels: BTreeMap<&str, (LabelCount, ByOwner<'_>)> = BTreeMap::new();
+        let mut labels: BTreeMap<String, (LabelCount, ByOwner<'_>)> = BTreeMap::new();
         for scan in self.scans.values() {
             for (label, used) in &scan.labels {
-                let (count, owners) = labels.entry(label).or_default();
+                let (count, owners) =
+                    labels.entry(tables.class(&scan.labelling, label)).or_default();
+                if count.description.is_none() {
+                    count.description =
+                        tables.description(&scan.labelling, label).map(str::to_owned);
+                }
                 count.objects += used.objects;
                 count.unanimous += used.unanimous;
                 let (images, real) = owners.entry(&scan.outline.member).or_default();
@@ -195,7 +210,7 @@ impl Catalogue {
                 *real += if scan.outline.nature == Nature::Real.name() { used.images } else { 0 };
             }
         }
-        let row = |(label, (count, mut owners)): (&str, (LabelCount, ByOwner<'_>))| {
+        let row = |(label, (count, mut owners)): (String, (LabelCount, ByOwner<'_>))| {
             let (own, own_real) = owners.remove(member).unwrap_or_default();
             let partners: Vec<_> = (owners.into_iter().filter(|(_, (images, _))| *images > 0))
                 .map(|(member, (images, real))| PartnerImages {
@@ -205,7 +220,7 @@ impl Catalogue {
                 })
                 .collect();
             let gap = own < few && partners.iter().map(|it| it.images).sum::<u64>() > own;
-            LabelCount { label: label.into(), own, own_real, partners, gap, ..count }
+            LabelCount { label, own, own_real, partners, gap, ..count }
         };
         labels.into_iter().map(row).collect()
     }

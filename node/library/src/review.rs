@@ -4,23 +4,27 @@
 
 use std::collections::BTreeSet;
 
+use precinto_protocol::records::{self, ReferenceFacts};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
-use crate::matching::{Annotation, Matching, Object, entries};
+use crate::matching::{Annotation, Matching, Object, authors, entries};
+
+/// The values of `goods.confirmed` which say that the content of the cargo is known.
+const CONFIRMED: [&str; 3] = ["opened", "laboratory", "arranged"];
 
 /// Progress of a scan's annotation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum ReviewState {
-    /// The scan has no annotations.
+    /// Nobody has examined the scan.
     None,
-    /// One annotator has worked on the scan, and no second person.
+    /// One annotator has answered, and no second person.
     Proposed,
-    /// An object has neither a majority nor a decision.
+    /// An object has no majority, and awaits an adjudicator.
     Contested,
-    /// The annotators agree, or a second person has reviewed every annotation.
+    /// The annotators agree, also that there is nothing, or a second person has reviewed every annotation.
     Reviewed,
     /// An adjudicator has decided the disagreements.
     Adjudicated,
@@ -62,8 +66,13 @@ pub struct ScanObject {
 pub struct ScanReview {
     /// Progress of the annotation.
     pub state: ReviewState,
-    /// Number of annotators, including those who drew nothing.
+    /// Number of annotators, including those who drew nothing. The adjudicator is not among them.
     pub annotators: usize,
+    /// Pseudonyms of the annotators that the record names.
+    pub authors: Vec<String>,
+    /// Whether the scan is known to show no threat. The record lists no irregularity, and either the review found no
+    /// object, or the record states that nothing is irregular. Beside an agreed object, that statement needs `goods.confirmed`.
+    pub clean: bool,
     /// Mean overlap of the objects; absent without a second annotator.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub overlap: Option<f64>,
@@ -77,15 +86,25 @@ pub struct ScanReview {
 }
 
 impl ScanReview {
-    /// Reviews a reference-data document.
+    /// Reviews a whole reference-data document.
     pub fn of(document: &Value) -> ScanReview {
-        ScanReview::of_matching(document, &Matching::of(document))
+        ScanReview::of_matching(document, &Matching::of(document), None)
     }
 
-    pub(crate) fn of_matching(document: &Value, matching: &Matching<'_>) -> ScanReview {
+    /// Reviews a copy of a record. Its public facts show whether an agreement withholds annotations or irregularities.
+    pub fn of_copy(document: &Value, facts: &ReferenceFacts) -> ScanReview {
+        ScanReview::of_matching(document, &Matching::of(document), Some(facts))
+    }
+
+    pub(crate) fn of_matching(
+        document: &Value,
+        matching: &Matching<'_>,
+        facts: Option<&ReferenceFacts>,
+    ) -> ScanReview {
         let stated: Option<BTreeSet<&str>> =
             document.get("consensus").map(|it| entries(it).filter_map(Value::as_str).collect());
-        let (mut consensus, mut objects) = (Vec::new(), Vec::new());
+        let mut consensus = Vec::new();
+        let mut objects = Vec::new();
         for object in &matching.objects {
             let members = matching.members(object);
             let holding = holding(matching, object, stated.as_ref())
@@ -101,15 +120,48 @@ impl ScanReview {
             });
             consensus.extend(ids);
         }
+        let are_withheld = objects.is_empty()
+            && facts.is_some_and(|it| it.annotation != records::Annotation::None);
         let state = match objects.iter().all(|it| it.settled) {
-            _ if objects.is_empty() => ReviewState::None,
+            _ if are_withheld => ReviewState::None,
+            _ if objects.is_empty() => state_without_objects(document),
             false if matching.annotators > 1 => ReviewState::Contested,
             false => ReviewState::Proposed,
             true if document.get("adjudication").is_some() => ReviewState::Adjudicated,
             true => ReviewState::Reviewed,
         };
-        let Matching { annotators, truncated, .. } = *matching;
-        ScanReview { state, annotators, overlap: matching.overlap(), consensus, objects, truncated }
+        let may_have_objects = are_withheld || !consensus.is_empty();
+        let clean = facts.is_none_or(|it| it.categories.is_empty())
+            && is_clean(&document["goods"], state, may_have_objects);
+        ScanReview {
+            state,
+            annotators: matching.annotators,
+            authors: authors(document).into_iter().map(str::to_owned).collect(),
+            clean,
+            overlap: matching.overlap(),
+            consensus,
+            objects,
+            truncated: matching.truncated,
+        }
+    }
+}
+
+/// Returns the state of a scan on which nobody drew a shape.
+fn state_without_objects(document: &Value) -> ReviewState {
+    match Vec::from_iter(entries(&document["answers"]))[..] {
+        [] => ReviewState::None,
+        [only] if only["review"] != "accepted" => ReviewState::Proposed,
+        _ => ReviewState::Reviewed,
+    }
+}
+
+/// Decides [`ScanReview::clean`]. A label can mean a pistol or a pallet, so an object leaves the question open.
+fn is_clean(goods: &Value, state: ReviewState, may_have_objects: bool) -> bool {
+    let is_decided = matches!(state, ReviewState::Reviewed | ReviewState::Adjudicated);
+    let is_confirmed = CONFIRMED.iter().any(|it| goods["confirmed"] == *it);
+    match goods["irregularities"].as_array() {
+        Some(stated) => stated.is_empty() && (is_confirmed || !may_have_objects),
+        None => is_decided && !may_have_objects,
     }
 }
 
@@ -121,7 +173,8 @@ fn holding<'m, 'a>(
     stated: Option<&BTreeSet<&str>>,
 ) -> Option<Vec<&'m Annotation<'a>>> {
     let mut members = matching.members(object);
-    let most_saw_nothing = 2 * members.len() < matching.annotators;
+    // A record without a list of answers keeps the rule under which it was filed: the majority outvotes such an object.
+    let is_outvoted = !matching.has_answers && matching.is_of_minority(object);
     members.retain(|it| it.review != Some("rejected"));
     if members.is_empty() {
         return Some(members);
@@ -129,7 +182,7 @@ fn holding<'m, 'a>(
     if let Some(stated) = stated {
         let mut labels = BTreeSet::new();
         members.retain(|it| stated.contains(it.id) && labels.insert(it.label));
-        return (!members.is_empty() || most_saw_nothing).then_some(members);
+        return (!members.is_empty() || is_outvoted).then_some(members);
     }
     members.retain(|it| it.review == Some("accepted"));
     if !members.is_empty() {
@@ -139,6 +192,6 @@ fn holding<'m, 'a>(
     let majority = object.majority.map(|at| &matching.annotations[at]);
     match majority.filter(|it| matching.annotators > 1 && it.review != Some("rejected")) {
         Some(annotation) => Some(vec![annotation]),
-        None => most_saw_nothing.then(Vec::new),
+        None => is_outvoted.then(Vec::new),
     }
 }

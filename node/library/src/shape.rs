@@ -68,6 +68,11 @@ impl Shape {
         Some(Shape { corners, bounds })
     }
 
+    /// Returns the left edge.
+    pub(crate) fn left(&self) -> f64 {
+        self.bounds[0]
+    }
+
     /// Returns the IoU of two shapes under the even-odd rule; `None` if the budget is too small.
     ///
     /// Horizontal cuts at every corner and crossing divide the shapes into trapezoids.

@@ -54,6 +54,7 @@ impl Schema {
         schema!(ControlResult, "control-result", 2, "cocaine-in-reefer"),
         schema!(ReferenceData, "reference-data", 1, "drugs-in-bananas"),
         schema!(ReferenceData, "reference-data", 2, "drugs-in-bananas"),
+        schema!(ReferenceData, "reference-data", 3, "drugs-in-bananas"),
         schema!(ReferenceTable, "reference-table", 1, "hs-2022"),
         schema!(Document, "document", 1, "certificate-of-origin"),
         schema!(Model, "model", 1, "pooled"),

@@ -23,11 +23,12 @@ use serde_json::Value;
 use crate::{Record, RecordType, facts::finding, place::Place, tables::CATEGORIES};
 
 /// Fields whose text is looked into word by word.
-const TEXTS: [&str; 14] = [
+const TEXTS: [&str; 15] = [
     "arrangement",
     "caption",
     "concealment",
     "description",
+    "file_name",
     "goods",
     "issuer",
     "label",

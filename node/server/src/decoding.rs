@@ -1,6 +1,9 @@
 //! The node's decoder processes, which read tables and images. All channels share the limits on their number.
 
-use std::sync::{Mutex, PoisonError};
+use std::{
+    collections::BTreeMap,
+    sync::{Mutex, PoisonError},
+};
 
 use precinto_api::{ImportJob, NodeError, codes};
 use precinto_decoder::{Child, Decoder, Entry, Failure, Job, Limits, Output};
@@ -110,6 +113,7 @@ struct LoadCodes(List, String, Option<Layout>);
 pub(crate) struct Codes {
     /// The codes, separated by spaces, which no code contains.
     codes: String,
+    pub(crate) descriptions: BTreeMap<String, String>,
     pub(crate) edition: Option<String>,
     pub(crate) warning: Option<String>,
 }
@@ -126,6 +130,7 @@ impl Job for LoadCodes {
     fn run(self, file: &[u8], output: &mut Output) {
         let codes = tables::load(file, self.0, &self.1, self.2.as_ref()).map(|it| Codes {
             codes: Vec::from_iter(it.codes).join(" "),
+            descriptions: it.descriptions,
             edition: it.edition,
             warning: it.warning.map(|it| it.to_string()),
         });

@@ -66,6 +66,11 @@ impl Caller {
         self.acting_as(*role.unwrap_or(&roles[0]), channel)
     }
 
+    /// Returns the pseudonym under which the caller appears in a channel's records.
+    pub(crate) fn pseudonym(&self, channel: &Hash) -> String {
+        hex::encode(self.0.account.pseudonym(channel))
+    }
+
     /// Refuses a caller without `role`.
     ///
     /// # Errors

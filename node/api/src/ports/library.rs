@@ -1,22 +1,25 @@
 //! The port for the X-ray library.
 
-use precinto_library::{LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage};
+use std::sync::Arc;
+
+use precinto_library::{LabelTables, LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage};
 use precinto_protocol::{agreements::RecordRef, hash::Hash};
 
 use crate::ports::port::PortFuture;
 
 /// The scans that the node's member may use now.
 pub trait LibraryPort: Send + Sync + 'static {
-    /// Returns up to `limit` matching scans that follow `after`.
+    /// Returns up to `limit` matching scans that follow `after`. `tables` name the classes of the labels.
     fn scans(
         &self,
+        tables: Arc<LabelTables>,
         filter: ScanFilter,
         after: Option<ScanKey>,
         limit: usize,
     ) -> PortFuture<'_, ScanPage>;
 
     /// Counts the scans. A label with fewer than `few` own images can be a gap.
-    fn report(&self, few: u64) -> PortFuture<'_, LibraryReport>;
+    fn report(&self, tables: Arc<LabelTables>, few: u64) -> PortFuture<'_, LibraryReport>;
 
     /// Returns a PNG preview of a record's file, which the node fetches from the owner if necessary.
     fn preview(&self, record: RecordRef, file: Hash, size: PreviewSize) -> PortFuture<'_, Vec<u8>>;

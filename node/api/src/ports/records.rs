@@ -6,6 +6,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use minicbor::{Decode, Encode};
 use precinto_import::tables::{Contents, Correlation};
+use precinto_library::LabelTables;
 use precinto_protocol::{
     agreements::{CopyState, EraseCopies, Purpose, RecordRef, reading::Content},
     commitment::Disclosure,
@@ -55,8 +56,8 @@ pub trait RecordsPort: Send + Sync + 'static {
         strict: bool,
     ) -> BoxFuture<'_, Vec<Result<Filed, Unfiled>>>;
 
-    /// Returns the published tables of labels whose files this node has, the newest version first.
-    fn label_tables(&self) -> BoxFuture<'_, Vec<LabelTable>>;
+    /// Returns all members' published tables of labels.
+    fn label_tables(&self) -> BoxFuture<'_, Arc<LabelTables>>;
 
     /// Withdraws a record on behalf of an officer. Fails with `not-newest` if `follows` is not the newest version.
     fn withdraw(
@@ -116,8 +117,7 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// Discloses the fields at or below each JSON pointer in `fields`, from a version of a record (default: newest).
     fn disclose(
         &self,
-        record_type: RecordType,
-        id: RecordId,
+        record: RecordRef,
         version: Option<u32>,
         fields: Vec<String>,
     ) -> PortFuture<'_, Disclosure>;
@@ -234,17 +234,6 @@ pub trait RecordsPort: Send + Sync + 'static {
 
     /// Rotates the vault key. The records stay usable while they are re-wrapped in the background.
     fn rotate_key(&self) -> PortFuture<'_, ()>;
-}
-
-/// A version of a published table of labels.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
-pub struct LabelTable {
-    /// Name of the table, as in a record's `taxonomy`.
-    pub table: String,
-    /// Label of the version.
-    pub version: String,
-    /// The labels, sorted.
-    pub labels: Vec<String>,
 }
 
 /// The part of a file that this node holds. A chunk has 262,144 bytes; the last one holds the remainder.
@@ -445,6 +434,8 @@ pub struct RecordsFound {
 pub struct KeptRecord {
     /// The version as the ledger records it.
     pub version: Version<Facts>,
+    /// The time at which the document was filed. A partner's agreement or a withdrawal is a later version of the same document.
+    pub filed_ms: u64,
     /// The state of this member's copy.
     pub state: CopyState,
     /// The transaction that notarized the version.

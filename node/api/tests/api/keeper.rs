@@ -1,19 +1,20 @@
 //! A node that keeps records in memory, and believes that the ledger takes them all. What is to be withdrawn, a second
 //! person must approve.
 
-use std::sync::Mutex;
-use std::time::Duration;
+use std::{
+    sync::{Arc, Mutex},
+    time::Duration,
+};
 
 use precinto_api::{
     AnalyticsPort, BoxFuture, ChangesQuestion, Checked, Comparison, ControlSummary, Coverage,
-    Cursor, EventView, ExchangeStatus, FileState, Filed, Held, Holder, KeptRecord, LabelTable,
-    LibraryPort, NameMatches, NodeError, Partner, Pending, PendingPage, PortFuture, Proposed,
-    RecordChanges, RecordQuestion, RecordsFound, RecordsPort, ResultsPage, ResultsQuery,
-    ScoreRequest, Scores, SearchPort, Submission, Told, TransactionFilter, TransactionPage,
-    Unfiled,
+    Cursor, EventView, ExchangeStatus, FileState, Filed, Held, Holder, KeptRecord, LibraryPort,
+    NameMatches, NodeError, Partner, Pending, PendingPage, PortFuture, Proposed, RecordChanges,
+    RecordQuestion, RecordsFound, RecordsPort, ResultsPage, ResultsQuery, ScoreRequest, Scores,
+    SearchPort, Submission, Told, TransactionFilter, TransactionPage, Unfiled,
 };
 use precinto_import::tables::{Contents, Correlation};
-use precinto_library::{LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage};
+use precinto_library::{LabelTables, LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage};
 use precinto_protocol::{
     agreements::{CopyState, EraseCopies, Purpose, RecordRef, reading::Content},
     commitment::{self, Disclosure, Secret},
@@ -87,6 +88,7 @@ impl FakeKeeper {
             approved_by: None,
         };
         let kept = KeptRecord {
+            filed_ms: 0,
             version,
             state: CopyState::Current,
             transaction: TRANSACTION,
@@ -147,8 +149,8 @@ impl RecordsPort for FakeKeeper {
         Box::pin(async { filed })
     }
 
-    fn label_tables(&self) -> BoxFuture<'_, Vec<LabelTable>> {
-        Box::pin(async { Vec::new() })
+    fn label_tables(&self) -> BoxFuture<'_, Arc<LabelTables>> {
+        Box::pin(async { Arc::default() })
     }
 
     fn withdraw(
@@ -259,8 +261,7 @@ impl RecordsPort for FakeKeeper {
 
     fn disclose(
         &self,
-        record_type: RecordType,
-        id: RecordId,
+        RecordRef { record_type, id, .. }: RecordRef,
         version: Option<u32>,
         fields: Vec<String>,
     ) -> PortFuture<'_, Disclosure> {
@@ -329,7 +330,7 @@ impl RecordsPort for FakeKeeper {
         &self,
         _: precinto_api::Reader,
         version: TableVersion,
-    ) -> PortFuture<'_, std::sync::Arc<Contents>> {
+    ) -> PortFuture<'_, Arc<Contents>> {
         let contents = Contents::read(CHANGES, &version.name, &version.edition.source).unwrap();
         Box::pin(async { Ok(contents.into()) })
     }
@@ -339,7 +340,7 @@ impl RecordsPort for FakeKeeper {
         _: precinto_api::Reader,
         version: TableVersion,
         [from, to]: [u16; 2],
-    ) -> PortFuture<'_, std::sync::Arc<Correlation>> {
+    ) -> PortFuture<'_, Arc<Correlation>> {
         let correlation = Correlation::read(CHANGES, &version.edition.source, from, to).unwrap();
         Box::pin(async { Ok(correlation.into()) })
     }
@@ -507,7 +508,7 @@ impl SearchPort for FakeKeeper {
 
     fn alert_documents(
         &self,
-        _: Vec<std::sync::Arc<precinto_register::Finding>>,
+        _: Vec<Arc<precinto_register::Finding>>,
     ) -> PortFuture<'_, Vec<serde_json::Value>> {
         Box::pin(async { Ok(Vec::new()) })
     }
@@ -546,11 +547,17 @@ impl SearchPort for FakeKeeper {
 
 /// An empty library: the cluster test `library` covers the real one.
 impl LibraryPort for FakeKeeper {
-    fn scans(&self, _: ScanFilter, _: Option<ScanKey>, _: usize) -> PortFuture<'_, ScanPage> {
+    fn scans(
+        &self,
+        _: Arc<LabelTables>,
+        _: ScanFilter,
+        _: Option<ScanKey>,
+        _: usize,
+    ) -> PortFuture<'_, ScanPage> {
         Box::pin(async { Ok(ScanPage::default()) })
     }
 
-    fn report(&self, _: u64) -> PortFuture<'_, LibraryReport> {
+    fn report(&self, _: Arc<LabelTables>, _: u64) -> PortFuture<'_, LibraryReport> {
         Box::pin(async { Ok(LibraryReport::default()) })
     }
 

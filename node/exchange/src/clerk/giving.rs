@@ -29,6 +29,9 @@ const MAX_ANSWERED_BYTES: usize = 1400 * 1024;
 const LINK: &str = "/prompted_by/";
 const LINKED_MEMBER: &str = "/prompted_by/member";
 
+/// The field of a scan that no partner receives.
+const FILE_NAME: &str = "/file_name";
+
 /// When a node was last known to have executed all that was committed. Times are those of a clock that never jumps.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct Confirmed(Option<Duration>);
@@ -175,9 +178,9 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
         let Some(entry) = self.store.get(&wanted.commitment)? else { return not_held() };
         let Opening::Secret(secret) = entry.opening else { return not_held() };
         // Most documents need not be parsed. JSON has no other way to spell a letter than `\u`.
-        let may_have_link =
-            entry.text.contains(LINK.trim_matches('/')) || entry.text.contains("\\u");
-        let Some(share) = share.filter(|share| may_have_link || !share.withheld.is_empty()) else {
+        let may_hide =
+            [LINK, FILE_NAME, "\\u"].iter().any(|it| entry.text.contains(it.trim_matches('/')));
+        let Some(share) = share.filter(|share| may_hide || !share.withheld.is_empty()) else {
             return Ok(Given::Whole { text: entry.text, secret });
         };
         let record = Record::read(wanted.record_type, entry.schema, &entry.text)
@@ -185,11 +188,12 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
         let names_another =
             |it: &Field| it.pointer == LINKED_MEMBER && it.value != Value::Text(receiver.into());
         let hides_link = record.fields().iter().any(names_another);
-        if !hides_link && share.withheld.is_empty() {
+        // These fields are not listed as withheld: no agreement would make the receiver's request for them succeed.
+        let is_reserved = |it: &str| it == FILE_NAME || (hides_link && it.starts_with(LINK));
+        if share.withheld.is_empty() && !record.fields().iter().any(|it| is_reserved(&it.pointer)) {
             return Ok(Given::Whole { text: entry.text, secret });
         }
-        // The link is not listed as withheld: no agreement would make the receiver's request for it succeed.
-        let is_hidden = |it: &str| share.withholds(it) || (hides_link && it.starts_with(LINK));
+        let is_hidden = |it: &str| share.withholds(it) || is_reserved(it);
         let shown = record.show(&Secret::new(secret), |it| !is_hidden(&it.pointer));
         if shown.fields.is_empty() {
             return not_held();

@@ -1,6 +1,9 @@
 //! The codes by which a node checks records, from a table that is already published.
 
-use std::collections::BTreeSet;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    mem::take,
+};
 
 use precinto_tabular::Error;
 
@@ -11,6 +14,8 @@ use super::{Layout, List, Usage, edition, hs};
 pub struct Loaded {
     /// Codes that records may have. With an HS code, its heading and chapter are included.
     pub codes: BTreeSet<String>,
+    /// The description of each label that has one, in a table of labels.
+    pub descriptions: BTreeMap<String, String>,
     /// Year of the HS edition, if the table checks HS codes.
     pub edition: Option<String>,
     /// The reason why `table publish` would refuse this table today.
@@ -36,9 +41,13 @@ pub fn load(
         List::Hs => Some(edition(label)?),
         _ => None,
     };
-    let strict = Usage::Checking(list)
-        .read(bytes, layout)
-        .and_then(|it| it.refusal().map_or(Ok(it.codes), Err));
+    let mut table = Usage::Checking(list).read(bytes, layout);
+    let mut descriptions = table.as_mut().map(|it| take(&mut it.descriptions)).unwrap_or_default();
+    // A spreadsheet can repeat one long text in every row.
+    if descriptions.values().map(|it| it.len() as u64).sum::<u64>() > list.max_bytes() {
+        descriptions.clear();
+    }
+    let strict = table.and_then(|it| it.refusal().map_or(Ok(it.codes), Err));
     let (codes, warning) = match strict {
         Ok(codes) => (codes, None),
         Err(error) if layout.is_some() => return Err(error),
@@ -52,7 +61,7 @@ pub fn load(
             (codes, Some(error))
         }
     };
-    Ok(Loaded { codes: list.with_parents(codes), edition, warning })
+    Ok(Loaded { codes: list.with_parents(codes), descriptions, edition, warning })
 }
 
 /// Returns the codes that a cell has or may have meant.

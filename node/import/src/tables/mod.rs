@@ -11,6 +11,7 @@ mod correlation;
 mod description;
 mod groups;
 mod hs;
+mod labels;
 mod layout;
 mod list;
 mod loading;
@@ -18,7 +19,7 @@ mod publishing;
 mod rates;
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     hash::{DefaultHasher, Hash, Hasher},
 };
 
@@ -75,6 +76,8 @@ pub struct Table {
     pub columns: Vec<String>,
     /// Normalized codes of a table that checks records.
     pub codes: BTreeSet<String>,
+    /// The description of each label that has one, in a table of labels.
+    descriptions: BTreeMap<String, String>,
     /// Lines that have no code and are ignored, such as subtitles and totals.
     pub skipped: Vec<Place>,
     /// Lines of the bad rows that the publisher accepted.
@@ -253,6 +256,7 @@ impl Table {
             list,
             edition: None,
             codes: BTreeSet::new(),
+            descriptions: BTreeMap::new(),
             skipped: Vec::new(),
             accepted: Vec::new(),
             bad: BTreeSet::new(),
@@ -362,8 +366,11 @@ fn checking(bytes: &[u8], list: List, layout: Option<&Layout>) -> Result<Table, 
             table.count(&row);
             return Ok(());
         }
-        let codes = table.add(&row, |text| list.codes(text));
-        table.codes.extend(codes.into_iter().flatten());
+        let codes = Vec::from_iter(table.add(&row, |text| list.codes(text)).into_iter().flatten());
+        if let (List::Labels, [label]) = (list, &codes[..]) {
+            labels::describe(&mut table.descriptions, label, &table.head, table.positions[0], &row);
+        }
+        table.codes.extend(codes);
         Ok(())
     });
     let mut table = table.map_err(|error| Error { code: "no-codes", ..error })?;

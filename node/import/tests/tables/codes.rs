@@ -42,6 +42,21 @@ fn codes_are_normalized_by_what_they_check() {
 }
 
 #[test]
+fn a_label_has_the_description_under_a_known_heading() {
+    for (text, expected) in [
+        ("code,description\nT1,  hand   gun\nT2,\n", &[("T1", "hand gun")][..]),
+        ("Nombre;Código;Descripción\nx;T1;billetes\n", &[("T1", "billetes")][..]),
+        ("code,name\nT1,pistol\nT1,banknotes\n", &[("T1", "pistol; banknotes")][..]),
+        // Equal colours or remarks must not make two labels the same class.
+        ("code,colour\nT1,red\n", &[][..]),
+    ] {
+        let loaded = load(text.as_bytes(), List::Labels, "1", None).unwrap();
+        let found = loaded.descriptions.iter().map(|(code, text)| (code.as_str(), text.as_str()));
+        assert_eq!(Vec::from_iter(found), expected, "{text}");
+    }
+}
+
+#[test]
 fn codes_that_no_record_can_match_are_refused_with_their_lines() {
     for (name, good, bad) in [
         ("hs", "100630", &["80390", "803.9", "8525.8", "8039011", "8525-8526", "Rice"][..]),

@@ -1,14 +1,16 @@
 //! Annotation, review and adjudication.
 
 use precinto_library::{
-    Decision, Drawn, EditError, LabelTableName, ReviewState, ScanReview, adjudicate, annotate,
+    Decision, Drawn, EditError, LabelTableName, ReviewState, Ruling, ScanReview, adjudicate,
+    annotate,
 };
 use precinto_records::{Checker, RecordType, Schema, Tables};
 use serde_json::{Value, json};
 
 pub(crate) const ANA: &str = "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa";
 pub(crate) const BEN: &str = "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb";
-const CAT: &str = "cccccccccccccccccccccccccccccccc";
+pub(crate) const CAT: &str = "cccccccccccccccccccccccccccccccc";
+pub(crate) const DAN: &str = "dddddddddddddddddddddddddddddddd";
 
 /// Returns the example record without its annotations.
 pub(crate) fn blank() -> Value {
@@ -49,17 +51,34 @@ fn decide(
 ) -> Result<Value, EditError> {
     let [accept, reject] =
         [accept, reject].map(|ids| Vec::from_iter(ids.iter().map(|it| it.to_string())));
+    rule(document, by, Ruling::Choice { accept: &accept, reject: &reject })
+}
+
+pub(crate) fn rule(document: &Value, by: &str, ruling: Ruling<'_>) -> Result<Value, EditError> {
     let decided = "2026-12-01T00:00:00Z";
     adjudicate(
         document,
-        &Decision { by, role: "officer", decided, accept: &accept, reject: &reject, reason: None },
+        &Decision { by, role: "officer", decided, taxonomy: None, ruling, reason: None },
     )
 }
 
-fn assert_valid(document: &Value) {
-    let (schema, text) = (Schema::newest(RecordType::ReferenceData), document.to_string());
-    let checked = Checker::new(Tables::default()).check(schema, text.as_bytes(), 1_800_000_000_000);
-    assert_eq!(checked.err(), None);
+/// Returns the version of the oldest schema under which a document is valid.
+pub(crate) fn schema_of(document: &Value) -> u32 {
+    let text = document.to_string();
+    let checker = Checker::new(Tables::default());
+    let check = |schema| checker.check(schema, text.as_bytes(), 1_800_000_000_000);
+    assert_eq!(check(Schema::newest(RecordType::ReferenceData)).err(), None);
+    let mut schemas = Schema::ALL.iter().filter(|it| it.record_type == RecordType::ReferenceData);
+    schemas.find(|it| check(it).is_ok()).expect("the newest schema fits").version
+}
+
+/// Returns the shapes that hold, as label and left edge.
+pub(crate) fn holding(document: &Value) -> Vec<String> {
+    let consensus = ScanReview::of(document).consensus;
+    let all = document["annotations"].as_array().into_iter().flatten();
+    let holding = all.filter(|it| consensus.iter().any(|id| it["id"] == *id));
+    let text = |it: &Value| it.as_str().unwrap_or_default().to_owned();
+    holding.map(|it| format!("{} {}", text(&it["label"]), text(&it["shape"]["box"]["x"]))).collect()
 }
 
 fn outcome(document: &Value) -> (ReviewState, Vec<String>) {
@@ -74,11 +93,11 @@ fn one_annotator_proposes_and_a_second_one_confirms() {
     let both = drawn(&[(ANA, &[at("gun", 0)]), (BEN, &[at("gun", 10)])]);
     assert_eq!(outcome(&both), (ReviewState::Reviewed, vec!["a1".into()]));
     assert_eq!(both["agreement"], json!({"measure": "mean-iou", "value": "0.5", "annotators": 2}));
-    assert_valid(&both);
+    assert_eq!(schema_of(&both), 1);
     let apart = drawn(&[(ANA, &[at("gun", 0)]), (BEN, &[at("gun", 11)])]);
     assert_eq!(outcome(&apart), (ReviewState::Contested, vec![]));
     assert_eq!(apart["agreement"]["value"], "0");
-    assert_valid(&apart);
+    assert_eq!(schema_of(&apart), 1);
 }
 
 #[test]
@@ -105,16 +124,57 @@ fn an_annotator_who_sees_nothing_counts_once() {
         (ScanReview::of(&convinced).annotators, outcome(&convinced).0),
         (2, ReviewState::Reviewed)
     );
-    assert_eq!(drawn(&[(ANA, &[at("gun", 0)]), (ANA, &[])]), blank());
+    assert_eq!(drawn(&[(ANA, &[at("gun", 0)]), (ANA, &[])]), drawn(&[(ANA, &[])]));
+    assert_eq!(convinced.get("answers"), None, "the scan fits the first schema again");
+}
+
+#[test]
+fn two_empty_answers_are_a_reviewed_clean_scan() {
+    let mut unexamined = blank();
+    unexamined["goods"] = json!({});
+    let first = annotate(&unexamined, ANA, None, &[]).unwrap();
+    let second = annotate(&first, BEN, None, &[]).unwrap();
+    assert_eq!(annotate(&first, ANA, None, &[]).unwrap(), first);
+    let summary = |document| {
+        let review = ScanReview::of(document);
+        (review.state, review.annotators, review.clean)
+    };
+    assert_eq!(summary(&unexamined), (ReviewState::None, 0, false));
+    assert_eq!(summary(&first), (ReviewState::Proposed, 1, false));
+    assert_eq!(summary(&second), (ReviewState::Reviewed, 2, true));
+    assert_eq!(ScanReview::of(&second).authors, [ANA, BEN]);
+    assert_eq!(schema_of(&second), 3);
+
+    let mut imported = first.clone();
+    imported["answers"][0]["review"] = "accepted".into();
+    assert_eq!(summary(&imported), (ReviewState::Reviewed, 1, true));
+    assert!(!ScanReview::of(&drawn(&[(ANA, &[]), (BEN, &[])])).clean, "the record lists narcotics");
+}
+
+#[test]
+fn an_agreed_object_is_clean_only_if_the_cargo_was_opened() {
+    let mut scan = drawn(&[(ANA, &[at("gun", 0)]), (BEN, &[at("gun", 1)])]);
+    scan["goods"] = json!({"irregularities": []});
+    assert!(!ScanReview::of(&scan).clean);
+    scan["goods"]["confirmed"] = "opened".into();
+    assert!(ScanReview::of(&scan).clean);
+}
+
+#[test]
+fn a_stored_scan_keeps_its_state_until_the_next_answer() {
+    let knife = [at("knife", 0)];
+    let mut stored =
+        drawn(&[(ANA, &knife), (BEN, &knife), (CAT, &[at("knife", 0), at("gun", 100)])]);
+    assert_eq!(outcome(&stored).0, ReviewState::Contested);
+    stored.as_object_mut().unwrap().remove("answers");
+    assert_eq!((outcome(&stored).0, schema_of(&stored)), (ReviewState::Reviewed, 1));
+    assert_eq!(annotate(&stored, ANA, None, &knife).unwrap(), stored);
+    assert_eq!(outcome(&annotate(&stored, DAN, None, &knife).unwrap()).0, ReviewState::Contested);
 }
 
 #[test]
 fn the_majority_of_three_settles_an_object() {
-    let three = drawn(&[
-        (ANA, &[at("gun", 0), at("gun", 100)]),
-        (BEN, &[at("drill", 1)]),
-        (CAT, &[at("gun", 2)]),
-    ]);
+    let three = drawn(&[(ANA, &[at("gun", 0)]), (BEN, &[at("drill", 1)]), (CAT, &[at("gun", 2)])]);
     assert_eq!(outcome(&three), (ReviewState::Reviewed, vec!["a1".into()]));
     assert!(ScanReview::of(&three).objects.iter().all(|it| it.settled && !it.unanimous));
 }
@@ -134,7 +194,7 @@ fn an_adjudicator_decides_every_disputed_object() {
     let decided = decide(&contested, CAT, &["a4"], &["a2"]).unwrap();
     assert_eq!(outcome(&decided), (ReviewState::Adjudicated, vec!["a4".into(), "a3".into()]));
     assert_eq!(decided["adjudication"]["contested"], json!(["a1", "a4", "a2"]));
-    assert_valid(&decided);
+    assert_eq!(schema_of(&decided), 1);
     assert_eq!(
         annotate(&decided, ANA, None, &ana).unwrap(),
         decided,
@@ -146,12 +206,13 @@ fn an_adjudicator_decides_every_disputed_object() {
         (ReviewState::Contested, None)
     );
     assert_eq!(decide(&blank(), CAT, &[], &[]), Err(EditError::NothingToDecide));
+    let unseen = drawn(&[(ANA, &[at("gun", 0)]), (BEN, &[])]);
+    assert_eq!(decide(&unseen, BEN, &[], &["a1"]), Err(EditError::NoThirdPerson));
 }
 
 #[test]
-fn the_taxonomy_is_set_once() {
+fn shapes_need_a_taxonomy() {
     let table = LabelTableName { table: "other".into(), version: "1".into() };
-    assert_eq!(annotate(&blank(), ANA, Some(&table), &[]), Err(EditError::OtherTaxonomy));
     let mut without = blank();
     without.as_object_mut().unwrap().remove("taxonomy");
     assert_eq!(annotate(&without, ANA, None, &[at("gun", 0)]), Err(EditError::NoTaxonomy));

@@ -1,16 +1,38 @@
 //! The gallery's pages and the report.
 
-use precinto_library::{Catalogue, ReviewState, ScanFilter, ScanKey};
+use precinto_library::{Catalogue, LabelTables, ReviewState, ScanFilter, ScanKey};
 use precinto_protocol::{
     hash::Hash,
     records::{RecordId, Version},
 };
 use precinto_records::{Checker, RecordType, Schema, Tables};
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use crate::annotating::{ANA, BEN, at, blank, drawn};
+use crate::{
+    annotating::{ANA, BEN, CAT, at, blank, drawn},
+    labels::table,
+};
+
+/// Returns the tables at the node of `uy`: the common one, and an own one of `pe` with the same name and version.
+fn tables() -> LabelTables {
+    let taxonomy = &blank()["taxonomy"];
+    let name = taxonomy["table"].as_str().expect("the example names a table");
+    let version = taxonomy["version"].as_str().expect("the example names a version");
+    let common = table(("", name), version, 0, &[("gun", "Pistol"), ("drill", "Drill")]);
+    LabelTables::new("uy", vec![common, table(("pe", name), version, 0, &[("gun", "Glue gun")])])
+}
 
 fn add(catalogue: &mut Catalogue, member: &str, id: u8, document: &Value) -> ScanKey {
+    add_copy(catalogue, (member, id), document, document)
+}
+
+/// Adds the part of a document that a partner has received.
+fn add_copy(
+    catalogue: &mut Catalogue,
+    (member, id): (&str, u8),
+    document: &Value,
+    copy: &Value,
+) -> ScanKey {
     let (schema, text) = (Schema::newest(RecordType::ReferenceData), document.to_string());
     let record = Checker::new(Tables::default()).check(schema, text.as_bytes(), 1_800_000_000_000);
     let version = Version {
@@ -26,7 +48,7 @@ fn add(catalogue: &mut Catalogue, member: &str, id: u8, document: &Value) -> Sca
         endorsed_by: Vec::new(),
         approved_by: None,
     };
-    catalogue.add(&version, document).expect("the record is a scan")
+    catalogue.add(&version, copy, 0).expect("the record is a scan")
 }
 
 /// Returns a catalogue in which `uy` has one gun and a contested object, and `br` has two guns.
@@ -48,14 +70,14 @@ fn pages_list_each_matching_scan_once() {
     let (catalogue, _) = catalogue();
     let (mut seen, mut after) = (Vec::new(), None::<ScanKey>);
     for (count, has_next) in [(2, true), (2, true), (1, false)] {
-        let page = catalogue.page(&ScanFilter::default(), after.as_ref(), 2);
+        let page = catalogue.page(&tables(), &ScanFilter::default(), after.as_ref(), 2);
         assert_eq!((page.scans.len(), page.next.is_some(), page.total), (count, has_next, 5));
         seen.extend(page.scans.into_iter().map(|it| format!("{}{}", it.member, &it.id[1..2])));
         after = page.next.map(|it| it.parse().unwrap());
     }
     assert_eq!(seen, ["br1", "br2", "uy1", "uy2", "uy3"]);
 
-    let total = |filter| catalogue.page(&filter, None, 5).total;
+    let total = |filter| catalogue.page(&tables(), &filter, None, 5).total;
     let all = ScanFilter::default;
     assert_eq!(total(ScanFilter { label: Some("drill".into()), ..all() }), 1);
     assert_eq!(
@@ -69,14 +91,14 @@ fn pages_list_each_matching_scan_once() {
     assert_eq!(total(ScanFilter { nature: "staged".parse().ok(), ..all() }), 1);
     assert_eq!(total(ScanFilter { threat: Some("narcotics".into()), ..all() }), 5);
     assert_eq!(total(ScanFilter { threat: Some("none".into()), ..all() }), 0);
-    let first = &catalogue.page(&all(), None, 1).scans[0];
+    let first = &catalogue.page(&tables(), &all(), None, 1).scans[0];
     assert_eq!(first.cover.as_ref().unwrap().format, "png", "the first image is a UFF file");
 }
 
 #[test]
 fn the_report_counts_images_with_a_consensus_and_finds_gaps() {
     let (mut catalogue, last) = catalogue();
-    let report = catalogue.report("uy", 20);
+    let report = catalogue.report(&tables(), "uy", 20);
     let narcotics = &report.threats[0];
     assert_eq!((report.images, narcotics.own, narcotics.real, narcotics.staged), (10, 6, 8, 2));
     let [drill, gun] = &report.labels[..] else { panic!("{:?}", report.labels) };
@@ -84,8 +106,69 @@ fn the_report_counts_images_with_a_consensus_and_finds_gaps() {
     assert_eq!((gun.own, gun.partners[0].images, gun.partners[0].real, gun.gap), (1, 2, 1, true));
     let own = &report.agreement[1];
     assert_eq!((own.scans, own.objects, own.unanimous, own.overlap), (2, 3, 2, 2.5 / 3.0));
-    assert!(!catalogue.report("uy", 1).labels[1].gap && !catalogue.report("br", 20).labels[1].gap);
+    assert!(
+        !catalogue.report(&tables(), "uy", 1).labels[1].gap
+            && !catalogue.report(&tables(), "br", 20).labels[1].gap
+    );
 
     catalogue.remove(&last);
-    assert!(!catalogue.has("br", last.id) && !catalogue.report("uy", 20).labels[1].gap);
+    assert!(!catalogue.has("br", last.id) && !catalogue.report(&tables(), "uy", 20).labels[1].gap);
+}
+
+#[test]
+fn a_label_with_another_meaning_is_another_class() {
+    let (mut catalogue, _) = catalogue();
+    add(&mut catalogue, "pe", 1, &drawn(&[(ANA, &[at("gun", 0)]), (BEN, &[at("gun", 0)])]));
+    let report = catalogue.report(&tables(), "uy", 20);
+    let [_, pistol, glue_gun] = &report.labels[..] else { panic!("{:?}", report.labels) };
+    assert_eq!((pistol.label.as_str(), pistol.partners.len()), ("gun", 1));
+    assert!(glue_gun.label.starts_with("gun (pe/"), "{glue_gun:?}");
+    assert_eq!(glue_gun.description.as_deref(), Some("Glue gun"));
+
+    let owners = |label: &str| {
+        let filter = ScanFilter { label: Some(label.into()), ..ScanFilter::default() };
+        let scans = catalogue.page(&tables(), &filter, None, 9).scans;
+        assert!(scans.iter().all(|it| it.labels.iter().any(|it| it == label)));
+        Vec::from_iter(scans.into_iter().map(|it| it.member))
+    };
+    assert_eq!(owners("gun"), ["br", "br", "uy", "uy"]);
+    assert_eq!(owners(&glue_gun.label), ["pe"]);
+}
+
+#[test]
+fn filters_find_answers_file_names_links_and_unknown_threats() {
+    let mut catalogue = Catalogue::default();
+    let result = RecordId([7; 16]);
+    let mut clean = drawn(&[(ANA, &[]), (BEN, &[])]);
+    clean["goods"] = json!({});
+    clean["file_name"] = "Día 1/TRUCK.png".into();
+    add(&mut catalogue, "uy", 1, &clean);
+    let mut marked = drawn(&[(ANA, &[at("gun", 0)]), (CAT, &[at("gun", 0)])]);
+    marked["goods"] = json!({"irregularities": []});
+    marked["control_result"] = result.to_string().into();
+    add(&mut catalogue, "uy", 2, &marked);
+
+    let ids = |filter| {
+        let scans = catalogue.page(&tables(), &filter, None, 9).scans;
+        String::from_iter(scans.iter().map(|it| &it.id[1..2]))
+    };
+    let all = ScanFilter::default;
+    assert_eq!(ids(ScanFilter { answered: Some((BEN.into(), true)), ..all() }), "1");
+    assert_eq!(ids(ScanFilter { answered: Some((BEN.into(), false)), ..all() }), "2");
+    assert_eq!(ids(ScanFilter { reference: Some("DÍA 1/truck".into()), ..all() }), "1");
+    assert_eq!(ids(ScanFilter { control_result: Some(result), ..all() }), "2");
+    assert_eq!(ids(ScanFilter { threat: Some("none".into()), ..all() }), "1");
+    assert_eq!(ids(ScanFilter { threat: Some("unknown".into()), ..all() }), "2");
+}
+
+#[test]
+fn withheld_annotations_do_not_make_a_clean_scan() {
+    let mut scan = drawn(&[(ANA, &[]), (BEN, &[]), (CAT, &[at("gun", 0)])]);
+    scan["goods"] = json!({"irregularities": []});
+    let mut copy = scan.clone();
+    copy.as_object_mut().unwrap().remove("annotations");
+    let mut catalogue = Catalogue::default();
+    add_copy(&mut catalogue, ("pe", 1), &scan, &copy);
+    let outline = &catalogue.page(&tables(), &ScanFilter::default(), None, 1).scans[0];
+    assert_eq!((outline.review, outline.clean), (ReviewState::None, false));
 }

@@ -3,4 +3,7 @@
 mod annotating;
 mod catalogue;
 mod consensus;
+mod deciding;
+mod labels;
+mod order;
 mod previews;

@@ -28,7 +28,22 @@ pub(super) fn check(record: &Place<'_>, now_ms: u64, problems: &mut Problems) {
             None => {}
         }
     }
+    check_answers(record, problems);
     check_consensus(record, now_ms, problems);
+}
+
+/// Checks that a list of answers has each annotator once, because the review counts its entries.
+fn check_answers(record: &Place<'_>, problems: &mut Problems) {
+    if record.field("answers").is_none() {
+        return;
+    }
+    let listed = check_unique(record.entries("answers"), "author", problems);
+    let adjudicator = record.field("adjudication").and_then(|it| it.text("by"));
+    for annotation in record.entries("annotations") {
+        if annotation.text("author") != adjudicator {
+            check_known(annotation.field("author"), &listed, "answers", problems);
+        }
+    }
 }
 
 fn check_shape(annotation: &Place<'_>, image: &Place<'_>, problems: &mut Problems) {

@@ -60,6 +60,7 @@ mod repairs;
 mod replacing;
 mod restoring;
 mod retractions;
+mod scans;
 mod searching;
 mod security;
 mod seizures;

@@ -1,7 +1,7 @@
 //! Annotation and adjudication of the member's own scans.
 
 use axum::{Json, extract::State};
-use precinto_library::{Decision, Drawn, EditError, LabelTableName};
+use precinto_library::{Decision, Drawn, EditError, LabelTableName, Labelling, Ruling};
 use precinto_protocol::{agreements::RecordRef, statement::OnBehalf};
 use precinto_records::RecordType::ReferenceData;
 use serde::Deserialize;
@@ -32,17 +32,17 @@ use crate::{
 pub(crate) struct AnnotationsForm {
     /// Number of the version that the caller worked on.
     version: u32,
-    /// The table of labels; required if the record names none.
+    /// The table of labels; required for shapes if the record names none. Another table than the record's moves the scan,
+    /// if the labels of the other people's shapes have the same meanings there.
     taxonomy: Option<LabelTableName>,
-    /// The caller's shapes. An empty list beside another person's annotations states that the caller
-    /// sees nothing.
+    /// The caller's shapes. An empty list states that the caller sees nothing.
     annotations: Vec<Drawn>,
 }
 
 /// Replaces the caller's annotations on a scan of the caller's member.
 ///
-/// The node keeps the annotations of other people, computes agreement and consensus again, removes an
-/// earlier adjudication, and files a new version. The error is `not-newest` if the record has changed
+/// The node keeps the annotations of other people, computes agreement and consensus again, and files a new version. A changed
+/// answer ends an adjudication, whose shapes then count as one more answer. The error is `not-newest` if the record has changed
 /// since `version`. Requires the role `annotator` or `officer`.
 #[utoipa::path(
     put, path = "/v1/library/scans/{id}/annotations", operation_id = "annotate_scan", tag = "library",
@@ -65,25 +65,30 @@ pub(crate) async fn annotate(
     .await
 }
 
-/// A decision on every object on which the annotators disagree.
+/// An adjudicator's decision: the final shapes, or else a choice among the annotators' shapes.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct AdjudicationForm {
     /// Number of the version that the caller examined.
     version: u32,
-    /// Ids of the annotations that hold, at most one for each object.
+    /// All final shapes of the scan. An empty list states that there is nothing. The shapes replace the caller's own answer.
+    annotations: Option<Vec<Drawn>>,
+    /// The table of labels, as for annotations.
+    taxonomy: Option<LabelTableName>,
+    /// Without `annotations`: ids of the annotations that hold, at most one for each object that is not unanimous.
     #[serde(default)]
     accept: Vec<String>,
-    /// Ids of annotations at whose place there is nothing; one id for each such object is enough.
+    /// Without `annotations`: ids of annotations at whose place there is nothing; one id for each such object is enough.
     #[serde(default)]
     reject: Vec<String>,
     /// Reason for the decision, at most 500 characters.
     reason: Option<String>,
 }
 
-/// Decides the disagreements between the annotators of a scan of the caller's member.
+/// Decides what a scan of the caller's member shows.
 ///
-/// The caller must not be the author of a disputed annotation. Requires the role `annotator` or `officer`.
+/// Two other people must have annotated the scan. With `accept` and `reject`, the caller must not be the author of a disputed
+/// annotation. Requires the role `annotator` or `officer`.
 #[utoipa::path(
     post, path = "/v1/library/scans/{id}/adjudication", operation_id = "adjudicate_scan", tag = "library",
     params(("id" = String, Path, description = "Id of the record"), WaitParams),
@@ -97,13 +102,18 @@ pub(crate) async fn adjudicate(
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<AdjudicationForm>,
 ) -> Result<Json<FilingAnswer>, ApiError> {
+    if form.annotations.is_some() && !(form.accept.is_empty() && form.reject.is_empty()) {
+        let detail = "annotations: cannot be combined with `accept` or `reject`";
+        return Err(ApiError::new(codes::INVALID_FIELD, detail));
+    }
     change(&state, &caller, (&id, form.version), &wait, move |document, person| {
+        let choice = Ruling::Choice { accept: &form.accept, reject: &form.reject };
         let decision = Decision {
             by: &hex::encode(person.pseudonym),
             role: person.role.name(),
             decided: &now_rfc3339(),
-            accept: &form.accept,
-            reject: &form.reject,
+            taxonomy: form.taxonomy.as_ref(),
+            ruling: form.annotations.as_deref().map_or(choice, Ruling::Shapes),
             reason: form.reason.as_deref(),
         };
         precinto_library::adjudicate(document, &decision)
@@ -124,9 +134,21 @@ async fn change(
     let record = RecordRef { owner: state.node.member(), record_type: ReferenceData, id };
     let kept = state.records.show(record, Some(version)).await?;
     let kept = kept.filter(|it| it.document.is_some()).ok_or_else(|| unknown_record(id))?;
+    let tables = state.records.label_tables().await;
     let edited = compute(move || {
-        let edited = edit(&document(&kept)?, person);
-        edited.map_err(|error| ApiError::new(codes::INVALID_FIELD, error.to_string()))
+        let invalid = |detail| ApiError::new(codes::INVALID_FIELD, detail);
+        let source = document(&kept)?;
+        let edited = edit(&source, person).map_err(|error| invalid(error.to_string()))?;
+        let before = Labelling::of(&kept.version.member, &source, kept.filed_ms);
+        let after = Labelling::of(&kept.version.member, &edited, u64::MAX);
+        // The caller states the own labels again, under the new table.
+        let author = hex::encode(person.pseudonym);
+        let annotations = edited["annotations"].as_array().into_iter().flatten();
+        let labels =
+            annotations.filter(|it| it["author"] != author).filter_map(|it| it["label"].as_str());
+        let moved = tables.check_move(&before, &after, labels);
+        moved.map_err(|cause| invalid(format!("taxonomy: {cause}")))?;
+        Ok(edited)
     });
     let edited = Submission::new(ReferenceData, &edited.await?.to_string(), None, Some(version));
     let keeper = state.records.clone();

@@ -1,7 +1,9 @@
 //! The gallery, the library report and the tables of labels.
 
+use std::sync::Arc;
+
 use axum::{Json, extract::State};
-use precinto_library::{LibraryReport, ReviewState, ScanFilter, ScanPage};
+use precinto_library::{LabelTable, LabelTables, LibraryReport, ReviewState, ScanFilter, ScanPage};
 use precinto_protocol::records::Category;
 use precinto_records::RecordType::ReferenceData;
 use serde::{Deserialize, Serialize};
@@ -12,10 +14,7 @@ use crate::{
     access::{auth::Caller, reading::Reading},
     error::ApiError,
     http::extract::ApiQuery,
-    ports::{
-        loading::{LoadProgress, progress},
-        records::LabelTable,
-    },
+    ports::loading::{LoadProgress, progress},
     routes::{
         common::fields::read_limit,
         filters::{check_known, check_member},
@@ -36,17 +35,23 @@ pub(crate) struct ScanParams {
     member: Option<String>,
     /// Origin of the images: `real`, `staged` or `synthetic`.
     nature: Option<String>,
-    /// Category of an irregularity, such as `narcotics`; `none` for scans without one.
+    /// Category of an irregularity, such as `narcotics`; `none` for scans that are known to be clean, and `unknown`
+    /// for the other scans without one.
     threat: Option<String>,
-    /// Label of an annotation that was not rejected.
+    /// Label of an annotation that was not rejected, named as in the outlines. A code that the member's own and common
+    /// tables lack matches that code in any table.
     label: Option<String>,
     /// Maker and model of the scanner, as the report names them.
     scanner: Option<String>,
     /// Progress of the annotation.
     #[param(inline)]
     review: Option<ReviewState>,
-    /// A part of the owner's reference, in any letter case.
+    /// A part of the owner's reference, or of an own scan's original file name, in any letter case.
     reference: Option<String>,
+    /// Whether the caller has annotated the scan, or found nothing in it.
+    answered: Option<bool>,
+    /// Id of the control result to which the owner has linked the scan.
+    control_result: Option<String>,
     /// Pagination cursor: `next` from the previous page.
     cursor: Option<String>,
     /// Maximum page size: up to 100, default 50.
@@ -78,9 +83,20 @@ pub(crate) async fn list(
     ApiQuery(params): ApiQuery<ScanParams>,
 ) -> Result<Json<ScansAnswer>, ApiError> {
     check_reader(&caller, ReferenceData)?;
-    let ScanParams { member, nature, threat, label, scanner, review, reference, cursor, limit } =
-        params;
-    if let Some(threat) = threat.as_deref().filter(|it| *it != "none") {
+    let ScanParams {
+        member,
+        nature,
+        threat,
+        label,
+        scanner,
+        review,
+        reference,
+        answered,
+        control_result,
+        cursor,
+        limit,
+    } = params;
+    if let Some(threat) = threat.as_deref().filter(|it| !["none", "unknown"].contains(it)) {
         read::<Category>("threat", threat)?;
     }
     let texts =
@@ -91,16 +107,29 @@ pub(crate) async fn list(
         }
     }
     check_member(&*state.node, "member", member.as_deref()).await?;
+    let tables = state.records.label_tables().await;
     if let Some(label) = &label {
-        check_label(&state, label).await?;
+        check_label(&state, &tables, label).await?;
     }
     let has_text = label.is_some() || scanner.is_some() || reference.is_some();
     let mut asked =
         json!({ "member": member, "nature": nature, "threat": threat, "review": review });
     let nature = nature.map(|it| read("nature", &it)).transpose()?;
     let after = cursor.map(|it| read("cursor", &it)).transpose()?;
-    let filter = ScanFilter { member, nature, threat, label, scanner, review, reference };
-    let page = state.library.scans(filter, after, read_limit(limit)? as usize).await?;
+    let answered = answered.map(|it| (caller.pseudonym(&state.node.channel()), it));
+    let control_result = control_result.map(|it| read("control_result", &it)).transpose()?;
+    let filter = ScanFilter {
+        member,
+        nature,
+        threat,
+        label,
+        scanner,
+        review,
+        reference,
+        answered,
+        control_result,
+    };
+    let page = state.library.scans(tables, filter, after, read_limit(limit)? as usize).await?;
     if has_text {
         asked["records"] = page.scans.iter().map(|it| it.id.as_str()).collect();
     }
@@ -109,16 +138,19 @@ pub(crate) async fn list(
 }
 
 /// Refuses a label that is in no published table and on no scan. Without a table, labels are free text.
-async fn check_label(state: &AppState, label: &str) -> Result<(), ApiError> {
-    let tables = state.records.label_tables().await;
-    let mut known: Vec<String> = tables.into_iter().flat_map(|it| it.labels).collect();
+async fn check_label(
+    state: &AppState,
+    tables: &Arc<LabelTables>,
+    label: &str,
+) -> Result<(), ApiError> {
+    let mut known: Vec<String> = tables.held().into_iter().flat_map(|it| it.labels).collect();
     known.sort_unstable();
     known.dedup();
     let Err(unknown) = check_known("label", label, "in a published table of labels", &known) else {
         return Ok(());
     };
     let filter = ScanFilter { label: Some(label.into()), ..ScanFilter::default() };
-    let used = state.library.scans(filter, None, 1).await?;
+    let used = state.library.scans(tables.clone(), filter, None, 1).await?;
     if known.is_empty() || used.indexing || used.total > 0 { Ok(()) } else { Err(unknown) }
 }
 
@@ -142,7 +174,7 @@ pub(crate) struct ReportAnswer {
     loading: Vec<LoadProgress>,
 }
 
-/// Counts the X-ray images that the caller's member may use, and finds the labels that it lacks.
+/// Counts the X-ray images that the caller's member may use.
 #[utoipa::path(
     get, path = "/v1/library/report", operation_id = "library_report", tag = "library", params(ReportParams),
     responses((status = 200, description = "The report", body = ReportAnswer)),
@@ -158,27 +190,28 @@ pub(crate) async fn report(
     if !(1..=1_000_000).contains(&few) {
         return Err(ApiError::parameter("few", "must be between 1 and 1000000"));
     }
-    let report = state.library.report(few).await?;
+    let report = state.library.report(state.records.label_tables().await, few).await?;
     reading.record(json!({}), None, None)?;
     Ok(Json(ReportAnswer { loading: progress(&state, report.indexing), content: report }))
 }
 
 /// The published tables of labels.
 #[derive(Serialize, ToSchema)]
-pub(crate) struct LabelTables {
-    /// The versions of each table, the newest first.
+#[schema(as = LabelTables)]
+pub(crate) struct LabelsAnswer {
+    /// The member's own tables, then the common ones, then those of partners. Each has its newest version first.
     tables: Vec<LabelTable>,
 }
 
-/// Lists the labels against which this node validates annotations.
+/// Lists the tables of labels that a scan can name, with the meaning of each label.
 #[utoipa::path(
     get, path = "/v1/library/labels", operation_id = "list_label_tables", tag = "library",
-    responses((status = 200, description = "The tables whose files this node has", body = LabelTables)),
+    responses((status = 200, description = "The tables whose files this node has", body = LabelsAnswer)),
 )]
 pub(crate) async fn labels(
     State(state): State<AppState>,
     caller: Caller,
-) -> Result<Json<LabelTables>, ApiError> {
+) -> Result<Json<LabelsAnswer>, ApiError> {
     check_reader(&caller, ReferenceData)?;
-    Ok(Json(LabelTables { tables: state.records.label_tables().await }))
+    Ok(Json(LabelsAnswer { tables: state.records.label_tables().await.held() }))
 }

@@ -1,9 +1,9 @@
 //! Scans with their reviews: one at a time, or all that may be used for training.
 
 use axum::{Json, extract::State};
-use precinto_library::ScanReview;
+use precinto_library::{LabelTables, Labelling, ScanLabels, ScanReview};
 use precinto_protocol::agreements::{Purpose, RecordRef};
-use precinto_records::{RecordType::ReferenceData, Terms};
+use precinto_records::{Facts, RecordType::ReferenceData, Terms};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::{IntoParams, ToSchema};
@@ -30,6 +30,7 @@ use crate::{
 pub(crate) struct ScanAnswer {
     record: RecordAnswer,
     review: ScanReview,
+    labels: ScanLabels,
 }
 
 /// Parses the document of a record; `Null` if the node does not hold the document.
@@ -51,8 +52,15 @@ pub(super) async fn compute<T: Send + 'static>(
     tokio::task::spawn_blocking(work).await.map_err(failed)?
 }
 
-fn reviewed(kept: KeptRecord) -> Result<ScanAnswer, ApiError> {
-    Ok(ScanAnswer { review: ScanReview::of(&document(&kept)?), record: kept.try_into()? })
+fn reviewed(kept: KeptRecord, tables: &LabelTables) -> Result<ScanAnswer, ApiError> {
+    let document = document(&kept)?;
+    let review = match &kept.version.facts {
+        Facts::Reference(facts) => ScanReview::of_copy(&document, facts),
+        _ => ScanReview::of(&document),
+    };
+    let labelling = Labelling::of(&kept.version.member, &document, kept.filed_ms);
+    let labels = tables.of_scan(&labelling, &document);
+    Ok(ScanAnswer { review, labels, record: kept.try_into()? })
 }
 
 /// Returns the newest version of a scan, with its annotations grouped into objects.
@@ -78,7 +86,8 @@ pub(crate) async fn show(
     let found = found.ok_or_else(|| unknown_record(id))?;
     note_reads(&*state.records, Reader::of(&caller), ReferenceData, std::slice::from_ref(&found))
         .await?;
-    compute(|| reviewed(found)).await.map(Json)
+    let tables = state.records.label_tables().await;
+    compute(move || reviewed(found, &tables)).await.map(Json)
 }
 
 /// A page of training data.
@@ -107,8 +116,8 @@ pub(crate) struct TrainingScans {
 
 /// Lists the reference data that the caller's member owns, or receives for `risk-model-training`.
 ///
-/// Withdrawn records and withheld fields are left out. The client must still select by licence and
-/// review state. The owners see each record as read; for the role `analyst`, as read for training.
+/// Withdrawn records and withheld fields are left out. The client must still select by licence,
+/// review state and the meanings of the labels. The owners see each record as read; for the role `analyst`, as read for training.
 #[utoipa::path(
     get, path = "/v1/library/training", operation_id = "list_training_scans", tag = "library", params(TrainingParams),
     responses((status = 200, description = "One page of records", body = TrainingScans)),
@@ -134,6 +143,8 @@ pub(crate) async fn training(
     let found = state.records.find(ReferenceData, question).await?;
     reading.record(json!({ "type": ReferenceData.name() }), None, found.records.len())?;
     note_reads(&*state.records, Reader::training(&caller), ReferenceData, &found.records).await?;
-    let scans = compute(|| found.records.into_iter().map(reviewed).collect()).await?;
+    let tables = state.records.label_tables().await;
+    let records = found.records.into_iter();
+    let scans = compute(move || records.map(|it| reviewed(it, &tables)).collect()).await?;
     Ok(Json(TrainingScans { scans, next: found.next, excluded: found.excluded }))
 }

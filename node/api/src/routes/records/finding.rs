@@ -320,7 +320,8 @@ pub(crate) struct ShowParams {
     #[param(inline)]
     proof: Option<ProofParam>,
     /// For a proof: the fields to disclose in the file (selective disclosure), as comma-separated JSON
-    /// pointers such as `/result,/lines/0/hs`. The file reveals nothing about other fields.
+    /// pointers such as `/result,/lines/0/hs`. The file reveals nothing about other fields. Of a partner's
+    /// records, only the `/images` of a scan can be disclosed.
     fields: Option<String>,
 }
 
@@ -354,16 +355,19 @@ pub(crate) async fn show(
         return Err(ApiError::parameter("purpose", "cannot be combined with `version` or `proof`"));
     }
     let owner = member.unwrap_or_else(|| node.member());
-    if fields.is_some() && owner != node.member() {
+    // A partner that holds an image must be able to prove that it is genuine.
+    let is_images =
+        record_type == RecordType::ReferenceData && fields.as_deref() == Some("/images");
+    if fields.is_some() && owner != node.member() && !is_images {
         return Err(ApiError::parameter(
             "fields",
-            "is allowed only for records that this node's member owns",
+            "is allowed only for records that this node's member owns, and for the /images of a scan",
         ));
     }
     let record = RecordRef { owner, record_type, id };
     let found = match purpose {
-        Some(purpose) => keeper.show_for(record, purpose).await?,
-        None => keeper.show(record, version).await?,
+        Some(purpose) => keeper.show_for(record.clone(), purpose).await?,
+        None => keeper.show(record.clone(), version).await?,
     };
     let asked = json!({
         "type": record_type.name(), "id": id.to_string(), "version": version,
@@ -392,7 +396,7 @@ pub(crate) async fn show(
         None => proof::bundle(&*node, format, &name, what).await,
         Some(fields) => {
             let fields = fields.split(',').map(str::to_owned).collect();
-            let disclosure = keeper.disclose(record_type, id, version, fields).await?;
+            let disclosure = keeper.disclose(record, version, fields).await?;
             proof::bundle_with(&*node, format, &name, what, disclosure).await
         }
     }

@@ -26,11 +26,10 @@ const INDEXED_WITHIN: Duration = Duration::from_secs(60);
 /// The X-ray library of your administration and its partners (docs/using/XRAY.md).
 #[derive(Debug, Subcommand)]
 pub enum LibraryCommand {
-    /// Count the images by threat, member, scanner, nature and review state, and show annotator agreement and the
-    /// labels of which partners have more images
+    /// Count the images by threat, member, scanner, nature, review state and label, and show the annotators' agreement
     Report {
-        /// Report a label as a gap if you have fewer images than this and your partners have more than you
-        #[arg(long, value_name = "N", default_value_t = 20, value_parser = value_parser!(u32).range(1..=1_000_000))]
+        /// In JSON, mark a label as a gap if you have fewer images than this and your partners have more than you
+        #[arg(long, hide = true, value_name = "N", default_value_t = 20, value_parser = value_parser!(u32).range(1..=1_000_000))]
         few: u32,
     },
     /// List scans, the newest capture first
@@ -46,10 +45,10 @@ pub struct List {
     /// Only scans of this nature
     #[arg(long, value_parser = ["real", "staged", "synthetic"])]
     nature: Option<String>,
-    /// Only scans with a threat of this category, such as narcotics; none for scans without threats
+    /// Only scans with a threat of this category, such as narcotics; none for clean scans, and unknown for the other scans without a threat
     #[arg(long, value_name = "CATEGORY")]
     threat: Option<String>,
-    /// Only scans with an annotation of this label
+    /// Only scans with an annotation of this label, named as in `library report`
     #[arg(long)]
     label: Option<String>,
     /// Only scans of this scanner, named as in `library report`
@@ -58,7 +57,7 @@ pub struct List {
     /// Only scans in this review state
     #[arg(long, value_name = "STATE", value_parser = ["none", "proposed", "contested", "reviewed", "adjudicated"])]
     review: Option<String>,
-    /// Only scans whose reference contains this text, in upper or lower case
+    /// Only scans whose reference or original file name contains this text, in upper or lower case
     #[arg(long, value_name = "TEXT")]
     reference: Option<String>,
     /// Continue an earlier list from the cursor that it printed
@@ -123,7 +122,7 @@ async fn indexed<T, F: Future<Output = Result<T, ClientError>>>(
     Ok(response)
 }
 
-fn print_page(page: &ScanPage) {
+fn print_page(page: &Received<ScanPage>) {
     if page.scans.is_empty() {
         return output::line(format_args!("No scans found."));
     }
@@ -139,14 +138,24 @@ fn print_page(page: &ScanPage) {
         "SCANNER",
         "REVIEW",
     ]);
-    for it in &page.scans {
-        let [reference, captured, scanner] =
-            [&it.reference, &it.captured, &it.scanner].map(|it| it.as_deref().unwrap_or("-"));
+    for (at, it) in page.scans.iter().enumerate() {
+        let json = &page.json["scans"][at];
+        let mut reference = it.reference.as_deref().unwrap_or("-").to_owned();
+        if let Some(name) = json["file_name"].as_str() {
+            reference = format!("{reference} ({name})");
+        }
+        let captured = it.captured.as_deref().unwrap_or("-");
+        let scanner = it.scanner.as_deref().unwrap_or("-");
         let day = captured.get(..10).unwrap_or(captured);
-        let (images, threats, labels) =
-            (it.images.to_string(), it.threats.join(", "), it.labels.join(", "));
+        let images = it.images.to_string();
+        let labels = it.labels.join(", ");
+        let threats = match json["clean"].as_bool() {
+            Some(true) => "none".into(),
+            Some(false) if it.threats.is_empty() => "unknown".into(),
+            _ => it.threats.join(", "),
+        };
         let cells: [&str; 10] = [
-            &it.id, &it.member, reference, day, &it.nature, &images, &threats, &labels, scanner,
+            &it.id, &it.member, &reference, day, &it.nature, &images, &threats, &labels, scanner,
             &it.review,
         ];
         table.row(cells.map(plain));

@@ -4,9 +4,9 @@ use precinto_client::types::{LibraryCount, LibraryReport};
 
 use crate::output::{self, Table, plain};
 
-/// Prints the summary and the gaps, then the tables behind them.
+/// Prints the summary, then the tables behind it.
 pub(super) fn print(report: &LibraryReport) {
-    let LibraryReport { member, scans, images, few, .. } = report;
+    let LibraryReport { member, scans, images, .. } = report;
     if *scans == 0 {
         output::line(format_args!("The library of {member} has no scans."));
     } else {
@@ -15,8 +15,6 @@ pub(super) fn print(report: &LibraryReport) {
         output::line(format_args!(
             "Images that {member} may use: {images} ({own} own, {real} real). Scans: {scans}."
         ));
-        let gap = format!("fewer than {few} own images and more at partners");
-        section(&format!("Gaps (labels with {gap})"), &gaps(report));
         for (by, counts) in [
             ("threat", &report.threats),
             ("member", &report.members),
@@ -26,6 +24,7 @@ pub(super) fn print(report: &LibraryReport) {
         ] {
             section(&format!("Images by {by}"), &count_table(by, counts));
         }
+        section("Images by agreed label", &labels(report));
         section("Annotator agreement (scans with two or more annotators)", &agreement(report));
     }
     let mut table = Table::new(["MEMBER", "THREAT", "IMAGES"]);
@@ -57,9 +56,9 @@ fn count_table(by: &str, counts: &[LibraryCount]) -> Table {
     table
 }
 
-fn gaps(report: &LibraryReport) -> Table {
+fn labels(report: &LibraryReport) -> Table {
     let mut table = Table::new(["LABEL", "OWN", "OWN REAL", "AT PARTNERS"]);
-    for it in report.labels.iter().filter(|it| it.gap) {
+    for it in &report.labels {
         let partners =
             it.partners.iter().map(|it| format!("{} {} ({} real)", it.member, it.images, it.real));
         let partners = partners.collect::<Vec<_>>().join(", ");

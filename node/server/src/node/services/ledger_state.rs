@@ -177,6 +177,12 @@ impl Notarized {
         self.all(&key(contract, &[tables::TABLE, owner.as_bytes()]))
     }
 
+    /// Returns the tables of all owners.
+    pub(in crate::node) fn all_tables(&self) -> Result<Vec<Table>, NodeError> {
+        let Some(contract) = self.contract_id(tables::CONTRACT)? else { return Ok(Vec::new()) };
+        self.all(&key(contract, &[tables::TABLE]))
+    }
+
     /// Whether any member ever published a table with this digest.
     pub(in crate::node) fn is_published(&self, file: &Hash) -> Result<bool, NodeError> {
         let Some(contract) = self.contract_id(tables::CONTRACT)? else { return Ok(false) };
@@ -200,12 +206,19 @@ impl Notarized {
         name: &str,
         mut see: impl FnMut(TableVersion) -> bool,
     ) -> Result<(), NodeError> {
+        self.each_publication(owner, name, |it| it.withdrawn.is_some() || see(it))
+    }
+
+    /// Like [`Notarized::each_edition`], and includes the withdrawn versions.
+    pub(in crate::node) fn each_publication(
+        &self,
+        owner: &str,
+        name: &str,
+        mut see: impl FnMut(TableVersion) -> bool,
+    ) -> Result<(), NodeError> {
         let Some(contract) = self.contract_id(tables::CONTRACT)? else { return Ok(()) };
         let prefix = key(contract, &[tables::VERSION, owner.as_bytes(), name.as_bytes()]);
-        self.walk(&prefix, |bytes| {
-            let version: TableVersion = read(cbor::decode(bytes))?;
-            Ok(version.withdrawn.is_some() || see(version))
-        })
+        self.walk(&prefix, |bytes| Ok(see(read(cbor::decode(bytes))?)))
     }
 
     /// How many periods a member's node has notarized of its reading. `None`, if the network does not have the contract for

@@ -101,11 +101,17 @@ impl<T> Counted<T> {
     }
 }
 
-/// Returns a digest of the commitment, the fields that the copy lacks, and what the basis decides.
+/// Returns a digest of the version, the fields that the copy lacks, and what the basis decides.
 /// The digest is short, so its key is secret.
 fn content(version: &Version<Facts>, lacking: &[String], basis: Basis<'_>) -> u64 {
     static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
-    KEY.hash_one((version.commitment, lacking, basis.withheld(), basis.findings_only()))
+    KEY.hash_one((
+        version.number,
+        version.commitment,
+        lacking,
+        basis.withheld(),
+        basis.findings_only(),
+    ))
 }
 
 /// A projection with the records that it includes.

@@ -31,14 +31,22 @@ pub(in crate::node) struct Basis<'a> {
     pub(super) ends_ms: Option<u64>,
     /// See [`Basis::findings_only`].
     pub(super) findings_only: bool,
+    /// The time at which the document was filed, if a projection has looked it up.
+    pub(in crate::node) filed_ms: Option<u64>,
 }
 
 impl<'a> Basis<'a> {
+    /// Adds the time at which the document was filed.
+    pub(in crate::node) fn filed_at(self, filed_ms: u64) -> Basis<'a> {
+        Basis { filed_ms: Some(filed_ms), ..self }
+    }
+
     pub(super) fn under(grant: Grant<'a>) -> Basis<'a> {
         Basis {
             grant: Some(grant),
             ends_ms: None,
             findings_only: !grant.share.categories.is_empty(),
+            filed_ms: None,
         }
     }
 

@@ -6,7 +6,8 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use precinto_api::{LibraryPort, NodeError, PortFuture};
 use precinto_library::{
-    Catalogue, LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage, UnsharedImages, threats,
+    Catalogue, LabelTables, LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage,
+    UnsharedImages, threats,
 };
 use precinto_protocol::{
     agreements::RecordRef,
@@ -19,7 +20,7 @@ use tokio::{sync::Semaphore, time::sleep};
 
 use self::previews::{MAX_RENDERS, Thumbnails};
 use super::{
-    exchange::{Basis, Exchange},
+    exchange::{Agreed, Basis, Exchange},
     ledger_state::Notarized,
     projection::{Live, Projection},
 };
@@ -42,15 +43,34 @@ impl Projection for Scans {
     const NAME: &str = "scans";
     const TYPE: RecordType = RecordType::ReferenceData;
 
-    type Read = Value;
+    /// The document, and the time at which it was filed.
+    type Read = (Value, u64);
     type Item = Option<ScanKey>;
 
-    fn read(_: &Version<Facts>, document: &Value, _: Basis<'_>) -> Value {
-        document.clone()
+    fn basis<'a>(
+        exchange: &Exchange,
+        agreed: &'a Agreed,
+        version: &Version<Facts>,
+    ) -> Result<Option<Basis<'a>>, NodeError> {
+        let basis = exchange.basis(agreed, (Self::TYPE, version), None)?;
+        if version.endorsed_by.is_empty() {
+            return Ok(basis);
+        }
+        // A partner's agreement is a later version of the same document.
+        let filed_ms = agreed.ledger.filing_of(Self::TYPE, version)?.recorded_ms;
+        Ok(basis.map(|it| it.filed_at(filed_ms)))
     }
 
-    fn include(&mut self, version: &Version<Facts>, document: Value) -> Self::Item {
-        self.catalogue.add(version, &document)
+    fn read(version: &Version<Facts>, document: &Value, basis: Basis<'_>) -> Self::Read {
+        (document.clone(), basis.filed_ms.unwrap_or(version.recorded_ms))
+    }
+
+    fn include(
+        &mut self,
+        version: &Version<Facts>,
+        (document, filed_ms): Self::Read,
+    ) -> Self::Item {
+        self.catalogue.add(version, &document, filed_ms)
     }
 
     fn exclude(&mut self, _: &str, item: Self::Item) {
@@ -94,6 +114,7 @@ impl Library {
 impl LibraryPort for Library {
     fn scans(
         &self,
+        tables: Arc<LabelTables>,
         filter: ScanFilter,
         after: Option<ScanKey>,
         limit: usize,
@@ -101,19 +122,20 @@ impl LibraryPort for Library {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
             let (scans, is_current) = self.scans.latest().await?;
-            let page =
-                owner::blocking(move || scans.catalogue.page(&filter, after.as_ref(), limit));
+            let page = owner::blocking(move || {
+                scans.catalogue.page(&tables, &filter, after.as_ref(), limit)
+            });
             Ok(ScanPage { indexing: !is_current, ..page.await })
         })
     }
 
-    fn report(&self, few: u64) -> PortFuture<'_, LibraryReport> {
+    fn report(&self, tables: Arc<LabelTables>, few: u64) -> PortFuture<'_, LibraryReport> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
             let ((scans, is_current), exchange) =
                 (self.scans.latest().await?, self.exchange.clone());
             owner::blocking(move || {
-                let report = scans.catalogue.report(&exchange.member, few);
+                let report = scans.catalogue.report(&tables, &exchange.member, few);
                 // An incomplete catalogue would make shared scans look unshared.
                 let unshared =
                     if is_current { unshared(&exchange, &scans.catalogue)? } else { Vec::new() };

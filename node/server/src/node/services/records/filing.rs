@@ -178,6 +178,7 @@ impl Parts {
                 check_names(&it.document)?;
             }
             self.check_prompt(&record)?;
+            self.check_control_result(&record)?;
             self.check_operator(&record).map(|()| record)
         };
         let mut checked: Vec<_> = documents.iter().map(check).collect();
@@ -247,6 +248,7 @@ impl Parts {
             }
             _ => {}
         }
+        present.as_ref().map_or(Ok(()), |it| self.check_meanings(ledger, record, it))?;
         let needs_approval = self.approval.contains(&record_type);
         if needs_approval {
             if news.proposals.iter().any(|it| it.record.id == id) {

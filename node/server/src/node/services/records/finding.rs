@@ -121,6 +121,7 @@ impl Parts {
         let earlier =
             if is_unshared { self.earlier_copy(agreed, (record_type, newest))? } else { None };
         Ok(KeptRecord {
+            filed_ms: agreed.ledger.filing_of(record_type, &version)?.recorded_ms,
             state,
             earlier,
             withheld: entry.as_ref().map(|it| it.withheld.clone()).unwrap_or_default(),

@@ -19,8 +19,10 @@ mod erasing;
 mod filing;
 mod finding;
 mod mentions;
+mod opening;
 mod publishing;
 mod recipients;
+mod scans;
 mod sending;
 mod table_reading;
 pub(in crate::node) mod tables;
@@ -33,15 +35,16 @@ use std::{
 use futures::{StreamExt, stream};
 use precinto_api::{
     BoxFuture, ChangesQuestion, Checked, Coverage, Cursor, EventView, ExchangeStatus, FileState,
-    Filed, Holder, KeptRecord, LabelTable, Mentions, NodeError, NodePort, OfficerCall, Opened,
-    PendingPage, PortFuture, Proposed, Reader, RecordChanges, RecordQuestion, RecordsFound,
-    RecordsPort, Submission, TableReceivers, Told, Unfiled, Upload, codes,
+    Filed, Holder, KeptRecord, Mentions, NodeError, NodePort, OfficerCall, Opened, PendingPage,
+    PortFuture, Proposed, Reader, RecordChanges, RecordQuestion, RecordsFound, RecordsPort,
+    Submission, TableReceivers, Told, Unfiled, Upload, codes,
 };
-use precinto_exchange::{Entry, MAX_FOUND, Opening, VaultError};
+use precinto_exchange::{MAX_FOUND, VaultError};
 use precinto_import::tables::{Contents, Correlation};
+use precinto_library::LabelTables;
 use precinto_protocol::{
     agreements::{EraseCopies, Purpose, RecordRef, reading::Content},
-    commitment::{self, Disclosure, Secret},
+    commitment::Disclosure,
     hash::Hash,
     records::{RecordId, Version, WithdrawalReason},
     statement::OnBehalf,
@@ -180,8 +183,11 @@ impl RecordsPort for Keeper {
         })
     }
 
-    fn label_tables(&self) -> BoxFuture<'_, Vec<LabelTable>> {
-        Box::pin(self.blocking(|parts| parts.codes.label_tables(&parts.checker())))
+    fn label_tables(&self) -> BoxFuture<'_, Arc<LabelTables>> {
+        Box::pin(self.blocking(|parts| {
+            parts.update_tables();
+            parts.codes.labels()
+        }))
     }
 
     fn withdraw(
@@ -239,14 +245,11 @@ impl RecordsPort for Keeper {
 
     fn disclose(
         &self,
-        record_type: RecordType,
-        id: RecordId,
+        record: RecordRef,
         version: Option<u32>,
         fields: Vec<String>,
     ) -> PortFuture<'_, Disclosure> {
-        Box::pin(
-            self.read(move |parts| parts.disclose(&parts.own(record_type, id), version, &fields)),
-        )
+        Box::pin(self.read(move |parts| parts.disclose(&record, version, &fields)))
     }
 
     fn opening(
@@ -511,12 +514,17 @@ impl Parts {
         Ok(())
     }
 
-    /// Checks by the tables that are in force; if those cannot be read, by those that were before.
-    fn checker(&self) -> Arc<Checker> {
+    /// Reads the published tables. If that fails, those that were known before stay in use.
+    fn update_tables(&self) {
         let known = self.ledger().and_then(|ledger| self.codes.update(&ledger, &self.exchange));
         if let Err(error) = known {
             tracing::error!(%error, "failed to read the published code tables");
         }
+    }
+
+    /// Returns the checker with the tables that are in force.
+    fn checker(&self) -> Arc<Checker> {
+        self.update_tables();
         self.codes.checker()
     }
 
@@ -548,43 +556,6 @@ impl Parts {
         let access = entry.map(|it| self.exchange.access(agreed, subject, it, None));
         let access = access.transpose()?.flatten();
         Ok(Some((newest.0, standing, access)))
-    }
-
-    fn opening(&self, record: &RecordRef, version: Option<u32>) -> Result<Opened, NodeError> {
-        let agreed = Agreed::newest(&self.exchange.ledger, &self.exchange.member)?;
-        let found = self.version(&agreed, record, version)?;
-        match found.and_then(|(_, (version, _), access)| Some((version, access?.entry))) {
-            Some((version, Entry { schema, text, opening: Opening::Secret(secret), .. })) => {
-                Ok(Opened { version: version.number, schema, document: text, secret })
-            }
-            _ => {
-                let message = format!(
-                    "this node does not have the document of its member's record {}",
-                    record.id
-                );
-                let hint =
-                    "`precinto record history` shows whether that version exists, or was erased.";
-                Err(NodeError {
-                    hint: Some(hint.into()),
-                    ..NodeError::new(codes::UNKNOWN_RECORD, message)
-                })
-            }
-        }
-    }
-
-    fn disclose(
-        &self,
-        record: &RecordRef,
-        version: Option<u32>,
-        fields: &[String],
-    ) -> Result<Disclosure, NodeError> {
-        let Opened { schema, document, secret, .. } = self.opening(record, version)?;
-        let record = commitment::Record::read(record.record_type, schema, &document);
-        let record = record.map_err(|error| internal(&error.into()))?;
-        let fields: Vec<&str> = fields.iter().map(String::as_str).collect();
-        let disclosed = record.disclose(&Secret::new(secret), &fields);
-        disclosed
-            .map_err(|error| NodeError::new(codes::INVALID_PARAMETER, format!("fields: {error}")))
     }
 }
 

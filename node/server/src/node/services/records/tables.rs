@@ -1,17 +1,18 @@
 //! The published schemas and code tables that validation uses. A code is refused while its table's file is missing.
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeMap,
     mem::take,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     thread::sleep,
     time::{Duration, Instant},
 };
 
-use precinto_api::{LabelTable, NodeError};
+use precinto_api::NodeError;
 use precinto_decoder::Failure;
 use precinto_exchange::{Entry, Vault, VaultError};
 use precinto_import::tables;
+use precinto_library::{LabelTables, PublishedLabels};
 use precinto_protocol::{
     aeo::Date,
     agreements::RecordRef,
@@ -33,7 +34,7 @@ use crate::{
 /// Versions of one table that are known at a time: records of years are filed late, not those of decades.
 const MAX_VERSIONS: usize = 12;
 
-/// The same of a taxonomy, of which records may name any version.
+/// The same for an own or common taxonomy, of which records may name any version, and for all taxonomies of one partner.
 const MAX_TAXONOMY_VERSIONS: usize = 100;
 
 /// Time after a publication during which a check waits for the table's file, in milliseconds.
@@ -64,8 +65,8 @@ enum List {
     Codes(String, Date),
     /// The edition of the Harmonized System that this label names, as it counts from this day on.
     Edition(String, Date),
-    /// The taxonomy and the version with these names.
-    Labels(String, String),
+    /// A version of any member's taxonomy, which may be withdrawn: stored scans keep its meanings.
+    Labels(Box<TableVersion>),
 }
 
 /// What is published of a list.
@@ -82,8 +83,8 @@ struct Source {
     here: bool,
     /// Whether this node lacks the file, while other nodes may check records by it.
     missing: bool,
-    /// Whether the table is common to all members.
-    common: bool,
+    /// The member that published the table, or [`COMMON`].
+    owner: String,
     /// Time of the publication, Unix time in milliseconds.
     published_ms: u64,
 }
@@ -98,6 +99,8 @@ struct Known {
     contents: Vec<Content>,
     /// Checks by these sources.
     checker: Arc<Checker>,
+    /// The taxonomies among the sources.
+    labels: Arc<LabelTables>,
     /// By the table of a schema, the last one in force that this program does not know.
     unknown_schemas: BTreeMap<String, String>,
 }
@@ -110,6 +113,7 @@ impl Published {
             sources: Vec::new(),
             contents: Vec::new(),
             checker,
+            labels: Arc::default(),
             unknown_schemas: BTreeMap::new(),
         }))
     }
@@ -125,8 +129,10 @@ impl Published {
         let now_ms = wall_clock_ms();
         for source in &mut sources {
             let is_missing = || {
+                let has_siblings = || !exchange.nodes_of(&exchange.member).is_empty();
                 exchange.stored_bytes(&source.file).is_none()
-                    && (source.common || !exchange.nodes_of(&exchange.member).is_empty())
+                    && (source.owner == COMMON
+                        || (source.owner == exchange.member && has_siblings()))
             };
             let until_ms = source.published_ms.min(now_ms) + ARRIVES_WITHIN_MS;
             while (now_ms..until_ms).contains(&wall_clock_ms()) && is_missing() {
@@ -149,20 +155,21 @@ impl Published {
             let versions = sources.iter().zip(&known.contents).rev();
             let tables = versions
                 .fold(Tables::default(), |tables, (source, content)| source.add(content, tables));
-            known.checker = Arc::new(Checker::new(tables));
+            let versions = || sources.iter().zip(&known.contents);
+            let labels = versions().filter_map(|(source, content)| source.labels(content));
+            let labels = LabelTables::new(&exchange.member, labels.collect());
+            let missing = versions().filter(|it| matches!(it.1, Content::Unknown(_)));
+            let missing = Vec::from_iter(missing.map(|it| it.0.file));
+            known.checker = Arc::new(Checker::new(with_taxonomies(tables, &labels, &missing)));
+            known.labels = Arc::new(labels);
             known.sources = sources;
         }
         Ok(())
     }
 
-    /// Returns the versions of the taxonomies whose labels `checker` knows.
-    pub(super) fn label_tables(&self, checker: &Checker) -> Vec<LabelTable> {
-        let table = |source: &Source| {
-            let List::Labels(table, version) = &source.list else { return None };
-            let labels = checker.tables().labels(table, version)?.iter().cloned().collect();
-            Some(LabelTable { table: table.clone(), version: version.clone(), labels })
-        };
-        self.known().sources.iter().filter_map(table).collect()
+    /// Returns the taxonomies that were known at the last update.
+    pub(super) fn labels(&self) -> Arc<LabelTables> {
+        self.known().labels.clone()
     }
 
     /// Whether it was not yet told that a version of a schema is unknown.
@@ -234,6 +241,31 @@ impl Parts {
 }
 
 impl Source {
+    fn new(list: List, checks: tables::List, version: TableVersion) -> Source {
+        Source {
+            list,
+            checks,
+            file: version.edition.digest,
+            text: version.edition.source,
+            here: false,
+            missing: false,
+            owner: version.owner,
+            published_ms: version.published_ms,
+        }
+    }
+
+    /// Returns the labels of this version, if it is one of a taxonomy.
+    fn labels(&self, content: &Content) -> Option<PublishedLabels> {
+        let List::Labels(version) = &self.list else { return None };
+        let codes = if let Content::Codes(codes) = content { Some(codes) } else { None };
+        Some(PublishedLabels {
+            version: TableVersion::clone(version),
+            labels: codes.map(|it| it.iter().collect()),
+            descriptions: codes.map(|it| it.descriptions.clone()).unwrap_or_default(),
+        })
+    }
+
+    /// Adds the codes of this version, unless it is one of a taxonomy.
     fn add(&self, content: &Content, known: Tables) -> Tables {
         let codes = match content {
             Content::Codes(codes) => Some(codes),
@@ -241,9 +273,6 @@ impl Source {
             Content::Unknown(_) => return self.add_missing(known),
         };
         match (&self.list, codes) {
-            (List::Labels(name, version), codes) => {
-                known.with_taxonomy(name, version, codes.map(Codes::iter))
-            }
             (List::Codes(name, from), Some(codes)) => known.with(name, *from, codes.iter()),
             (List::Edition(_, from), Some(codes @ Codes { edition: Some(year), .. })) => {
                 known.with(&format!("hs-{year}"), *from, codes.iter())
@@ -255,7 +284,7 @@ impl Source {
     /// Adds this version as one whose codes are unknown.
     fn add_missing(&self, known: Tables) -> Tables {
         match &self.list {
-            List::Labels(name, version) => known.with_missing_taxonomy(name, version),
+            List::Labels(_) => known,
             List::Codes(name, from) => known.with_missing(name, *from),
             List::Edition(label, from) => match tables::edition(label) {
                 Ok(year) => known.with_missing(&format!("hs-{year}"), *from),
@@ -305,55 +334,75 @@ impl Source {
     }
 }
 
+/// Adds each usable taxonomy under its names. `missing` has the digests of the files whose codes are unknown.
+fn with_taxonomies(mut tables: Tables, labels: &LabelTables, missing: &[Hash]) -> Tables {
+    for (names, PublishedLabels { version, labels, .. }) in labels.usable() {
+        let edition = &version.edition;
+        for name in names {
+            tables = if missing.contains(&edition.digest) {
+                tables.with_missing_taxonomy(&name, &edition.label)
+            } else {
+                tables.with_taxonomy(&name, &edition.label, labels.clone())
+            };
+        }
+    }
+    tables
+}
+
 /// What is published of the lists that records refer to.
 fn sources(ledger: &Notarized, member: &str) -> Result<Vec<Source>, NodeError> {
     let mut sources: Vec<Source> = Vec::new();
-    let mut names: BTreeSet<String> = Tables::PUBLISHED.map(str::to_owned).into();
-    for owner in [member, COMMON] {
-        let tables = ledger.tables(owner)?.into_iter();
-        names.extend(tables.filter(|it| it.kind == TableKind::Labels).map(|it| it.name));
-    }
-    for name in &names {
-        let Some(checks) = tables::List::of(TableKind::Labels, name) else { continue };
-        let is_taxonomy = checks == tables::List::Labels;
-        let most = if is_taxonomy { MAX_TAXONOMY_VERSIONS } else { MAX_VERSIONS };
-        let own = versions(ledger, member, name, most)?;
-        let versions = if own.is_empty() { versions(ledger, COMMON, name, most)? } else { own };
-        for TableVersion { edition, owner, published_ms, .. } in versions {
-            let list = match name.as_str() {
-                name if is_taxonomy => List::Labels(name.into(), edition.label),
-                "hs" => List::Edition(edition.label, edition.effective),
+    for name in Tables::PUBLISHED {
+        let Some(checks) = tables::List::of(TableKind::Codes, name) else { continue };
+        let own = versions(ledger, member, name)?;
+        let versions = if own.is_empty() { versions(ledger, COMMON, name)? } else { own };
+        for version in versions {
+            let edition = &version.edition;
+            let list = match name {
+                "hs" => List::Edition(edition.label.clone(), edition.effective),
                 name => List::Codes(name.into(), edition.effective),
             };
             // The newest of a day comes first, and is the one that counts.
             if !sources.iter().any(|it| it.list == list) {
-                sources.push(Source {
-                    list,
-                    checks,
-                    file: edition.digest,
-                    text: edition.source,
-                    here: false,
-                    missing: false,
-                    common: owner == COMMON,
-                    published_ms,
-                });
+                sources.push(Source::new(list, checks, version));
             }
         }
+    }
+    for version in taxonomies(ledger, member)? {
+        let list = List::Labels(Box::new(version.clone()));
+        sources.push(Source::new(list, tables::List::Labels, version));
     }
     Ok(sources)
 }
 
+/// Returns the versions of all members' taxonomies. Those of one table follow each other, the latest first day first.
+fn taxonomies(ledger: &Notarized, member: &str) -> Result<Vec<TableVersion>, NodeError> {
+    let mut all = Vec::new();
+    let mut counts = BTreeMap::<(String, Option<String>), usize>::new();
+    for table in ledger.all_tables()? {
+        if tables::List::of(table.kind, &table.name) != Some(tables::List::Labels) {
+            continue;
+        }
+        let is_partners = ![member, COMMON].contains(&table.owner.as_str());
+        let name = (!is_partners).then(|| table.name.clone());
+        let count = counts.entry((table.owner.clone(), name)).or_default();
+        if *count < MAX_TAXONOMY_VERSIONS {
+            ledger.each_publication(&table.owner, &table.name, |version| {
+                all.push(version);
+                *count += 1;
+                *count < MAX_TAXONOMY_VERSIONS
+            })?;
+        }
+    }
+    Ok(all)
+}
+
 /// The versions of a table that count, the latest first day first.
-fn versions(
-    ledger: &Notarized,
-    owner: &str,
-    name: &str,
-    most: usize,
-) -> Result<Vec<TableVersion>, NodeError> {
+fn versions(ledger: &Notarized, owner: &str, name: &str) -> Result<Vec<TableVersion>, NodeError> {
     let mut versions = Vec::new();
     ledger.each_edition(owner, name, |version| {
         versions.push(version);
-        versions.len() < most
+        versions.len() < MAX_VERSIONS
     })?;
     Ok(versions)
 }

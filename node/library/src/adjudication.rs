@@ -1,0 +1,179 @@
+//! A new version of a scan with an adjudicator's decision.
+
+use std::collections::BTreeSet;
+
+use serde_json::{Value, json};
+
+use crate::{
+    edit::{Drawn, EditError, matching, replace, set_answers, with_taxonomy},
+    labels::LabelTableName,
+    matching::{Annotation, FINAL, authors, entries, is_final, stated_annotators},
+};
+
+/// An adjudicator's decision on a scan.
+#[derive(Clone, Copy, Debug)]
+pub struct Decision<'a> {
+    /// Pseudonym of the adjudicator.
+    pub by: &'a str,
+    /// Role of the adjudicator.
+    pub role: &'a str,
+    /// Time of the decision (RFC 3339).
+    pub decided: &'a str,
+    /// The table of labels, if the scan moves to another one or names none.
+    pub taxonomy: Option<&'a LabelTableName>,
+    /// What the scan shows.
+    pub ruling: Ruling<'a>,
+    /// Reason for the decision.
+    pub reason: Option<&'a str>,
+}
+
+/// The content of a decision.
+#[derive(Clone, Copy, Debug)]
+pub enum Ruling<'a> {
+    /// All final shapes of the scan. They replace the adjudicator's own answer.
+    Shapes(&'a [Drawn]),
+    /// A choice among the annotators' shapes for every object that is not unanimous.
+    Choice {
+        /// Ids of the annotations that hold.
+        accept: &'a [String],
+        /// Ids of annotations at whose place there is nothing.
+        reject: &'a [String],
+    },
+}
+
+/// Records a decision, which replaces an earlier one.
+///
+/// # Errors
+/// If the adjudicator is no third person, or the decision is incomplete or contradictory.
+pub fn adjudicate(source: &Value, decision: &Decision<'_>) -> Result<Value, EditError> {
+    let mut others = authors(source);
+    let annotators = others.len().max(stated_annotators(source));
+    let count = annotators - usize::from(others.remove(decision.by));
+    let mut document = match decision.ruling {
+        Ruling::Shapes(_) if count < 2 => return Err(EditError::NoThirdPerson),
+        Ruling::Shapes(shapes) => with_shapes(source, decision, shapes, &others, count)?,
+        Ruling::Choice { accept, reject } => with_choice(source, decision, accept, reject)?,
+    };
+    if count < 2 {
+        return Err(EditError::NoThirdPerson);
+    }
+    if let Some(adjudication) = document.get_mut("adjudication") {
+        adjudication["role"] = decision.role.into();
+        if let Some(reason) = decision.reason {
+            adjudication["reason"] = reason.into();
+        }
+        adjudication["decided"] = source["adjudication"]["decided"].clone();
+        // A repeated decision keeps its time, so that it is no new version.
+        if document != *source {
+            document["adjudication"]["decided"] = decision.decided.into();
+        }
+    }
+    Ok(document)
+}
+
+/// Returns the annotators' annotations, without the shapes of an adjudicator.
+fn votes(document: &Value) -> impl Iterator<Item = &Value> {
+    entries(&document["annotations"]).filter(|it| !is_final(document, it))
+}
+
+/// Makes the adjudicator's shapes the consensus. `others` are the named ones of the `count` other annotators.
+fn with_shapes(
+    source: &Value,
+    decision: &Decision<'_>,
+    shapes: &[Drawn],
+    others: &BTreeSet<&str>,
+    count: usize,
+) -> Result<Value, EditError> {
+    let mut document = with_taxonomy(source, decision.taxonomy, shapes)?;
+    let answers = votes(source).filter(|it| it["author"] != decision.by);
+    set_answers(&mut document, answers.cloned().collect(), others, count)?;
+    let answers = Vec::from_iter(entries(&document["annotations"]));
+    let annotations = replace(&answers, decision.by, shapes, FINAL)?;
+    if annotations.is_empty() {
+        // Everyone agrees that there is nothing.
+        return Ok(document);
+    }
+    document["annotations"] = annotations.into();
+    document["adjudication"] = json!({ "by": decision.by });
+
+    let drafted = document.clone();
+    let matching = matching(&drafted)?;
+    let mut contested = Vec::new();
+    for object in &matching.objects {
+        let members = matching.members(object);
+        let holds = members.iter().copied().find(|it| it.is_final);
+        let is_disputed = !object.unanimous || members.iter().any(|it| !is_right(it, holds));
+        contested.extend(members.iter().filter(|it| is_disputed && !it.is_final).map(|it| it.id));
+        set_reviews(&mut document, &object.members, &members, holds);
+    }
+    let finals = matching.annotations.iter().filter(|it| it.is_final);
+    document["consensus"] = finals.map(|it| it.id).collect();
+    document["adjudication"]["contested"] = contested.into();
+    Ok(document)
+}
+
+/// Makes one annotation of each disputed object hold, or none.
+fn with_choice(
+    source: &Value,
+    decision: &Decision<'_>,
+    accept: &[String],
+    reject: &[String],
+) -> Result<Value, EditError> {
+    let matching = matching(source)?;
+    if matching.annotations.iter().any(|it| it.is_final) {
+        return Err(EditError::HasFinalShapes);
+    }
+    let disputed = matching.objects.iter().filter(|it| !it.unanimous);
+    let disputed = Vec::from_iter(disputed.flat_map(|it| matching.members(it)));
+    if disputed.is_empty() {
+        return Err(EditError::NothingToDecide);
+    }
+    if let Some(own) = disputed.iter().find(|it| it.author == Some(decision.by)) {
+        return Err(EditError::OwnAnnotation(own.id.into()));
+    }
+    let known: BTreeSet<&str> = disputed.iter().map(|it| it.id).collect();
+    let accept = BTreeSet::from_iter(accept.iter().map(String::as_str));
+    let reject = BTreeSet::from_iter(reject.iter().map(String::as_str));
+    if let Some(id) = accept.union(&reject).find(|it| !known.contains(**it)) {
+        return Err(EditError::NotDisputed(id.chars().take(64).collect()));
+    }
+    let mut document = with_taxonomy(source, decision.taxonomy, &[])?;
+    let mut consensus = Vec::new();
+    for object in &matching.objects {
+        let members = matching.members(object);
+        let chosen: Vec<_> = members.iter().copied().filter(|it| accept.contains(it.id)).collect();
+        let holds = match (&chosen[..], members.iter().any(|it| reject.contains(it.id))) {
+            _ if object.unanimous => object.majority.map(|at| &matching.annotations[at]),
+            ([one], false) => Some(*one),
+            ([], true) => None,
+            _ => {
+                let ids = Vec::from_iter(members.iter().map(|it| it.id));
+                return Err(EditError::Undecided(ids.join(", ")));
+            }
+        };
+        set_reviews(&mut document, &object.members, &members, holds);
+        consensus.extend(holds.map(|it| it.id));
+    }
+    document["consensus"] = consensus.into();
+    let contested = Vec::from_iter(disputed.iter().map(|it| it.id));
+    document["adjudication"] = json!({ "by": decision.by, "contested": contested });
+    Ok(document)
+}
+
+/// Whether an annotation has the label of the annotation that holds for its object.
+fn is_right(annotation: &Annotation<'_>, holds: Option<&Annotation<'_>>) -> bool {
+    holds.is_some_and(|it| it.label == annotation.label)
+}
+
+/// Accepts or rejects the annotations of one object, which are at `positions` in the document.
+fn set_reviews(
+    document: &mut Value,
+    positions: &[usize],
+    members: &[&Annotation<'_>],
+    holds: Option<&Annotation<'_>>,
+) {
+    for (at, annotation) in positions.iter().zip(members) {
+        let review = if is_right(annotation, holds) { "accepted" } else { "rejected" };
+        document["annotations"][at]["review"] = review.into();
+    }
+}

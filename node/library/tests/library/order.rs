@@ -1,0 +1,68 @@
+//! The order of the annotators' answers never matters.
+
+use precinto_library::{Drawn, ReviewState, Ruling, ScanReview, annotate};
+use proptest::{option::weighted, prelude::*, sample::select};
+
+use crate::annotating::{ANA, BEN, CAT, DAN, at, blank, holding, rule, schema_of};
+
+const AUTHORS: [&str; 4] = [ANA, BEN, CAT, DAN];
+const ADJUDICATOR: &str = "eeeeeeeeeeeeeeeeeeeeeeeeeeeeeeee";
+
+/// An answer on two objects. The few offsets cause many ties, and some shapes that do not match.
+fn answer() -> impl Strategy<Value = Vec<Drawn>> {
+    let shape = |left: u32| {
+        let label = select(&["gun", "gun", "gun", "drill"][..]);
+        let offset = select(&[0, 0, 4, 4, 8, 12][..]);
+        weighted(0.9, (label, offset).prop_map(move |(label, offset)| at(label, left + offset)))
+    };
+    let shapes = [shape(0), shape(100)].prop_map(|it| it.into_iter().flatten().collect());
+    prop_oneof![1 => Just(Vec::new()), 3 => shapes]
+}
+
+/// Returns all permutations of the numbers below `count`.
+fn orders(count: usize) -> Vec<Vec<usize>> {
+    let Some(last) = count.checked_sub(1) else { return vec![Vec::new()] };
+    let mut all = Vec::new();
+    for shorter in orders(last) {
+        for position in 0..count {
+            let mut order = shorter.clone();
+            order.insert(position, last);
+            all.push(order);
+        }
+    }
+    all
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 128, failure_persistence: None, ..ProptestConfig::default() })]
+
+    #[test]
+    fn every_order_gives_the_same_state_and_the_same_shapes(
+        answers in prop::collection::vec(answer(), 2..=4),
+        earlier in answer(),
+        finals in answer(),
+    ) {
+        let mut results = Vec::new();
+        let mut scan = blank();
+        for order in orders(answers.len()) {
+            // The first person also changes an earlier answer.
+            scan = annotate(&blank(), AUTHORS[order[0]], None, &earlier).unwrap();
+            for at in order {
+                scan = annotate(&scan, AUTHORS[at], None, &answers[at]).unwrap();
+            }
+            results.push((ScanReview::of(&scan).state, holding(&scan), scan["agreement"].clone()));
+        }
+        prop_assert!(results.iter().all(|it| *it == results[0]), "{results:?}");
+
+        let review = ScanReview::of(&scan);
+        prop_assert_eq!(review.annotators, answers.len());
+        let lacks_majority = review.objects.iter().any(|it| 2 * it.annotations.len() <= answers.len());
+        prop_assert!(!lacks_majority || review.state == ReviewState::Contested);
+        prop_assert_eq!(schema_of(&scan) == 3, scan.get("answers").is_some());
+
+        let decided = rule(&scan, ADJUDICATOR, Ruling::Shapes(&finals)).unwrap();
+        prop_assert_eq!(holding(&decided).len(), finals.len());
+        prop_assert!(ScanReview::of(&decided).objects.iter().all(|it| it.settled));
+        prop_assert!(schema_of(&decided) >= schema_of(&scan));
+    }
+}
