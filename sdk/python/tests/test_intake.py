@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import io
 import json
 import os
@@ -11,21 +12,35 @@ import sys
 import unicodedata
 from collections.abc import Callable
 from dataclasses import dataclass
-from datetime import UTC, date, datetime
+from datetime import date
 from decimal import Decimal
-from itertools import pairwise
 from pathlib import Path
+from unittest.mock import ANY
 
 import httpx
 import PIL.Image
 import pytest
 
-from library_data import LABELS, Document, agree, box, noise, publish_labels, settle
-from network import ROOT, Network
-from precinto.annotations import Annotation, Box
+from intake_data import coco, corner, save, write
+from library_data import (
+    ANA,
+    LABELS,
+    LUIS,
+    Document,
+    agree,
+    attach,
+    box,
+    marked,
+    noise,
+    publish_labels,
+    scan,
+    settle,
+)
+from network import ROOT, Network, eventually
+from precinto import BatchMode
+from precinto.annotations import Annotation, AnnotationSet, Box, Image, to_coco
 from precinto.library.__main__ import main
-from precinto.library.consignments import split_by_consignment
-from precinto.library.plan import Entry, split_of
+from precinto.library._meanings import find_held
 
 PISTOL, PALLET, BRICKS = LABELS
 FACTS = ["--nature", "staged", "--licence", "customs", "--maker", "Example", "--model", "7"]
@@ -81,32 +96,6 @@ def file_command(labelled: Network, tmp_path: Path, capsys: pytest.CaptureFixtur
         )
 
     return file
-
-
-def save(root: Path, name: str, orientation: int = 1, image: PIL.Image.Image | None = None) -> Path:
-    """Writes an image of 40 x 30 pixels that no other test has."""
-    path, exif = root / "in" / name, PIL.Image.Exif()
-    path.parent.mkdir(parents=True, exist_ok=True)
-    exif[274] = orientation
-    (image or noise(path)).save(path, **({} if orientation == 1 else {"exif": exif}))
-    return path
-
-
-def write(root: Path, name: str, text: str) -> Path:
-    (root / name).parent.mkdir(parents=True, exist_ok=True)
-    (root / name).write_text(text, encoding="utf-8")
-    return root / name
-
-
-def coco(images: dict[str, list[list[int]]], label: str = "Gun", **sizes: tuple[int, int]) -> str:
-    listed = [
-        dict(zip(("id", "file_name", "width", "height"), (n, it, *sizes.get(it[0], (40, 30))), strict=True))
-        for n, it in enumerate(images)
-    ]
-    drawn = [
-        {"image_id": n, "category_id": 7, "bbox": it} for n, own in enumerate(images.values()) for it in own
-    ]
-    return json.dumps({"images": listed, "annotations": drawn, "categories": [{"id": 7, "name": label}]})
 
 
 def test_a_coco_collection_is_filed_whole_or_not_at_all(file: File, tmp_path: Path) -> None:
@@ -427,22 +416,150 @@ def test_a_partner_previews_and_trains_on_deep_and_jpeg_scans(
     assert list(tmp_path.glob("set/originals/*")) == []
 
 
-def corner(file: Path | io.BytesIO) -> list[object]:
-    """Returns an image's size and its first three pixels."""
-    with PIL.Image.open(file) as image:
-        return [image.size, *(image.getpixel((it, 0)) for it in range(3))]
+def test_a_file_name_never_makes_a_scan_differ(file: File, labelled: Network, tmp_path: Path) -> None:
+    path = save(tmp_path, "march/first.png")
+    odd = f"{'d' * 250}/{'e' * 250}/tab\t\u202e.png"
+    save(tmp_path, odd)
+    options = (*CAPTURED, "--without-annotations", "clean")
+    unnamed = file(*options, "--no-file-names")
+    assert not any({"file_name", "answers"} & it.keys() for it in unnamed.records.values())
+    run = file(*options, "--reviewed")
+    assert (run.status, run.records) == (0, unnamed.records)
+
+    run = file(*options, "--reviewed", "--correct")
+    record = run.records["march/first.png"]
+    assert record["file_name"] == "march/first.png"
+    assert record["answers"] == [{"author": record["author"], "review": "accepted"}]
+    assert run.records[odd]["file_name"] == f"\u2026{odd[-499:-6]}\ufffd\ufffd.png"
+    with labelled.client(1, "annotator") as client:
+        (found,) = client.library.scans(reference="MARCH/first", answered=True)
+    assert (found.file_name, found.review, found.clean) == ("march/first.png", "reviewed", True)
+
+    path.rename(path.with_name("second.png"))
+    run = file(*options, account="officer")
+    assert (run.status, run.records["march/second.png"]) == (0, record)
+    run = file(*options, "--correct", account="officer")
+    assert run.records["march/second.png"] == record | {"file_name": "march/second.png"}
+    assert "file_name" not in file(*options, "--correct", "--no-file-names").records["march/second.png"]
 
 
-def test_consignments_are_joined_through_other_records() -> None:
-    def splits(*tags: tuple[str, ...]) -> list[str]:
-        common = {"version": 1, "commitment": "", "recorded": datetime.now(UTC), "reference": None}
-        common |= {"agreement": None, "nature": "real", "licence": "open", "unreviewed": False}
-        entries = [Entry(member="uy-dna", id="", split="own", tags=it, **common) for it in tags]
-        split_by_consignment(entries, Decimal("0.5"))
-        return [it.split for it in entries]
+def test_a_correction_keeps_answers_and_corrected_facts(
+    file: File, labelled: Network, tmp_path: Path
+) -> None:
+    names = ("answered", "decided", "container", "threat")
+    for name in names:
+        save(tmp_path, f"{name}.png")
 
-    tags = [f"{n:02}" for n in range(40)]
-    alone = [split_of("consignment", it, Decimal("0.5")) for it in tags]
-    assert (splits(*((it,) for it in tags), ()), set(alone)) == ([*alone, "own"], {"train", "val"})
-    chain = list(pairwise(tags))
-    assert splits(*chain[::2], *chain[:0:-2], *chain[1::2]) == [alone[0]] * 58
+    def listing(container: str, label: str = "") -> tuple[str | Path, ...]:
+        rows = "".join(f"{it}.png,{container},{label}\n" for it in names)
+        path = write(tmp_path, "list.csv", f"file,container,label\n{rows}")
+        return (*CAPTURED, "--without-annotations", "clean", "--list", path, "--correct")
+
+    first = file(*listing("CSQU3054383"))
+    decided = first.records["decided.png"] | marked((0, PALLET, box(1, 1, 9, 9)))
+    container = first.records["container.png"] | {
+        "identifiers": [{"scheme": "container", "value": "MSKU9070323"}]
+    }
+    with labelled.client(1) as officer:
+        officer.reference_data.file([decided, container, first.records["threat.png"] | {"goods": {}}])
+        officer.library.annotate(first.ids["answered.png"], 1, [])
+        final = Annotation("", 0, PISTOL, Box(*map(Decimal, (20, 20, 5, 5))))
+        officer.library.adjudicate(first.ids["decided.png"], 2, annotations=[final])
+        review = officer.library.scan(first.ids["decided.png"]).review
+    assert (review.state, review.consensus, review.authors) == ("adjudicated", ("final:1",), (ANA, LUIS))
+    run = file(*listing("CSQU3054383"))
+    assert (run.status, set(run.outcomes.values())) == (0, {"present"})
+    for note in (
+        "container.png: keeps the container",
+        "threat.png: keeps the threats",
+        "decided.png: keeps",
+    ):
+        assert note in run.err
+
+    changed = file(*listing("TGHU8798321", PISTOL))
+    assert (changed.status, changed.outcomes["container.png"]) == (1, "differs")
+    for name in ("answered.png", "decided.png"):
+        assert changed.records[name] == run.records[name] | {"identifiers": ANY}
+        assert changed.outcomes[name] == "corrected"
+
+
+def test_authors_are_listed_only_if_a_minority_would_be_outvoted(
+    file: File, labelled: Network, tmp_path: Path
+) -> None:
+    authors = [ANA, LUIS, "c3" * 16]
+    lefts = {"minority.png": (2, 2, 25), "unanimous.png": (2, 2, 2)}
+    images = tuple(Image(save(tmp_path, it).name, 40, 30) for it in lefts)
+    drawn = (
+        Annotation(f"{image}{author}", image, PISTOL, Box(*map(Decimal, (left, 2, 9, 9))), author)
+        for image, own in enumerate(lefts.values())
+        for author, left in zip(authors, own, strict=True)
+    )
+    source = write(tmp_path, "bags.json", to_coco(AnnotationSet(images, tuple(drawn))))
+    options = (*CAPTURED, "--coco", source, "--no-file-names")
+    run = file(*options)
+    assert run.records["minority.png"]["answers"] == [{"author": it} for it in authors]
+    with labelled.client(1) as client:
+        scans = [client.library.scan(run.ids[it]) for it in lefts]
+    assert [it.review.state for it in scans] == ["contested", "reviewed"]
+    oldest = hashlib.sha256((ROOT / "schemas/records/reference-data/1.json").read_bytes()).hexdigest()
+    assert [it.record.schema == oldest for it in scans] == [False, True]
+    assert set(file(*options, "--correct").outcomes.values()) == {"present"}
+
+
+def test_a_scan_moves_only_to_the_table_that_the_user_names(
+    file: File, labelled: Network, tmp_path: Path
+) -> None:
+    labels = {"plain": PISTOL, "second": PISTOL, "pallet": PALLET}
+    names = {name: f"{label}/{name}.png" for name, label in labels.items()}
+    for name in names.values():
+        save(tmp_path, name)
+    options = (*CAPTURED, "--label-directories")
+    first = file(*options)
+    with labelled.client(1) as officer:
+        for name in ("second", "pallet"):
+            same = Annotation("", 0, labels[name], Box(*map(Decimal, (0, 0, 40, 30))))
+            officer.library.annotate(first.ids[names[name]], 1, [same])
+        publish_labels(labelled, [PISTOL, BRICKS], "2026-2", date(2021, 1, 1))
+        run = file(*options, "--correct")
+        assert (run.status, set(run.outcomes.values())) == (0, {"present"})
+
+        # The own table takes the common table's name and version, and gives the pistol another meaning.
+        path = write(tmp_path, "own.csv", f"code,text\n{PISTOL},Banknotes\n{PALLET},Label {PALLET}\n")
+        officer.tables.publish(
+            path, name="cargo-labels", kind="labels", label="2026-1", effective=date(2020, 1, 1)
+        )
+        eventually("the table", lambda: find_held(officer, "uy-dna", "cargo-labels", "2026-1"))
+
+        def owners() -> list[str]:
+            return [officer.library.scan(first.ids[it]).labels.table.owner for it in names.values()]
+
+        common = ("--table", "common/cargo-labels", "--table-version", "2026-1")
+        run = file(*options, *common, "--correct", "--licence", "open")
+        assert (set(run.outcomes.values()), owners()) == ({"corrected"}, ["common"] * 3)
+        options += ("--licence", "open", "--table", "uy-dna/cargo-labels")
+        run = file(*options)
+        assert (run.status, set(run.outcomes.values())) == (1, {"differs"})
+        run = file(*options, "--correct")
+        assert (run.status, owners()) == (1, ["uy-dna", "common", "uy-dna"])
+        assert f'"Label {PISTOL}" in common/cargo-labels 2026-1, and "Banknotes" in uy-dna/' in run.err
+        assert officer.library.scan(first.ids[names["pallet"]]).review.state == "reviewed"
+
+
+def test_an_older_schema_gets_scans_without_the_new_fields(
+    file: File, labelled: Network, tmp_path: Path
+) -> None:
+    schema = ROOT / "schemas/records/reference-data/2.json"
+    table = ("--name", "schema-reference-data", "--kind", "schema", "--label", "2", "--from", "2020-01-01")
+    done = labelled.run(
+        "--at", "uy-dna", "--account", "supervisor", "table", "publish", str(schema), *table, "--common"
+    )
+    assert done.returncode == 0, done.stderr
+    with labelled.client(1) as client:
+        probe = scan("probe", [attach(None, noise("probe"))], file_name="probe.png")
+        eventually(
+            "the schema", lambda: client.reference_data.file([probe], mode=BatchMode.CHECK)[0].faults
+        )
+    save(tmp_path, "old.png")
+    run = file(*CAPTURED, "--without-annotations", "clean", "--reviewed")
+    assert (run.status, {"file_name", "answers"} & run.records["old.png"].keys()) == (0, set())
+    assert ("get no file names" in run.err, "count as not examined" in run.err) == (True, True)

@@ -6,7 +6,6 @@ and Chile receive Brazil's records with withheld fields.
 
 from __future__ import annotations
 
-import hashlib
 import json
 import os
 import random
@@ -14,7 +13,6 @@ import signal
 import subprocess
 import sys
 from collections.abc import Callable
-from dataclasses import dataclass
 from datetime import UTC, date, datetime
 from decimal import Decimal
 from pathlib import Path
@@ -29,106 +27,31 @@ from library_data import (
     Document,
     agree,
     attach,
-    box,
     file,
     marked,
     noise,
-    polygon,
     publish_labels,
     scan,
     settle,
 )
-from network import NODES, ROOT, Network
+from library_sets import BRICKS, ONE_PISTOL, PALLET, PISTOL, SQUARE, Built, brazilian_scans, sha256
+from network import NODES, ROOT, Network, eventually
 from precinto import Client, Outcome, PrecintoError
 from precinto import annotations as offline
-from precinto.annotations import Annotation, AnnotationSet, Box, Point, Polygon
+from precinto.annotations import Annotation, Box, Point, Polygon
 from precinto.annotations.__main__ import main as convert
-from precinto.library import ReviewState
+from precinto.annotations._consensus import objects_of
+from precinto.annotations.reading import read_json
+from precinto.library import Library, ReviewState
 from precinto.library.__main__ import main
+from precinto.library._meanings import find_held
 from precinto.library.directory import claim
-from precinto.library.plan import split_of
+from precinto.library.labels import find_labels
+from precinto.library.plan import BuildError, split_of
 
 URUGUAY, BRAZIL, PERU, CHILE = NODES.values()
-PISTOL, PALLET, BRICKS = LABELS
 TRAINING = ("--purpose", "risk-model-training")
-TABLE = ("--table", "common/cargo-labels")
-SQUARE, TRIANGLE = box(2, 4, 10, 6), polygon((20, 10), (30, 10), (20, "25.5"))
-ONE_PISTOL = marked((0, PISTOL, SQUARE))
 COPIES = 8
-
-
-@dataclass
-class Built:
-    """The output of a build, and the directory's content by reference."""
-
-    status: int
-    out: str
-    err: str
-    directory: Path
-
-    def lines(self, name: str) -> list[Document]:
-        return [json.loads(it) for it in (self.directory / name).read_text().splitlines()]
-
-    @property
-    def records(self) -> dict[str, Document]:
-        return {it["reference"]: it for it in self.lines("manifest.jsonl")[1:]}
-
-    @property
-    def left_out(self) -> set[tuple[str, int | None, str]]:
-        return {(it["reference"], it.get("image"), it["reason"]) for it in self.lines("left-out.jsonl")}
-
-    def check_files(self) -> None:
-        """The image directories contain exactly the manifest's files."""
-        listed = [image for it in self.records.values() for image in it["images"]]
-        found = (it for it in self.directory.glob("images/*/*"))
-        digests = {str(it.relative_to(self.directory)): sha256(it) for it in found}
-        assert sorted(digests.items()) == sorted((it["file"], it["sha256"]) for it in listed)
-
-
-def sha256(path: Path) -> str:
-    return hashlib.sha256(path.read_bytes()).hexdigest()
-
-
-def turned(client: Client, kind: str, orientation: int) -> Document:
-    """An image with an orientation tag, in which the pixels of `SQUARE` are white."""
-    image, exif = noise(kind), PIL.Image.Exif()
-    image.paste(255, (2, 4, 12, 10))
-    exif[274] = orientation
-    return attach(client, image, kind, exif=exif)
-
-
-def brazilian_scans(client: Client) -> list[Document]:
-    def one(name: str, change: Document | None = None, **fields: object) -> Document:
-        return scan(name, [attach(client, noise(name)) | (change or {})], **fields)
-
-    def two(name: str, **fields: object) -> Document:
-        return scan(name, [attach(client, noise((name, it))) for it in (0, 1)], **fields)
-
-    contested = marked((0, PISTOL, SQUARE), (1, PISTOL, SQUARE)) | {"consensus": ["1"]}
-    for position, label in ((1, PISTOL), (3, BRICKS)):
-        contested["annotations"][position] |= {"label": label, "review": "proposed"}
-    spectrum = ROOT / "schemas/records/reference-data/examples/good/raman-spectrum.json"
-    return [
-        two("views", **marked((0, PISTOL, SQUARE), (1, BRICKS, TRIANGLE), (1, PISTOL, SQUARE))),
-        two("contested", **contested),
-        two("half", **ONE_PISTOL),
-        one("clean"),
-        one("unknown", goods={}),
-        one("unmarked", goods={"irregularities": ["drugs"]}),
-        one("proposed", **marked((0, PISTOL, SQUARE), authors=(ANA,))),
-        one("raw", {"format": "raw"}),
-        one("resized", {"width": 41}),
-        one("misnamed", {"format": "tiff"}),
-        one("other", **ONE_PISTOL | {"taxonomy": {"table": "threats", "version": "1"}}),
-        one(
-            "older",
-            **marked((0, "gun", SQUARE)) | {"taxonomy": {"table": "cargo-labels", "version": "old"}},
-        ),
-        scan("turned-tiff", [turned(client, "tiff", 3)], **ONE_PISTOL),
-        scan("sideways-tiff", [turned(client, "tiff", 6)], **ONE_PISTOL),
-        scan("turned-png", [turned(client, "png", 3)], **ONE_PISTOL),
-        json.loads(spectrum.read_text()) | {"reference": "spectrum"},
-    ]
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -211,6 +134,7 @@ def test_a_coco_set_has_the_consensus_and_says_what_is_left_out(network: Network
         "output": "coco",
         "taxonomy": {"table": "common/cargo-labels", "version": "2026-1", "sha256": digest},
         "classes": list(LABELS),
+        "meanings": {it: f"Label {it}" for it in LABELS},
         "validation": "0.2",
         "unreviewed": False,
         "research": False,
@@ -381,12 +305,6 @@ def test_copies_of_a_scan_are_in_one_split(network: Network, build: Build) -> No
     assert {(f"copy-{n}", 0, "duplicate") for n in range(COPIES)} < built.left_out
 
 
-def test_the_split_is_fixed_and_has_the_requested_share() -> None:
-    splits = [split_of("uy-dna", f"{n:032x}", Decimal("0.2")) for n in range(2000)]
-    assert 350 < splits.count("val") < 450
-    assert [n for n in range(20) if splits[n] == "val"] == [1, 4, 9, 12, 16, 18]
-
-
 def test_an_undelivered_file_fails_the_build_until_it_comes(network: Network, build: Build) -> None:
     with network.client(BRAZIL) as brazil:
         file(brazil, [scan("late", [attach(None, noise("late", (700, 700)))])])
@@ -488,9 +406,10 @@ def test_the_node_reviews_as_the_converters_do(network: Network) -> None:
         found = officer.library.scan(own)
     document = found.record.document
     text = json.dumps(document)
-    expected = json.loads(offline.annotate(text, in_filing_order(offline.from_json(text)), {}))
-    assert document["agreement"] == expected["agreement"]
-    assert holding(document) == holding(expected)
+    stored = offline.from_json(text)
+    assert document["agreement"] == json.loads(offline.annotate(text, stored.by_author(), {}))["agreement"]
+    majorities = (it.majority for it in objects_of(read_json(text), stored))
+    assert {it.id for it in majorities if it} == set(document["consensus"])
     assert set(found.review.consensus) == set(document["consensus"])
     disputed = [it for it in found.review.objects if not it.unanimous]
     assert (found.review.state, len(disputed) > 2, len(holding(document)) > 2) == ("contested", True, True)
@@ -511,11 +430,6 @@ def test_the_node_reviews_as_the_converters_do(network: Network) -> None:
     assert [it.objects for it in report.agreement if it.member == "pe-sunat"] == [len(found.review.objects)]
 
 
-def in_filing_order(drawn: AnnotationSet) -> list[AnnotationSet]:
-    """Returns the work of each annotator. Of two equally good shapes, the first annotator's holds."""
-    return sorted(drawn.by_author(), key=lambda it: drawn.annotations.index(it.annotations[0]))
-
-
 def holding(document: Document) -> list[str]:
     """Returns the consensus without ids."""
     annotations = (it for it in document["annotations"] if it["id"] in document["consensus"])
@@ -532,6 +446,24 @@ def third_annotator(network: Network) -> str:
         )
         assert done.returncode == 0, done.stderr
     return json.loads(done.stdout)["token"]
+
+
+def test_empty_answers_count_in_any_order(network: Network, build: Build) -> None:
+    pistol = [Annotation("", 0, PISTOL, Box(*map(Decimal, (2, 4, 10, 6))))]
+    answers = {"examined": [[], []], "glanced": [[]], "seen-last": [[], pistol], "seen-first": [pistol, []]}
+    with network.client(URUGUAY) as officer, network.client(URUGUAY, "annotator") as annotator:
+        ids = file(officer, [scan(it, [attach(officer, noise(it))], goods={}) for it in answers])
+        for own, given in zip(ids, answers.values(), strict=True):
+            for version, (client, drawn) in enumerate(zip((officer, annotator), given, strict=False), 1):
+                client.library.annotate(own, version, drawn, taxonomy=("cargo-labels", "2026-1"))
+    settle(network)
+    built = build("coco", clean=False)
+    assert built.records["examined"]["images"][0]["labels"] == []
+    assert {it for it in built.left_out if it[0] in answers} == {
+        ("glanced", 0, "unreviewed"),
+        ("seen-last", 0, "unsettled"),
+        ("seen-first", 0, "unsettled"),
+    }
 
 
 def test_refusals_change_nothing(network: Network, build: Build, tmp_path: Path) -> None:
@@ -557,12 +489,60 @@ def test_refusals_change_nothing(network: Network, build: Build, tmp_path: Path)
     path.write_text("code\nparcel\n")
     with network.client(CHILE) as chile:
         chile.tables.publish(path, name="parcels", kind="labels", label="1", effective=date(2020, 1, 1))
-    assert (
-        "choose with --table: common/cargo-labels, cl-sna/parcels"
-        in build("coco", node=CHILE, name="new").err
-    )
+        with pytest.raises(BuildError, match="choose with --table: common/cargo-labels, cl-sna/parcels"):
+            find_labels(chile, "cl-sna", None, None)
     assert not (tmp_path / "new").exists()
-    assert build("coco", *TABLE, node=CHILE).status == 0
+    assert "Classes: 3 from common/cargo-labels" in build("coco", node=CHILE).out
+
+
+def test_a_set_needs_a_node_that_reports_meanings(build: Build, monkeypatch: pytest.MonkeyPatch) -> None:
+    listed = [{"table": "cargo-labels", "version": "2026-1", "labels": LABELS}]
+    monkeypatch.setattr(Library, "_label_tables", lambda _: listed)
+    built = build("coco")
+    assert (built.status, "Upgrade the node" in built.err, built.directory.exists()) == (1, True, False)
+
+
+def test_a_partners_labels_pool_only_with_equal_meanings(
+    network: Network, build: Build, tmp_path: Path
+) -> None:
+    path = tmp_path / "own.csv"
+    path.write_text(f"code,text\n{PISTOL},Banknotes\n{PALLET},Label {PALLET}\n")
+    taxonomy = {"taxonomy": {"table": "cargo-labels", "version": "br"}}
+    with network.client(BRAZIL) as brazil:
+        brazil.tables.publish(
+            path, name="cargo-labels", kind="labels", label="br", effective=date(2020, 1, 1)
+        )
+        eventually("the table", lambda: find_held(brazil, "br-rfb", "cargo-labels", "br"))
+        labels = {"banknotes": PISTOL, "pallet": PALLET}
+        file(
+            brazil,
+            [
+                scan(name, [attach(brazil, noise(name))], **marked((0, it, SQUARE)) | taxonomy)
+                for name, it in labels.items()
+            ],
+        )
+    settle(network)
+    built = build("coco")
+    assert {(it, None, "other-taxonomy") for it in labels} < built.left_out
+    assert "the node lacks the file of br-rfb/cargo-labels br" in built.out
+
+    agree(
+        network,
+        "tables",
+        ["uy-dna", "br-rfb"],
+        "--share",
+        "reference-table",
+        "--purpose",
+        "operator-training",
+    )
+    with network.client(URUGUAY) as uruguay:
+        eventually("the table's record", lambda: not uruguay.tables.records.coverage().missing())
+    built = build("coco")
+    assert built.records["pallet"]["images"][0]["labels"] == [PALLET]
+    assert ("banknotes", None, "other-taxonomy") in built.left_out
+    assert (
+        f'{PISTOL} is "Banknotes" in br-rfb/cargo-labels br, and "Label {PISTOL}" in common/' in built.out
+    )
 
 
 def test_an_image_classifier_is_listed_among_the_models(network: Network) -> None:

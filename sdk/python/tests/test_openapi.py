@@ -31,6 +31,7 @@ from precinto import (
 from precinto.analytics import types as analytics
 from precinto.decode import _fields, read
 from precinto.library import types as library
+from precinto.library._meanings import HeldTable
 
 API = json.loads((ROOT / "schemas/openapi.json").read_text())
 NONE = type(None)
@@ -82,6 +83,8 @@ RESPONSES = {
     analytics.TrainingJob: "delete /v1/analytics/training job?",
     library.ScanOutline: "get /v1/library/scans scans",
     library.ScanReview: "get /v1/library/scans/{id} review",
+    library.ScanLabels: "get /v1/library/scans/{id} labels",
+    HeldTable: "get /v1/library/labels tables",
     library.LibraryReport: "get /v1/library/report",
     library.AgreedTerms: "get /v1/agreements/{id} terms",
     governance.Overview: "get /v1/governance",

@@ -10,10 +10,12 @@ from precinto.library.types import (
     LibraryReport,
     ReviewState,
     Scan,
+    ScanLabels,
     ScanObject,
     ScanOutline,
     ScanQuestion,
     ScanReview,
+    ScanTable,
     TrainingPage,
 )
 
@@ -22,9 +24,11 @@ __all__ = [
     "LibraryReport",
     "ReviewState",
     "Scan",
+    "ScanLabels",
     "ScanObject",
     "ScanOutline",
     "ScanQuestion",
     "ScanReview",
+    "ScanTable",
     "TrainingPage",
 ]

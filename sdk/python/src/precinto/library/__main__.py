@@ -67,7 +67,8 @@ def _parser() -> argparse.ArgumentParser:
     add(
         "--table",
         metavar="OWNER/NAME",
-        help="published label table that numbers the classes (default: the only own or common one)",
+        help="published label table that defines the classes; a scan's labels must mean the same there"
+        " (default: the only common one, or else the only own one)",
     )
     add("--table-version", metavar="LABEL", help="version of that table (default: the one in force today)")
     add(
@@ -83,11 +84,16 @@ def _parser() -> argparse.ArgumentParser:
         action="store_true",
         help="write 8-bit PNG copies of the images that have more bits, or an ambiguous orientation tag",
     )
-    add("--unreviewed", action="store_true", help="include scans that only one person annotated")
+    add(
+        "--unreviewed",
+        action="store_true",
+        help="include scans that only one person answered, with or without shapes",
+    )
     add(
         "--unannotated",
         action="store_true",
-        help="include scans without annotations as empty, if their record states no irregularity",
+        help="include unexamined scans as empty if their record states that nothing is irregular;"
+        " scans that were reviewed as empty need no option",
     )
     add("--research", action="store_true", help="include records whose licence allows only research")
     add(

@@ -10,10 +10,11 @@ from datetime import UTC, datetime
 from functools import cache
 from typing import Any
 
-from precinto import Client
+from precinto import Client, PrecintoError
 from precinto._outage import watching
 from precinto.annotations.shapes import plain
 from precinto.library import directory
+from precinto.library._meanings import HeldTable, TableFetcher
 from precinto.library.consignments import split_by_consignment
 from precinto.library.fetching import Fetched, Fetcher
 from precinto.library.labels import LabelTable, find_labels
@@ -36,7 +37,10 @@ def build(client: Client, asked: Namespace) -> Summary:
     root = asked.directory
     directory.check_target(root)
     member = client.status().member
-    table = find_labels(client, member, asked.table, asked.table_version)
+    table = find_labels(client, member, asked.table, asked.table_version, prefer_common=True)
+    if (held := table.held) is None:
+        detail = "the node does not report what labels mean, so a set could merge different labels"
+        raise PrecintoError("node-outdated", detail, "Upgrade the node to 0.6 or later.")
     summary = Summary(directory=str(root), output=asked.format, table=table)
     with directory.claim(root), tempfile.TemporaryFile(dir=root) as file:
         spool = Spool(file)
@@ -48,6 +52,7 @@ def build(client: Client, asked: Namespace) -> Summary:
             unannotated=asked.unannotated,
             terms=cache(client.library.terms),
             spool=spool,
+            completed=TableFetcher(client).completed,
         )
         default_wait = 0 if asked.allow_incomplete else ARRIVAL_WAIT
         wait_for_arrival(lambda: _missing(client), default_wait if asked.wait is None else asked.wait)
@@ -64,7 +69,8 @@ def build(client: Client, asked: Namespace) -> Summary:
                 root=root, entries=entries, classes=table.classes, spool=spool, boxes=asked.boxes
             )
             (writer.coco if asked.format == "coco" else writer.yolo)()
-            write_manifest(root, _header(asked, member, listed, table, entries) | outage.fields(), entries)
+            header = _header(asked, member, listed, table, entries) | {"meanings": _meanings(table, held)}
+            write_manifest(root, header | outage.fields(), entries)
             summary.written = True
     return summary
 
@@ -107,6 +113,11 @@ def _update_images(client: Client, asked: Namespace, entries: Sequence[Entry], s
     directory.keep_images(asked.directory, used)
     summary.removed += len(present.keys() - used)
     summary.downloaded = sum(isinstance(it := files[digest], Fetched) and it.downloaded for digest in used)
+
+
+def _meanings(table: LabelTable, held: HeldTable) -> dict[str, str | None]:
+    """Returns the meaning of each class. An opaque meaning is `None`, because it is valid at one node."""
+    return {it: held.meanings[it] if it in held.descriptions else None for it in table.classes}
 
 
 def _header(

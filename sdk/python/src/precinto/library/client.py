@@ -16,6 +16,7 @@ from precinto.library.types import (
     Agreement,
     LibraryReport,
     Scan,
+    ScanLabels,
     ScanOutline,
     ScanQuestion,
     ScanReview,
@@ -49,7 +50,7 @@ class Library:
             yield from (read(ScanOutline, it) for it in page["scans"])
 
     def scan(self, id: str, *, member: str | None = None) -> Scan:
-        """Returns a scan of `member` (default: the node's own) with its review."""
+        """Returns a scan of `member` (default: the node's own) with its review and labels."""
         return _read_scan(self._transport.get(*_SCANS, id, query={"member": member}))
 
     def report(self, *, few: int | None = None) -> LibraryReport:
@@ -119,16 +120,12 @@ class Library:
     ) -> Filing:
         """Replaces the caller's annotations of an own scan; raises `not-newest` if `version` is outdated.
 
-        Only image, label and shape of each annotation are used. An empty list beside another person's
-        annotations means that the caller sees nothing. `taxonomy` is the label table's name and version,
-        required if the record names none.
+        Only image, label and shape of each annotation are used. An empty list is the answer that the caller
+        sees nothing. `taxonomy` is the label table's name (`OWNER/NAME` for a partner's) and version,
+        required for shapes if the record names none. Another table than the record's moves the scan, and
+        raises `invalid-field` if a label of another person has another meaning there.
         """
-        drawn = map(annotation_json, annotations)
-        form = {
-            "version": version,
-            "taxonomy": taxonomy and {"table": taxonomy[0], "version": taxonomy[1]},
-            "annotations": [{name: it[name] for name in ("image", "label", "shape")} for it in drawn],
-        }
+        form = {"version": version, "taxonomy": _taxonomy(taxonomy), "annotations": _drawn(annotations)}
         return self._file("PUT", (id, "annotations"), form, wait)
 
     def adjudicate(
@@ -138,18 +135,33 @@ class Library:
         *,
         accept: Iterable[str] = (),
         reject: Iterable[str] = (),
+        annotations: Iterable[Annotation] | None = None,
+        taxonomy: tuple[str, str] | None = None,
         reason: str | None = None,
         wait: float | None = WAIT,
     ) -> Filing:
-        """Decides every object of an own scan that is not unanimous; the caller must not be an author.
+        """Decides what an own scan shows, after at least two other people have answered.
 
-        For each such object, name one annotation in `accept`, or one in `reject` if nothing is there.
+        `annotations` are all final shapes of the scan, and an empty list means that nothing is there.
+        They and `taxonomy` are used as in `annotate`. Alternatively, for each object that is not unanimous,
+        name one annotation in `accept`, or one in `reject` if nothing is there.
         """
         if isinstance(accept, str) or isinstance(reject, str):
             message = "accept and reject are lists of annotation ids, not single ids"
             raise TypeError(message)
-        form = {"version": version, "accept": list(accept), "reject": list(reject), "reason": reason}
+        form = {
+            "version": version,
+            "accept": list(accept),
+            "reject": list(reject),
+            "annotations": None if annotations is None else _drawn(annotations),
+            "taxonomy": _taxonomy(taxonomy),
+            "reason": reason,
+        }
         return self._file("POST", (id, "adjudication"), form, wait)
+
+    def _label_tables(self) -> list[dict[str, Any]]:
+        """Returns the versions of the label tables whose files the node holds."""
+        return list(self._transport.get(*_LIBRARY, "labels")["tables"])
 
     def _file(self, method: str, path: tuple[str, str], form: object, wait: float | None) -> Filing:
         answer = self._transport.write(
@@ -166,7 +178,18 @@ class Library:
             query = {**query, "cursor": page["next"]}
 
 
+def _taxonomy(taxonomy: tuple[str, str] | None) -> dict[str, str] | None:
+    return {"table": taxonomy[0], "version": taxonomy[1]} if taxonomy else None
+
+
+def _drawn(annotations: Iterable[Annotation]) -> list[dict[str, Any]]:
+    entries = map(annotation_json, annotations)
+    return [{name: it[name] for name in ("image", "label", "shape")} for it in entries]
+
+
 def _read_scan(answer: Any) -> Scan:
     return Scan(
-        record=read_record(ReferenceData, answer["record"]), review=read(ScanReview, answer["review"])
+        record=read_record(ReferenceData, answer["record"]),
+        review=read(ScanReview, answer["review"]),
+        labels=read(ScanLabels, answer["labels"]) if "labels" in answer else None,
     )

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from precinto import Client, TableKind, TableVersion
 from precinto.annotations import AnnotationError, labels_of, read_taxonomy
+from precinto.library._meanings import HeldTable, find_held
 from precinto.library.plan import BuildError
 from precinto.tables import COMMON
 
@@ -21,6 +22,13 @@ class LabelTable:
     version: TableVersion
     classes: dict[str, int]
     """Class number of each label, from 0 in the order of the table's rows."""
+    held: HeldTable | None = None
+    """The table with the meanings of its labels; `None` at a node before 0.6."""
+
+    @property
+    def written_name(self) -> str:
+        """The name that denotes the table in a record that is filed at this node."""
+        return self.held.table if self.held else self.name
 
     @property
     def path(self) -> str:
@@ -35,9 +43,14 @@ class LabelTable:
         return f"{self.path} {self.version.label}"
 
 
-def find_labels(client: Client, member: str, table: str | None, version: str | None) -> LabelTable:
-    """Reads the table `OWNER/NAME` in a version; by default, the only label table as in force today."""
-    owner, name = _choose_table(client, member, table).split("/", 1)
+def find_labels(
+    client: Client, member: str, table: str | None, version: str | None, *, prefer_common: bool = False
+) -> LabelTable:
+    """Reads the table `OWNER/NAME` in a version; by default, the only label table as in force today.
+
+    With `prefer_common`, the only common table is the default even if the member has own tables.
+    """
+    owner, name = _choose_table(client, member, table, prefer_common=prefer_common).split("/", 1)
     if version is None:
         found = client.tables.in_force(owner, name)
     else:
@@ -57,10 +70,12 @@ def find_labels(client: Client, member: str, table: str | None, version: str | N
         labels = labels_of(read_taxonomy(text.getvalue()))
     except AnnotationError as error:
         raise BuildError(f"failed to read the labels of {owner}/{name} {found.label}: {error}") from None
-    return LabelTable(owner=owner, name=name, version=found, classes={it: n for n, it in enumerate(labels)})
+    classes = {it: n for n, it in enumerate(labels)}
+    held = find_held(client, owner, name, found.label)
+    return LabelTable(owner=owner, name=name, version=found, classes=classes, held=held)
 
 
-def _choose_table(client: Client, member: str, table: str | None) -> str:
+def _choose_table(client: Client, member: str, table: str | None, *, prefer_common: bool) -> str:
     """Returns `OWNER/NAME`. Partners' tables are a default only if no own or common table exists."""
     published = [f"{it.owner}/{it.name}" for it in client.tables.find() if it.kind is TableKind.LABELS]
     if not published:
@@ -74,6 +89,9 @@ def _choose_table(client: Client, member: str, table: str | None) -> str:
             )
         return table
     usual = [it for it in published if it.partition("/")[0] in (member, COMMON)] or published
+    common = [it for it in usual if it.partition("/")[0] == COMMON]
+    if prefer_common and len(common) == 1:
+        return common[0]
     if len(usual) > 1:
         raise BuildError(f"several tables of labels are published; choose with --table: {', '.join(usual)}")
     return usual[0]

@@ -12,10 +12,11 @@ from typing import Any
 
 from precinto.annotations import AnnotationError, Polygon, from_json
 from precinto.annotations.shapes import whole_image
+from precinto.library._meanings import remedy
 from precinto.library.labels import LabelTable
 from precinto.library.plan import Entry, LeftOutError, Reason, View, split_of
 from precinto.library.spool import Spool
-from precinto.library.types import AgreedShare, AgreedTerms, ReviewState, Scan
+from precinto.library.types import AgreedShare, AgreedTerms, ReviewState, Scan, ScanLabels
 from precinto.records import AnnotationState, Licence, Modality, Purpose, ReferenceData
 
 _IMAGE_FIELDS = ("sha256", "bytes", "format", "width", "height")
@@ -35,6 +36,8 @@ class Selection:
     terms: Callable[[str], AgreedTerms]
     """Returns the terms of an agreement."""
     spool: Spool
+    completed: Callable[[ScanLabels], ScanLabels] | None = None
+    """Returns a scan's labels after an attempt to fetch their table."""
 
     def entry(self, scan: Scan) -> Entry:
         """Returns a record with each of its images either as a view or as an omission."""
@@ -49,40 +52,28 @@ class Selection:
             agreement=self._agreement(record),
             nature=record.nature,
             licence=record.licence,
-            unreviewed=scan.review.state is ReviewState.PROPOSED,
+            unreviewed=self.unreviewed and scan.review.state is ReviewState.PROPOSED,
             split=split_of(record.member, record.id, self.validation),
             tags=record.tags,
         )
         try:
             self._check_record(scan, document)
+            unsettled = self._unsettled_images(scan, document)
+            by_image = _consensus_by_image(scan, document, unsettled)
+            self._check_meanings(scan, {it["label"] for drawn in by_image.values() for it in drawn})
         except LeftOutError as error:
             entry.leave_out(error, images=record.images)
             return entry
-        consensus, unsettled = set(scan.review.consensus), set()
-        for found in (it for it in scan.review.objects if not it.settled):
-            # The only annotator's objects are open because they lack a review, which --unreviewed waives.
-            if entry.unreviewed:
-                consensus.update(found.annotations)
-            else:
-                unsettled.add(found.image)
-        by_image = defaultdict(list)
-        for it in document.get("annotations") or ():
-            if it["id"] in consensus:
-                by_image[it["image"]].append(it)
         images = dict(enumerate(document.get("images") or ()))
         for position in range(record.images):
             try:
                 _check_image(images.get(position) or {})
-                if position in unsettled:
+                # An empty view of a contested scan can show the disputed object too.
+                if position in unsettled or (unsettled and position not in by_image):
                     raise LeftOutError(Reason.UNSETTLED, "the annotators disagree; adjudicate the scan")
-                if not by_image[position]:
-                    _check_negative(record, document)
-                    # Such an image can still show harmless objects that have a label, such as pallets.
-                    if scan.review.state is ReviewState.NONE and not self.unannotated:
-                        raise LeftOutError(
-                            Reason.NOT_ANNOTATED, "nobody annotated the scan; see --unannotated"
-                        )
-                entry.views.append(self._view(position, images[position], by_image[position]))
+                if position not in by_image:
+                    self._check_negative(scan, document, has_objects=bool(by_image))
+                entry.views.append(self._view(position, images[position], by_image.get(position, [])))
             except LeftOutError as error:
                 entry.leave_out(error, position)
         return entry
@@ -96,6 +87,9 @@ class Selection:
             for it in self.terms(name).shares
             if it.type == "reference-data"
         ]
+
+    def _withheld(self, record: ReferenceData) -> list[str]:
+        return [it for _, share in self._shares(record) for it in share.withheld]
 
     def _agreement(self, record: ReferenceData) -> str | None:
         """Returns the agreement that allows training. Of several, the node applies the widest."""
@@ -112,26 +106,77 @@ class Selection:
             raise LeftOutError(Reason.SPECTRUM, "the record has spectra, not images")
         if record.licence is Licence.RESEARCH and not self.research:
             raise LeftOutError(Reason.RESEARCH_LICENCE, "the licence allows only research; see --research")
-        withheld = (it for _, share in self._shares(record) for it in share.withheld)
-        if _hides_annotations(withheld) or not _has_annotations_of(record, document):
+        if _hides_annotations(self._withheld(record)) or not _has_annotations_of(record, document):
             raise LeftOutError(Reason.ANNOTATIONS_WITHHELD, "the agreement withholds annotations")
         if not document.get("annotations"):
             return
-        named = (document.get("taxonomy") or {}).get("table")
-        if named not in (self.table.name, self.table.path):
-            detail = f"the labels are from {named or 'a withheld table'}, not from {self.table.path}"
-            raise LeftOutError(Reason.OTHER_TAXONOMY, detail)
         if scan.review.truncated:
             raise LeftOutError(Reason.UNSETTLED, "the scan has too many overlapping shapes to compare")
         if scan.review.state is ReviewState.PROPOSED and not self.unreviewed:
             raise LeftOutError(Reason.UNREVIEWED, "nobody reviewed the annotations; see --unreviewed")
 
+    def _unsettled_images(self, scan: Scan, document: dict[str, Any]) -> set[int]:
+        """Returns the positions of the images that have an object without a decision."""
+        # The only annotator's objects are open because they lack a review, which --unreviewed waives.
+        if scan.review.state is ReviewState.PROPOSED:
+            return set()
+        unsettled = {it.image for it in scan.review.objects if not it.settled}
+        if {"/answers", "/answers/*"} & {*self._withheld(scan.record)}:
+            # Without the answers, the node takes an object that a minority drew for outvoted.
+            rejected = {
+                it["id"] for it in document.get("annotations") or () if it.get("review") == "rejected"
+            }
+            outvoted = (it for it in scan.review.objects if it.consensus is None)
+            unsettled.update(it.image for it in outvoted if not rejected.issuperset(it.annotations))
+        return unsettled
+
+    def _check_meanings(self, scan: Scan, codes: set[str]) -> None:
+        """Refuses a scan unless the labels that the set would use are classes of the set's table."""
+        if not codes:
+            return
+        held = self.table.held
+        labels = scan.labels
+        if held is None or labels is None:
+            detail = "the node does not report what labels mean; upgrade the node"
+            raise LeftOutError(Reason.OTHER_TAXONOMY, detail)
+        if self.completed:
+            labels = self.completed(labels)
+        if held.is_table(labels.table):
+            # A label that only another version has costs just its image, as `unknown-label`.
+            codes = codes & self.table.classes.keys()
+        if cause := held.difference(labels, codes):
+            raise LeftOutError(Reason.OTHER_TAXONOMY, cause + remedy(labels.table))
+
+    def _check_negative(self, scan: Scan, document: dict[str, Any], *, has_objects: bool) -> None:
+        """An image without objects teaches background, so people or the record must say that it is."""
+        irregularities = (document.get("goods") or {}).get("irregularities")
+        if irregularities or scan.record.categories:
+            detail = "the scan has an irregularity that this image does not mark"
+            raise LeftOutError(Reason.NOT_ANNOTATED, detail)
+        state = scan.review.state
+        is_stated_clean = irregularities is not None
+        if not is_stated_clean and (has_objects or state is ReviewState.NONE):
+            detail = "the image has no annotation, and goods.irregularities is absent or withheld"
+            raise LeftOutError(Reason.NOT_ANNOTATED, detail)
+        # An image that is only stated clean can still show harmless objects with a label, such as pallets.
+        if is_stated_clean and self.unannotated:
+            return
+        if state is ReviewState.NONE:
+            raise LeftOutError(Reason.NOT_ANNOTATED, "nobody examined the scan; see --unannotated")
+        if state is ReviewState.PROPOSED and not self.unreviewed:
+            raise LeftOutError(Reason.UNREVIEWED, "only one person examined the scan; see --unreviewed")
+
     def _view(self, position: int, image: dict[str, Any], annotations: list[dict[str, Any]]) -> View:
         # Pseudonyms stay at the node. Without `method`, a withheld tool name is not an error.
-        drawn = [
-            {**it, "image": 0, "author": None, "method": "tool" if it.get("tool") else None}
+        anonymous = (
+            {**it, "id": None, "image": 0, "author": None, "method": "tool" if it.get("tool") else None}
             for it in annotations
-        ]
+        )
+        # The record's order and ids depend on who answered first, and the set must not.
+        ordered = sorted(
+            anonymous, key=lambda it: json.dumps([it["label"], it["shape"], it], sort_keys=True)
+        )
+        drawn = [{**it, "id": str(n)} for n, it in enumerate(ordered, 1)]
         line = json.dumps({"images": [{it: image[it] for it in _IMAGE_FIELDS}], "annotations": drawn})
         try:
             parsed = from_json(line).annotations
@@ -153,6 +198,20 @@ class Selection:
             is_unlocated=any(it.shape == whole_image(image["width"], image["height"]) for it in parsed),
             offset=self.spool.add(line),
         )
+
+
+def _consensus_by_image(
+    scan: Scan, document: dict[str, Any], unsettled: set[int]
+) -> dict[int, list[dict[str, Any]]]:
+    """Returns the annotations that the set would use, for each image that has some."""
+    used = set(scan.review.consensus)
+    if scan.review.state is ReviewState.PROPOSED:
+        used.update(key for it in scan.review.objects if not it.settled for key in it.annotations)
+    by_image = defaultdict(list)
+    for it in document.get("annotations") or ():
+        if it["id"] in used and it["image"] not in unsettled:
+            by_image[it["image"]].append(it)
+    return dict(by_image)
 
 
 def _hides_annotations(withheld: Iterable[str]) -> bool:
@@ -183,15 +242,3 @@ def _check_image(image: dict[str, Any]) -> None:
     # The digest becomes a file name, and a partner's node wrote the record.
     if not re.fullmatch("[0-9a-f]{64}", str(image["sha256"])):
         raise LeftOutError(Reason.FILE_MISMATCH, "the record has no valid SHA-256 digest")
-
-
-def _check_negative(record: ReferenceData, document: dict[str, Any]) -> None:
-    """An image without objects teaches background, so the record must state that nothing is irregular."""
-    irregularities = (document.get("goods") or {}).get("irregularities")
-    if irregularities or record.categories:
-        raise LeftOutError(
-            Reason.NOT_ANNOTATED, "the scan has an irregularity that this image does not mark"
-        )
-    if irregularities is None:
-        detail = "the image has no annotation, and goods.irregularities is absent or withheld"
-        raise LeftOutError(Reason.NOT_ANNOTATED, detail)

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from precinto.library._meanings import REMEDY
 from precinto.library.directory import LEFT_OUT
 from precinto.library.labels import LabelTable
 from precinto.library.plan import SPLITS, Entry, Reason
@@ -21,10 +22,12 @@ _EXPLANATIONS = {
     Reason.SPECTRUM: "spectra, not images",
     Reason.RESEARCH_LICENCE: "licensed for research only; --research includes them",
     Reason.ANNOTATIONS_WITHHELD: "the agreement withholds the annotations",
-    Reason.OTHER_TAXONOMY: "labelled with another table; see --table",
-    Reason.UNREVIEWED: "one annotator and no review; --unreviewed includes them",
+    Reason.OTHER_TAXONOMY: "a label is not known to mean the same as in the set's table",
+    Reason.UNREVIEWED: "one answer and no review; --unreviewed includes them",
     Reason.UNSETTLED: "an object awaits adjudication",
-    Reason.NOT_ANNOTATED: "no annotation; --unannotated includes those without irregularities",
+    Reason.NOT_ANNOTATED: (
+        "not examined, or a threat is not marked; --unannotated includes unexamined scans stated clean"
+    ),
     Reason.IMAGE_WITHHELD: "the agreement withholds the image",
     Reason.UNSUPPORTED_FORMAT: "not PNG, TIFF or JPEG",
     Reason.UNKNOWN_LABEL: "a label is not in this version of the table; see --table-version",
@@ -37,6 +40,12 @@ _EXPLANATIONS = {
     Reason.NOT_CONVERTED: "the file cannot be decoded for --convert",
 }
 _MAX_NAMED = 20
+_MAX_CAUSES = 5
+_POOLING = (
+    "To include them: if the node lacks their table, share `reference-table` under an agreement. Otherwise"
+    " have their owner move them to a common table (`file --table OWNER/NAME --correct`), or build a set of"
+    " their table with --table and --table-version."
+)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -63,6 +72,8 @@ class Summary:
     not_arrived: dict[str, int] = field(default_factory=dict)
     """Number of records still to come, by owner."""
     warnings: list[str] = field(default_factory=list)
+    _other_meanings: Counter[str] = field(default_factory=Counter, init=False)
+    """Number of images left out as `other-taxonomy`, by cause."""
 
     @property
     def images(self) -> int:
@@ -86,6 +97,8 @@ class Summary:
                 self.converted += bool(view.copy)
             for it in entry.omissions:
                 self.left_out[it.reason] += it.images
+                if it.reason is Reason.OTHER_TAXONOMY:
+                    self._other_meanings[it.detail.partition(REMEDY)[0]] += it.images
         for split in SPLITS if self.images else ():
             if absent := [it for it in self.table.classes if not self.classes[it, split]]:
                 more = f" and {len(absent) - _MAX_NAMED} more" if len(absent) > _MAX_NAMED else ""
@@ -147,6 +160,10 @@ class Summary:
             yield f"Left out: {self.left_out.total()} images (see {LEFT_OUT})"
             for reason, images in self.left_out.most_common():
                 yield f"  {images:>6}  {reason}: {_EXPLANATIONS[reason]}"
+                if reason is Reason.OTHER_TAXONOMY:
+                    causes = self._other_meanings.most_common(_MAX_CAUSES)
+                    yield from (f"{'':10}{count} images: {cause}" for cause, count in causes)
+                    yield f"{'':10}{_POOLING}"
         if self.not_shared:
             yield f"Not shared for training: {self.not_shared} records"
         if self.not_arrived:

@@ -14,15 +14,15 @@ class ReviewState(StrEnum):
     """The review state of a scan's annotations."""
 
     NONE = "none"
-    """The scan has no annotations."""
+    """Nobody has answered, or the owner withholds the annotations."""
     PROPOSED = "proposed"
-    """One person annotated the scan, and nobody reviewed the work."""
+    """One person has answered, with or without shapes, and nobody has reviewed the answer."""
     CONTESTED = "contested"
-    """An object has neither a majority nor a decision."""
+    """An object has neither a majority nor a decision, also if only a minority drew the object."""
     REVIEWED = "reviewed"
-    """The annotators agree, or a second person accepted the annotations."""
+    """The annotators agree, also that nothing is there, or a second person accepted the answer."""
     ADJUDICATED = "adjudicated"
-    """Another person decided where the annotators disagreed."""
+    """A third person decided what the scan shows."""
 
 
 class ScanQuestion(TypedDict, total=False):
@@ -31,14 +31,19 @@ class ScanQuestion(TypedDict, total=False):
     member: str
     nature: str
     threat: str
-    """A `Category`, or `none` for scans without threats."""
+    """A `Category`, `none` for clean scans, or `unknown` for the other scans without a category."""
     label: str
+    """A label as `ScanOutline.labels` names it."""
     scanner: str
     """Maker and model, as in `ScanOutline.scanner`."""
     review: str
     """A `ReviewState`."""
     reference: str
-    """Part of the reference, in any case."""
+    """Part of the reference, or of an own scan's file name, in any case."""
+    answered: bool
+    """Whether the caller has answered the scan."""
+    control_result: str
+    """Id of the own control result to which the scan is linked."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -55,11 +60,16 @@ class ScanOutline:
     threats: tuple[str, ...]
     scanner: str | None
     labels: tuple[str, ...]
-    """Labels of the annotations that are not rejected."""
+    """Labels of the annotations that are not rejected. A label that is not a class of an own or common
+    table has its table's name, as in `T1 (pe-sunat/cargo-labels 1)`."""
     review: ReviewState
     agreed: bool
     """Whether a partner agreed to the annotations on the ledger."""
     images: int
+    clean: bool = False
+    """Whether the scan is known to show no threat."""
+    file_name: str | None = None
+    """The original file's name or relative path, which only the owner sees."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -84,6 +94,7 @@ class ScanReview:
 
     state: ReviewState
     annotators: int
+    """Number of people who have answered, also with no shapes. The adjudicator is not counted."""
     overlap: float | None
     """Mean overlap of all objects; `None` with fewer than two annotators."""
     consensus: tuple[str, ...]
@@ -91,6 +102,37 @@ class ScanReview:
     objects: tuple[ScanObject, ...]
     truncated: bool
     """Whether the scan has too many overlapping shapes to compare."""
+    clean: bool = False
+    """Whether the scan is known to show no threat."""
+    authors: tuple[str, ...] = ()
+    """Pseudonyms of the people who are known to have answered, without the adjudicator."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ScanTable:
+    """The published version of a label table that a scan's record denoted when it was filed."""
+
+    owner: str
+    """A member's id, or `common`."""
+    name: str
+    table: str
+    """The name that denotes the table in a `taxonomy` at this node."""
+    version: str
+    sha256: str
+    held: bool
+    """Whether the node has the table's file. Fetching the file can change the meanings."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ScanLabels:
+    """The labels that a scan's annotations use."""
+
+    table: ScanTable | None
+    """`None` if the record names no published table."""
+    meanings: dict[str, str]
+    """A description or an opaque text, by code. Labels share a class if code and meaning are equal."""
+    descriptions: dict[str, str]
+    """The descriptions by code, for the labels that have one."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -99,6 +141,8 @@ class Scan:
 
     record: ReferenceData
     review: ScanReview
+    labels: ScanLabels | None = None
+    """`None` at a node before 0.6."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -156,6 +200,8 @@ class LabelCount:
     unanimous: int
     gap: bool
     """Whether the member has few images, and the partners together have more."""
+    description: str | None = None
+    """The label's description in its table."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from argparse import Namespace
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from precinto import Client
-from precinto.library.intake import merging
+from precinto.library.intake._additions import ADDITIONS
+from precinto.library.intake._correcting import Merge
+from precinto.library.intake._edits import Past
 from precinto.library.intake.collection import Item, Result
 from precinto.library.intake.documents import derived_reference
 from precinto.library.intake.merging import Document
+from precinto.library.labels import LabelTable
 from precinto.records.progress import status_line
 
 
@@ -23,6 +26,7 @@ class Stored:
     """The outcome for a file that this scan has."""
     endorsed_by: tuple[str, ...] = ()
     """The partners that agree with this version's annotations."""
+    past: Past = field(default_factory=Past)
 
 
 class OnRecord:
@@ -40,7 +44,8 @@ class OnRecord:
         for record in sorted(records, key=lambda it: not it.withdrawn):
             if record.document:
                 result = Result.WITHDRAWN if record.withdrawn else Result.PRESENT
-                self._add(Stored(record.document, record.version, result, record.endorsed_by))
+                past = Past(client, record.id, record.version)
+                self._add(Stored(record.document, record.version, result, record.endorsed_by, past))
         for document in proposals:
             self._add(Stored(document, 0, Result.PROPOSED))
 
@@ -48,8 +53,8 @@ class OnRecord:
         self.by_reference[stored.document["reference"]] = stored
         self.by_digest.update((it["sha256"], stored) for it in stored.document.get("images", ()))
 
-    def compare(self, item: Item, asked: Namespace) -> None:
-        """Decides on an item whose file or reference is on record."""
+    def compare(self, item: Item, asked: Namespace, *, table: LabelTable | None = None) -> None:
+        """Decides on an item whose file or reference is on record. `table` is as in `compare`."""
         digest = item.file["sha256"]
         named = self.by_reference.get(str(item.reference))
         stored = named if named and has_file(named.document, digest) else self.by_digest.get(digest)
@@ -61,7 +66,7 @@ class OnRecord:
         ):
             stored = None  # A reference of the user's own files a withdrawn image again.
         if stored:
-            compare(item, stored, asked, correct=asked.correct)
+            compare(item, stored, asked, correct=asked.correct, table=table)
         elif named:
             item.refuse(f"the record {item.reference} exists, with another image")
 
@@ -71,9 +76,14 @@ def has_file(document: Document, digest: str) -> bool:
     return any(it["sha256"] == digest for it in document.get("images", ()))
 
 
-def compare(item: Item, stored: Stored, asked: Namespace, *, correct: bool) -> None:
-    """Sets the outcome of an item whose file is in a scan, or prepares the scan's correction."""
-    old, stated = stored.document, item.document
+def compare(
+    item: Item, stored: Stored, asked: Namespace, *, correct: bool, table: LabelTable | None = None
+) -> None:
+    """Sets the outcome of an item whose file is in a scan, or prepares the scan's correction.
+
+    `table` is the label table that the user named, to which a correction moves the scan.
+    """
+    old = stored.document
     is_foreign = old["reference"] != item.reference or len(old["images"]) > 1
     item.reference = old["reference"]
     if stored.result is Result.WITHDRAWN:
@@ -81,26 +91,20 @@ def compare(item: Item, stored: Stored, asked: Namespace, *, correct: bool) -> N
     if is_foreign:
         item.note("is part of a scan that was filed in another way; this input was not applied to it")
         return item.end(stored.result)
-    new, obstacle = merging.with_facts(old, stated), None
-    is_relabelled = merging.states_other_labels(old, stated)
-    if not (merging.is_edited(old) or stored.endorsed_by):
-        new = merging.with_labels(new, stated, asked)
-        if is_relabelled and merging.is_reviewed(old) and not asked.reviewed:
-            obstacle = "its labels are reviewed, so --correct replaces them only with --reviewed"
-    elif is_relabelled or (merging.is_reviewed(stated) and not merging.is_reviewed(old)):
-        item.note("keeps the labels that were edited or reviewed at the node; the input differs")
+    merge = Merge(item, stored.document, stored.past, asked, is_endorsed=bool(stored.endorsed_by))
+    merge.apply(table)
+    obstacle = merge.obstacle
     if stored.endorsed_by:
         partners = ", ".join(stored.endorsed_by)
         obstacle = f"a new version drops the agreement of {partners}, so use `precinto record file`"
     if stored.result is Result.PROPOSED:
         obstacle = "it awaits approval"
-    if not (changed := merging.changed_fields(old, new)):
+    changed = merge.changed_fields()
+    if not changed or obstacle or not correct:
+        if differing := [it for it in changed if it not in ADDITIONS]:
+            remedy = obstacle or "see --correct"
+            return item.end(Result.DIFFERS, f"the record differs in {', '.join(differing)}; {remedy}")
         return item.end(stored.result)
-    if obstacle or not correct:
-        remedy = obstacle or "see --correct"
-        return item.end(Result.DIFFERS, f"the record differs in {', '.join(changed)}; {remedy}")
-    # The ids of the annotations change with the irregularities.
-    replaced = (*changed, "annotations")
-    item.correction = {name: it if name in replaced else old[name] for name, it in new.items()}
+    item.correction = merge.correction()
     item.follows = stored.version
     return None

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from argparse import Namespace
-from collections import Counter, defaultdict
+from collections import ChainMap, Counter, defaultdict
+from collections.abc import Mapping
 from dataclasses import replace
 from datetime import UTC, datetime
 from difflib import get_close_matches
@@ -11,6 +12,8 @@ from difflib import get_close_matches
 from precinto.annotations import Annotation, Review
 from precinto.annotations.records import annotation_json
 from precinto.annotations.taxonomy import label_form
+from precinto.library.intake._additions import file_name, with_answers
+from precinto.library.intake._moving import taxonomy_of
 from precinto.library.intake.collection import Collection, Item, Result
 from precinto.library.intake.merging import Document, with_import_ids
 from precinto.library.labels import LabelTable
@@ -45,23 +48,37 @@ def settle_empty(collection: Collection, asked: Namespace) -> None:
             item.refuse("has no annotations; state what that means with --without-annotations")
 
 
-def translate_labels(collection: Collection, table: LabelTable, asked: Namespace) -> list[str]:
-    """Replaces the labels by the table's codes. Returns a line for each label that has no code."""
+def translate_labels(
+    collection: Collection,
+    table: LabelTable,
+    asked: Namespace,
+    *,
+    recorded: Mapping[str, set[str]] | None = None,
+) -> list[str]:
+    """Replaces the labels by the table's codes. Returns a line for each label that has no code.
+
+    `recorded` has the codes that a file has on record, by digest. They stay valid for that file, even if a
+    newer version of the table lacks them.
+    """
+    recorded = recorded or {}
     named = [("--rename", it) for _, it in asked.rename] + [
         ("--irregularity", it) for it, _ in asked.irregularity
     ]
     for option, code in named:
-        if code not in table.classes:
+        if code not in table.classes and not any(code in it for it in recorded.values()):
             raise BuildError(f"{option}: {code} is not a label of {table}")
-    codes = {label_form(it): it for it in table.classes} | {label_form(old): it for old, it in asked.rename}
+    renamed = {label_form(old): it for old, it in asked.rename}
+    codes = {label_form(it): it for it in table.classes} | renamed
     unknown: Counter[str] = Counter()
     for item in collection.having(Result.NEW):
         drawn = item.annotations or []
-        if missing := sorted({it.label for it in drawn if label_form(it.label) not in codes}):
+        kept = {label_form(it): it for it in recorded.get(item.file["sha256"], ())}
+        valid = ChainMap(renamed, kept, codes)
+        if missing := sorted({it.label for it in drawn if label_form(it.label) not in valid}):
             unknown.update(missing)
             item.refuse(f"{table} has no label {', '.join(missing)}")
         else:
-            item.annotations = [replace(it, label=codes[label_form(it.label)]) for it in drawn]
+            item.annotations = [replace(it, label=valid[label_form(it.label)]) for it in drawn]
     lines = []
     for label, images in unknown.most_common():
         near = get_close_matches(label_form(label), codes, n=1, cutoff=0.5)
@@ -99,13 +116,17 @@ def write_documents(
             },
             "author": person,
         }
+        if not getattr(asked, "no_file_names", False):
+            item.document["file_name"] = file_name(item.name)
+        if item.is_clean and asked.reviewed:
+            item.document["answers"] = [{"author": person, "review": Review.ACCEPTED.value}]
         if item.identifiers:
             pairs = sorted((scheme, it) for scheme, values in item.identifiers.items() for it in values)
             item.document["identifiers"] = [{"scheme": scheme, "value": it} for scheme, it in pairs]
         if table and item.annotations:
-            item.document["taxonomy"] = {"table": table.name, "version": table.version.label}
+            item.document["taxonomy"] = taxonomy_of(table)
             item.document["annotations"] = _annotations(item.annotations, person, reviewed=asked.reviewed)
-            item.document = with_import_ids(item.document)
+            item.document = with_import_ids(with_answers(item.document))
     _find_repetitions(collection)
 
 
@@ -123,13 +144,17 @@ def _annotations(drawn: list[Annotation], person: str, *, reviewed: bool) -> lis
     return entries
 
 
+def _unnamed(item: Item) -> Document:
+    return {name: it for name, it in item.document.items() if name != "file_name"}
+
+
 def _find_repetitions(collection: Collection) -> None:
     by_digest: dict[str, list[Item]] = defaultdict(list)
     for item in collection.having(Result.NEW):
         by_digest[item.file["sha256"]].append(item)
     by_reference: dict[str | None, list[Item]] = defaultdict(list)
     for first, *copies in by_digest.values():
-        if other := next((it for it in copies if it.document != first.document), None):
+        if other := next((it for it in copies if _unnamed(it) != _unnamed(first)), None):
             for it in (first, *copies):
                 it.refuse(
                     f"{first.name} and {other.name} are the same file, with different labels or facts"

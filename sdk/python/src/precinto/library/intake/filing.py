@@ -10,6 +10,8 @@ from itertools import islice
 from precinto import BatchMode, Client, Outcome, PrecintoError
 from precinto.annotations.reading import LOG
 from precinto.library.intake import documents
+from precinto.library.intake._additions import omit_if_refused
+from precinto.library.intake._edits import Past
 from precinto.library.intake.collection import Collection, Item, Result, for_each, in_parallel, read_images
 from precinto.library.intake.comparing import OnRecord, Stored, compare, has_file
 from precinto.library.intake.sources import read_annotations
@@ -33,13 +35,19 @@ def file_directory(client: Client, asked: Namespace) -> Summary:
     read_images(collection, asked.bit_depth, () if asked.correct else on_record.by_digest)
     read_annotations(collection, asked)
     documents.settle_empty(collection, asked)
-    summary, table = Summary(collection, dry_run=asked.dry_run), None
-    if any(it.annotations for it in collection.having(Result.NEW)):
+    summary = Summary(collection, dry_run=asked.dry_run)
+    is_table_named = bool(asked.table or asked.table_version)
+    recorded = _recorded_codes(collection.having(Result.NEW), on_record)
+    table = None
+    if any(it.annotations for it in collection.having(Result.NEW)) or (is_table_named and recorded):
         table = find_labels(client, member, asked.table, asked.table_version)
-        summary.unknown_labels = documents.translate_labels(collection, table, asked)
+        kept = None if is_table_named else recorded
+        summary.unknown_labels = documents.translate_labels(collection, table, asked, recorded=kept)
     documents.write_documents(collection, table, asked, person)
-    for item in collection.having(Result.NEW):
-        on_record.compare(item, asked)
+    omit_if_refused(client, collection.having(Result.NEW))
+    compared = collection.having(Result.NEW)
+    for item in shown("scans compared", compared, len(compared)):
+        on_record.compare(item, asked, table=table if is_table_named else None)
     _check(client, collection.having(Result.NEW))
     summary.is_refused = bool(collection.having(Result.INVALID)) and not asked.skip_invalid
     if not summary.is_refused:
@@ -52,6 +60,13 @@ def file_directory(client: Client, asked: Namespace) -> Summary:
         for _ in shown("scans filed", _file_each(client, member, new, asked), len(new)):
             pass
     return summary
+
+
+def _recorded_codes(items: Sequence[Item], on_record: OnRecord) -> dict[str, set[str]]:
+    """Returns the labels of the items' files that are annotated on record, by digest."""
+    digests = {it.file["sha256"] for it in items} & on_record.by_digest.keys()
+    drawn = {it: on_record.by_digest[it].document.get("annotations", ()) for it in digests}
+    return {digest: {it["label"] for it in found} for digest, found in drawn.items() if found}
 
 
 def _check(client: Client, items: Sequence[Item]) -> None:
@@ -134,7 +149,9 @@ def _compare_with_winner(
                         Result.FAILED, f"the record {item.reference} exists, with another image"
                     )
                 result = Result.WITHDRAWN if it.withdrawn else Result.PRESENT
-                stored = Stored(it.document, it.version, result, it.endorsed_by)
+                stored = Stored(
+                    it.document, it.version, result, it.endorsed_by, Past(client, it.id, it.version)
+                )
                 return compare(item, stored, asked, correct=False)
         if time.monotonic() > deadline:
             return item.end(Result.FAILED, f"another person is filing {item.reference}")

@@ -8,12 +8,13 @@ from argparse import Namespace
 from typing import Any
 
 from precinto.annotations import Review
+from precinto.library.intake._additions import answers_of, with_answers
 
 Document = dict[str, Any]
 
 _PERSONAL = ("entered", "author", "by", "id")
 """Fields that can differ between two runs on the same input."""
-_LABELS = ("taxonomy", "annotations")
+_LABELS = ("taxonomy", "annotations", "answers")
 
 
 def with_import_ids(document: Document) -> Document:
@@ -29,9 +30,15 @@ def with_import_ids(document: Document) -> Document:
 
 
 def is_edited(scan: Document) -> bool:
-    """Whether a scan has labels, reviews or irregularities that this command did not write."""
+    """Whether a scan has labels, answers, reviews or irregularities that this command did not write."""
+    answers = scan.get("answers")
+    if "adjudication" in scan:
+        return True
     if "annotations" not in scan:
-        return "taxonomy" in scan or bool(scan["goods"].get("irregularities"))
+        is_answered = answers is not None and [it.get("review") for it in answers] != [Review.ACCEPTED]
+        return is_answered or "taxonomy" in scan or bool(scan["goods"].get("irregularities"))
+    if answers not in (None, answers_of(scan["annotations"])):
+        return True
     return "agreement" in scan or "consensus" in scan or with_import_ids(scan) != scan
 
 
@@ -45,8 +52,11 @@ def states_other_labels(old: Document, stated: Document) -> bool:
 
 
 def is_reviewed(scan: Document) -> bool:
-    """Whether a second person has accepted or rejected an annotation."""
-    return any(it["review"] != Review.PROPOSED for it in scan.get("annotations", ()))
+    """Whether a second person has accepted or rejected an annotation, or confirmed an empty answer."""
+    if "annotations" in scan:
+        return any(it["review"] != Review.PROPOSED for it in scan["annotations"])
+    answers = scan.get("answers", ())
+    return len(answers) > 1 or any(it.get("review") == Review.ACCEPTED for it in answers)
 
 
 def with_facts(old: Document, stated: Document) -> Document:
@@ -81,6 +91,10 @@ def with_labels(old: Document, stated: Document, asked: Namespace) -> Document:
             {**it, "review": reviews[_drawing(it)]} if it["review"] == Review.PROPOSED else it
             for it in old["annotations"]
         ]
+        if "answers" in stated:
+            new = with_answers(new)
+    elif "answers" in stated:
+        new.setdefault("answers", stated["answers"])
     return with_import_ids(new)
 
 

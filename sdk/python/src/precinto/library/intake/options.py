@@ -29,6 +29,12 @@ def add_options(command: argparse.ArgumentParser) -> None:
         action="store_true",
         help="file a new version of each scan that differs from this input",
     )
+    add(
+        "--no-file-names",
+        action="store_true",
+        help="store no file names, because a node before 0.6 cannot receive a scan that has one;"
+        " --correct removes stored names",
+    )
     add("--report", type=Path, metavar="FILE", help="write each file's outcome and reference as JSON lines")
     add("--json", action="store_true", help="print the summary as JSON")
     add_node(command)
@@ -55,7 +61,12 @@ def _add_labels(command: argparse.ArgumentParser) -> None:
         metavar="FILE",
         help=f"read this CSV file; columns: file, label, captured, reference, {', '.join(SCHEMES)}",
     )
-    add("--table", metavar="OWNER/NAME", help="published label table (default: the only own or common one)")
+    add(
+        "--table",
+        metavar="OWNER/NAME",
+        help="published label table (default: the only own or common one); --correct moves scans on record"
+        " to this table, or to --table-version",
+    )
     add("--table-version", metavar="LABEL", help="version of that table (default: the one in force today)")
     _add_pairs(group, "--rename", "LABEL=CODE", "file a label of the collection as this code of the table")
     add(
@@ -75,7 +86,11 @@ def _add_labels(command: argparse.ArgumentParser) -> None:
         choices=("displayed", "stored"),
         help="state whether the annotation tool applied the EXIF orientation (displayed) or not (stored)",
     )
-    add("--reviewed", action="store_true", help="state that a second person has checked the labels")
+    add(
+        "--reviewed",
+        action="store_true",
+        help="state that a second person has checked the labels, and the images without any",
+    )
     add("--tool", help="state that this program, with its version, created the labels")
     add("--boxes", action="store_true", help="file the box around each outline instead")
     add("--clip", action="store_true", help="cut shapes at the edges of their image")

@@ -1,0 +1,118 @@
+"""Decides whether a scan's labels are classes of a table. The node reports the meanings of both."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from contextlib import suppress
+from dataclasses import dataclass, replace
+
+from precinto import Client, PrecintoError
+from precinto.decode import read
+from precinto.library.types import ScanLabels, ScanTable
+
+REMEDY = ". To include the scan, "
+"""Separates the cause from the remedy in the detail of an omission."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class HeldTable:
+    """A version of a label table whose file the node holds."""
+
+    table: str
+    """The name that a record of this node's member writes in `taxonomy`."""
+    version: str
+    owner: str
+    sha256: str
+    descriptions: dict[str, str]
+    meanings: dict[str, str]
+
+    @property
+    def name(self) -> str:
+        """The table's name without its owner."""
+        return self.table.removeprefix(f"{self.owner}/")
+
+    def __str__(self) -> str:
+        return f"{self.owner}/{self.name} {self.version}"
+
+    def is_version(self, table: ScanTable | None) -> bool:
+        """Whether a scan's table is this version."""
+        return table is not None and self.is_table(table) and table.version == self.version
+
+    def is_table(self, table: ScanTable | None) -> bool:
+        """Whether a scan's table is any version of this table."""
+        return table is not None and (table.owner, table.name) == (self.owner, self.name)
+
+    def difference(self, labels: ScanLabels, codes: Iterable[str]) -> str | None:
+        """Returns why the first of a scan's `codes` that is not a class of this table differs."""
+        for code in sorted(codes):
+            if code not in self.meanings or labels.meanings.get(code) != self.meanings[code]:
+                return self._describe(labels, code)
+        return None
+
+    def _describe(self, labels: ScanLabels, code: str) -> str:
+        table = labels.table
+        if table is None:
+            return f"the table of the label {code} is not published, or the agreement withholds its name"
+        source = f"{table.owner}/{table.name} {table.version}"
+        if not table.held:
+            return f"the node lacks the file of {source}, so the meaning of {code} is unknown"
+        if code not in self.meanings:
+            return f"{code} is {_meant(labels.descriptions, code)} in {source}, and {self} lacks that code"
+        return (
+            f"{code} is {_meant(labels.descriptions, code)} in {source},"
+            f" and {_meant(self.descriptions, code)} in {self}"
+        )
+
+
+def remedy(table: ScanTable | None) -> str:
+    """Returns how a scan of another table can become part of a set."""
+    move = "have its owner move it to a common table"
+    if table is None:
+        return f"{REMEDY}{move}, and share its `taxonomy`"
+    if not table.held:
+        return f"{REMEDY}have {table.owner} share `reference-table` under an agreement, or {move}"
+    return f"{REMEDY}{move}, or use --table {table.owner}/{table.name} --table-version {table.version}"
+
+
+def _meant(descriptions: Mapping[str, str], code: str) -> str:
+    # A partner wrote the description, and a terminal shows it.
+    text = "".join(filter(str.isprintable, descriptions.get(code, "")[:200]))
+    return f'"{text}"' if text else "without a description"
+
+
+def find_held(client: Client, owner: str, name: str, version: str) -> HeldTable | None:
+    """Returns a table; `None` if the node lacks its file, or is too old to report meanings."""
+    listed = client.library._label_tables()
+    tables = (read(HeldTable, it) for it in listed if "meanings" in it)
+    return next((it for it in tables if (it.owner, it.name, it.version) == (owner, name, version)), None)
+
+
+class TableFetcher:
+    """Has the node fetch the tables of scans, and tries each table once."""
+
+    def __init__(self, client: Client) -> None:
+        self._client = client
+        self._tried: dict[ScanTable, HeldTable | None] = {}
+
+    def completed(self, labels: ScanLabels) -> ScanLabels:
+        """Returns a scan's labels with the meanings that the node reports once it holds their table."""
+        table = labels.table
+        if table is None or table.held:
+            return labels
+        if table not in self._tried:
+            self._tried[table] = self._fetch(table)
+        if (held := self._tried[table]) is None:
+            return labels
+        return ScanLabels(
+            table=replace(table, held=True), meanings=held.meanings, descriptions=held.descriptions
+        )
+
+    def _fetch(self, table: ScanTable) -> HeldTable | None:
+        tables = self._client.tables
+        # Without an agreement on reference tables, the owner does not deliver the file.
+        with suppress(PrecintoError):
+            versions = tables.versions(table.owner, table.name)
+            if version := next((it for it in versions if it.digest == table.sha256), None):
+                tables.rows(table.owner, table.name, version)
+        held = find_held(self._client, table.owner, table.name, table.version)
+        return held if held and held.sha256 == table.sha256 else None

@@ -1,0 +1,78 @@
+"""The fields that only the schema `reference-data/3` has: the file's name, and the list of answers."""
+
+from __future__ import annotations
+
+import json
+import re
+import unicodedata
+from collections.abc import Sequence
+from typing import Any
+
+from precinto import BatchMode, Client
+from precinto.annotations import AnnotationError, Review, from_json
+from precinto.annotations.agreement import HALF, match_shapes
+from precinto.annotations.reading import LOG
+from precinto.library.intake.collection import Item
+
+ADDITIONS = ("file_name", "answers")
+"""A scan that differs from the input only in these fields is on record as the input states it."""
+
+_MAX_NAME = 500
+_MINORITY_FROM = 3
+"""Number of annotators from which some of them can be a minority."""
+_REFUSED = re.compile(r"[\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\ufeff\ud800-\udfff]")
+"""Invisible characters, and the surrogates that stand for bytes of a name that is not UTF-8."""
+
+
+def file_name(path: str) -> str:
+    """Returns a path as a record can store it. A long path keeps its end, which names the file."""
+    name = _REFUSED.sub("\ufffd", unicodedata.normalize("NFC", path))
+    return name if len(name) <= _MAX_NAME else f"\u2026{name[1 - _MAX_NAME :]}"
+
+
+def answers_of(annotations: Sequence[dict[str, Any]]) -> list[dict[str, str]]:
+    """Returns the `answers` that list the authors of annotations."""
+    return [{"author": it} for it in sorted({it["author"] for it in annotations})]
+
+
+def with_answers(scan: dict[str, Any]) -> dict[str, Any]:
+    """Returns an annotated scan, with `answers` if a majority would otherwise outvote an unreviewed object.
+
+    Any other scan stays as it is, so that nodes before 0.6 can receive it.
+    """
+    answers = answers_of(scan["annotations"])
+    if len(answers) < _MINORITY_FROM:
+        return scan
+    try:
+        drawn = from_json(json.dumps({it: scan[it] for it in ("images", "annotations")})).annotations
+    except AnnotationError:
+        return scan  # The node reports the problem when it validates the record.
+    groups, _ = match_shapes([(it.author, it) for it in drawn], HALF)
+    for group in groups:
+        reviews = {drawn[at].review for at in group} - {Review.REJECTED}
+        if 2 * len(group) < len(answers) and reviews == {Review.PROPOSED}:
+            return {**scan, "answers": answers}
+    return scan
+
+
+def omit_if_refused(client: Client, items: Sequence[Item]) -> None:
+    """Removes the additions from the items' documents if the node files under an older schema."""
+    used = [name for name in ADDITIONS if any(name in it.document for it in items)]
+    if not used:
+        return
+    # Problems of the annotations could fill the node's limited list of validation errors.
+    probe = {name: it for name, it in items[0].document.items() if name not in ("annotations", *ADDITIONS)}
+    (checked,) = client.reference_data.file([probe | {"file_name": "scan.png"}], mode=BatchMode.CHECK)
+    if not any(it.pointer == "/file_name" for it in checked.faults):
+        return
+    for item in items:
+        item.document = {name: it for name, it in item.document.items() if name not in ADDITIONS}
+    cause = "the node does not file under the schema reference-data/3"
+    if "file_name" in used:
+        LOG.warning("%s, so the scans get no file names; --correct adds them later", cause)
+    if "answers" in used:
+        LOG.warning(
+            "%s, so clean scans count as not examined, and a majority outvotes a minority's object;"
+            " --correct adds the answers later",
+            cause,
+        )

@@ -1,0 +1,110 @@
+"""Builds the next version of a scan on record from the input, and finds what forbids filing it."""
+
+from __future__ import annotations
+
+from argparse import Namespace
+from functools import cache
+
+from precinto.library.intake import _edits, _moving, merging
+from precinto.library.intake.collection import Item
+from precinto.library.intake.merging import Document
+from precinto.library.labels import LabelTable
+
+_NEEDS_REVIEW = "its labels are reviewed, so --correct replaces them only with --reviewed"
+
+
+class Merge:
+    """One scan on record, merged with its item. The node is asked only about a scan that would change."""
+
+    def __init__(
+        self, item: Item, old: Document, past: _edits.Past, asked: Namespace, *, is_endorsed: bool
+    ) -> None:
+        self._item = item
+        self._old = old
+        self._new = old
+        self._asked = asked
+        self._is_endorsed = is_endorsed
+        self._earlier = cache(past.earlier)
+        self._labels = cache(past.labels)
+        self._is_moved = False
+        self.obstacle: str | None = None
+        """The reason why `--correct` cannot file the new version."""
+
+    def apply(self, table: LabelTable | None) -> None:
+        """Applies the input, and moves the scan to the `table` that the user named."""
+        self._apply_facts()
+        is_from_input = self._apply_labels()
+        if table and "annotations" in self._old and "annotations" in self._new:
+            self._move(table, is_from_input=is_from_input)
+
+    def changed_fields(self) -> list[str]:
+        """Returns the fields that the new version changes."""
+        return merging.changed_fields(self._old, self._new)
+
+    def correction(self) -> Document:
+        """Returns the version to file. Unchanged fields keep their persons and times."""
+        # The ids of the annotations change with the irregularities, and the answers with the authors.
+        replaced = (*self.changed_fields(), "annotations", "answers")
+        new = {name: it if name in replaced else self._old[name] for name, it in self._new.items()}
+        if "taxonomy" in new and "taxonomy" in self._old and not self._is_moved:
+            present = _moving.present_taxonomy(self._old, self._labels())
+            # New labels can need the newest version of the scan's own table, but never another table.
+            if "taxonomy" not in replaced or new["taxonomy"]["table"] != present["table"]:
+                new["taxonomy"] = present
+        return new
+
+    def _apply_facts(self) -> None:
+        old = self._old
+        stated = dict(self._item.document)
+        for scheme in _edits.changed_schemes(old, stated):
+            if not _edits.had_other_identifiers(old, self._earlier(), scheme):
+                continue
+            if _edits.repeats_identifiers(stated, self._earlier(), scheme):
+                self._item.note(f"keeps the {scheme} that was corrected after filing; the input differs")
+                stated["identifiers"] = [it for it in stated["identifiers"] if it["scheme"] != scheme]
+            else:
+                self.obstacle = f"its {scheme} was corrected after filing, so change that in the explorer"
+        if not stated.get("identifiers"):
+            stated.pop("identifiers", None)
+        self._new = merging.with_facts(old, stated)
+        if getattr(self._asked, "no_file_names", False):
+            self._new.pop("file_name", None)
+
+    def _apply_labels(self) -> bool:
+        """Returns whether the new version's labels are those of the input."""
+        old = self._old
+        stated = self._item.document
+        is_relabelled = merging.states_other_labels(old, stated)
+        if not (merging.is_edited(old) or self._is_endorsed):
+            new = merging.with_labels(self._new, stated, self._asked)
+            if not self._undoes_threats(new):
+                self._new = new
+                if is_relabelled and merging.is_reviewed(old) and not self._asked.reviewed:
+                    self.obstacle = _NEEDS_REVIEW
+                return "annotations" in stated
+            self._item.note("keeps the threats that were corrected after filing; the input differs")
+        elif is_relabelled or (merging.is_reviewed(stated) and not merging.is_reviewed(old)):
+            self._item.note("keeps the labels that were edited or reviewed at the node; the input differs")
+        return False
+
+    def _undoes_threats(self, new: Document) -> bool:
+        old = self._old
+        if "annotations" in old or new["goods"] == old["goods"]:
+            return False
+        return _edits.had_other_threats(old, self._earlier())
+
+    def _move(self, table: LabelTable, *, is_from_input: bool) -> None:
+        old = self._old
+        if _moving.is_in(table, old, self._labels()):
+            self._new = {**self._new, "taxonomy": old["taxonomy"]}
+            return
+        self._new = {**self._new, "taxonomy": _moving.moved_taxonomy(table, old)}
+        self._is_moved = True
+        if not (cause := _moving.changed_meaning(table, old, self._labels())):
+            return
+        if not is_from_input:
+            self.obstacle = (
+                f"the move to {table} would change labels that this input does not replace: {cause}"
+            )
+        elif merging.is_reviewed(old) and not self._asked.reviewed:
+            self.obstacle = f"{cause}, and {_NEEDS_REVIEW}"

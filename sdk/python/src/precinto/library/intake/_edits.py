@@ -1,0 +1,70 @@
+"""The past of a scan on record, and the facts that were corrected after filing.
+
+A version does not name the client that wrote it, so every such change counts as work at the node.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from precinto import Client
+from precinto.library.intake.merging import Document
+from precinto.library.types import ScanLabels
+
+Versions = Sequence[Document | None]
+"""The replaced versions of a scan; `None` for a version that was erased."""
+
+
+@dataclass(frozen=True, slots=True)
+class Past:
+    """Reads what the node knows of a scan beside its newest document. A proposal has no past."""
+
+    client: Client | None = None
+    id: str = ""
+    version: int = 0
+
+    def earlier(self) -> Versions:
+        """Returns the replaced versions."""
+        if self.client is None:
+            return []
+        return [
+            self.client.reference_data.show(self.id, version=it).document for it in range(1, self.version)
+        ]
+
+    def labels(self) -> ScanLabels | None:
+        """Returns the table that the scan denoted when it was filed, and the meanings of its labels."""
+        return self.client.library.scan(self.id).labels if self.client else None
+
+
+def identifiers_of(scan: Document, scheme: str) -> set[str]:
+    """Returns a scan's identifiers of one scheme."""
+    return {it["value"] for it in scan.get("identifiers", ()) if it["scheme"] == scheme}
+
+
+def changed_schemes(old: Document, stated: Document) -> list[str]:
+    """Returns the schemes of which the input states other identifiers than the scan has."""
+    schemes = sorted({it["scheme"] for it in stated.get("identifiers", ())})
+    return [it for it in schemes if identifiers_of(old, it) != identifiers_of(stated, it)]
+
+
+def had_other_identifiers(old: Document, earlier: Versions, scheme: str) -> bool:
+    """Whether the identifiers of a scheme may have been corrected."""
+    return any(it is None or identifiers_of(it, scheme) != identifiers_of(old, scheme) for it in earlier)
+
+
+def repeats_identifiers(stated: Document, earlier: Versions, scheme: str) -> bool:
+    """Whether the input has the identifiers of a replaced version."""
+    return any(it and identifiers_of(it, scheme) == identifiers_of(stated, scheme) for it in earlier)
+
+
+def had_other_threats(old: Document, earlier: Versions) -> bool:
+    """Whether the threats of a scan without annotations may have been corrected.
+
+    The ids of imported annotations reveal such a correction of any other scan.
+    """
+    threats = old["goods"].get("irregularities")
+    return any(
+        it is None or ("annotations" not in it and it["goods"].get("irregularities") != threats)
+        for it in earlier
+    )

@@ -1,0 +1,48 @@
+"""The label table of a scan on record: it changes only if the user names another."""
+
+from __future__ import annotations
+
+from precinto.library.intake.merging import Document
+from precinto.library.labels import LabelTable
+from precinto.library.types import ScanLabels
+
+
+def taxonomy_of(table: LabelTable) -> Document:
+    """Returns the `taxonomy` that denotes a table at this node."""
+    return {"table": table.written_name, "version": table.version.label}
+
+
+def moved_taxonomy(table: LabelTable, scan: Document) -> Document:
+    """Returns the `taxonomy` that moves a scan to a table.
+
+    The node files no unchanged document, so a name that the scan has from another table gets its owner.
+    """
+    taxonomy = taxonomy_of(table)
+    return taxonomy | {"table": table.path} if taxonomy == scan["taxonomy"] else taxonomy
+
+
+def present_taxonomy(scan: Document, labels: ScanLabels | None) -> Document:
+    """Returns the `taxonomy` that denotes a scan's table now.
+
+    An own table that was published since can have taken the name of the common table that the scan uses.
+    """
+    if labels is None or labels.table is None:
+        return dict(scan["taxonomy"])
+    return {"table": labels.table.table, "version": labels.table.version}
+
+
+def is_in(table: LabelTable, scan: Document, labels: ScanLabels | None) -> bool:
+    """Whether a scan uses this version of a table."""
+    if table.held and labels:
+        return table.held.is_version(labels.table)
+    return scan["taxonomy"] in (taxonomy_of(table), {"table": table.name, "version": table.version.label})
+
+
+def changed_meaning(table: LabelTable, scan: Document, labels: ScanLabels | None) -> str | None:
+    """Returns how a move to a table would change the meaning of a scan's labels."""
+    if table.held is None or labels is None:
+        return "the node does not report the meanings of labels, and needs an upgrade"
+    # The labels of a table that nobody published have no meaning that could change.
+    if labels.table is None:
+        return None
+    return table.held.difference(labels, {it["label"] for it in scan["annotations"]})
