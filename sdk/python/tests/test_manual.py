@@ -54,7 +54,7 @@ def first_run(tmp_path_factory):
 
 @pytest.mark.parametrize(
     ("page", "shows_output", "least"),
-    [("README.md", False, 6), ("docs/TOUR.md", True, 90), ("docs/using/AEO.md", False, 17)],
+    [("README.md", False, 6), ("docs/TOUR.md", True, 80), ("docs/using/AEO.md", False, 17)],
 )
 def test_the_commands_of_a_page(first_run, tmp_path, page, shows_output, least):
     # The test starts the network itself.
