@@ -201,9 +201,11 @@ story("each guide's page shows what the guide promises", async ({ open, step }) 
     return found.records[0].id;
   };
   await guide("annotate-scans", officer, "/images", async () => {
-    await go(officer, `/images/uy-dna/${await idOf("reference-data", "SAMPLE-1/XR-000024")}`);
+    await go(officer, `/images/uy-dna/${await idOf("reference-data", "SAMPLE-1/XR-000024")}?list=?review=none`);
+    for (const text of ["Correct the facts", "Link a control result"]) await see(officer, text);
     await officer.getByText("Annotate", { exact: true }).click();
-    await press(officer, /weapon.pistol$/);
+    await see(officer, "Save “I see nothing” and next");
+    await press(officer, /Pistol$/);
     await press(officer, /^Box/);
     await officer.locator("[data-loading]").first().waitFor({ state: "detached" });
     await officer.getByRole("application").scrollIntoViewIfNeeded();
@@ -213,7 +215,7 @@ story("each guide's page shows what the guide promises", async ({ open, step }) 
     await officer.mouse.down();
     await officer.mouse.move(image.x + image.width * 0.7, image.y + image.height * 0.69, { steps: 2 });
     await officer.mouse.up();
-    for (const text of ["Shape 1", "Save the annotations"]) await see(officer, text);
+    for (const text of ["Shape 1", "Save the annotations", "Save and next"]) await see(officer, text);
   });
 
   await guide("score-spreadsheet", officer, "/analytics/score?model=demo/1", async () => {

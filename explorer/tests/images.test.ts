@@ -93,9 +93,9 @@ story("the X-ray library is browsed, counted and extended", async ({ open, step 
     await see(page, "No scan matches these filters.");
   });
 
-  await step("the report names the gaps, and its counts lead to the scans", async () => {
+  await step("the report describes the labels, and its counts lead to the scans", async () => {
     await page.getByRole("link", { name: "Library report" }).click();
-    await see(page, /fewer than 20 images of narcotics\.bricks/);
+    await see(page.getByRole("row", { name: "narcotics.bricks Bricks of narcotics" }), "Gap");
     await see(page.getByRole("region", { name: "Images that you cannot use" }), "Brazil");
     await inspect(page, "images-report");
     await page.setViewportSize(NARROW);
@@ -361,7 +361,6 @@ story("a collection is uploaded as a batch, and two people annotate it in turn",
     await tiles(page).first().getByRole("link").click();
     await press(page, "Annotate");
     await page.getByRole("application").waitFor();
-    for (const choice of await page.getByLabel("Label table").all()) await choice.selectOption("cargo-labels 2026-1");
   }
   async function draw(page: Page): Promise<void> {
     // The buttons move when the image appears.
@@ -417,18 +416,23 @@ story("a collection is uploaded as a batch, and two people annotate it in turn",
     await press(page, "Save and next");
     await see(page, "The next scan could not be opened.");
     await press(page, "Try again");
-    // A scan without shapes stays in the list, and does not come again.
+    // A skipped scan stays in the list, and does not come again.
     await at(page, 6);
     await see(page, "Window 0 to 4,095");
+    // The usual shortcut does not record an empty answer.
     await page.keyboard.press("Control+Enter");
+    await see(page.getByRole("status"), "Ctrl+Shift+Enter saves an answer without shapes");
+    assert.equal((await stored(order[6].slice(prefix.length))).answers, undefined);
+    await page.keyboard.press("Control+Shift+Enter");
     await at(page, 7);
+    assert.equal((await stored(order[6].slice(prefix.length))).answers.length, 1);
     await draw(page);
     await press(page, "Save and next");
     await see(page, "You have reached the end of the list.");
-    await see(page, /^2 scans$/);
+    await see(page, /^1 scan$/);
     assert.deepEqual(
       (await listed("&review=none")).map((it) => it.reference),
-      [order[2], order[6]],
+      [order[2]],
     );
   });
 

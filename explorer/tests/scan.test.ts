@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { encode } from "fast-png";
 import type { Page } from "playwright-core";
 import { COMMITTED, inspect, login, MARKUP, press, see, story, unique } from "./browser";
+import { digest, send, store } from "./scans";
 
 const [WIDTH, HEIGHT] = [1200, 480];
 /** A dense block hides an object. Their values differ by less than one step of 8 bits over the image's range. */
@@ -32,29 +32,14 @@ const tiff = Buffer.concat([
 const uff = Buffer.from("a scanner's own format");
 const damaged = png.subarray(0, 100);
 
-const CHUNK = 262_144;
-const digest = (file: Buffer): string => createHash("sha256").update(file).digest("hex");
 const view = (file: Buffer, format: string, bit_depth: number) => ({
   ...{ sha256: digest(file), bytes: file.length, format, bit_depth },
   ...{ width: WIDTH, height: HEIGHT },
 });
 
-async function send(page: Page, method: string, path: string, data: unknown) {
-  const response = await page.request.fetch(path, { method, data, headers: { Origin: new URL(page.url()).origin } });
-  assert(response.ok(), await response.text());
-  return response.json();
-}
-
 /** Files or proposes a scan without annotations, and returns its id. The last view's file is never uploaded. */
 async function fileScan(page: Page): Promise<string> {
-  for (const file of [png, uff, small, damaged, tiff, colour])
-    for (let at = 0; at < file.length; at += CHUNK)
-      await send(
-        page,
-        "PUT",
-        `/v1/files/${digest(file)}/${at / CHUNK}?bytes=${file.length}`,
-        file.subarray(at, at + CHUNK),
-      );
+  for (const file of [png, uff, small, damaged, tiff, colour]) await store(page, file);
   const example = "../schemas/records/reference-data/examples/good/drugs-in-bananas.json";
   const record = {
     ...JSON.parse(readFileSync(example, "utf8")),
@@ -97,8 +82,7 @@ const grey = (page: Page, x: number, y: number, channel = 0): Promise<number> =>
 async function annotate(page: Page): Promise<void> {
   await press(page, "Annotate");
   await page.getByRole("button", { name: "Polygon", exact: true }).waitFor();
-  // The choice appears only if the network has several label tables.
-  for (const choice of await page.getByLabel("Label table").all()) await choice.selectOption("cargo-labels 2026-1");
+  await see(page.getByRole("group", { name: "Labels" }), "Bricks of narcotics");
 }
 
 const BOX = { x: "570", y: "220", width: "60", height: "40" };
@@ -174,7 +158,7 @@ story("a scan is examined, annotated twice, adjudicated, and agreed by a partner
     await second.goto(path);
     await annotate(second);
     await second.getByRole("button", { name: "Add a box" }).press("Enter");
-    for (const text of ["t", "572", "220", "60", "400"]) {
+    for (const text of ["c", "572", "220", "60", "400"]) {
       await second.keyboard.type(text);
       await second.keyboard.press("Tab");
     }
@@ -219,32 +203,53 @@ story("a scan is examined, annotated twice, adjudicated, and agreed by a partner
   await step("a concurrent save is refused without loss, and the second save shows the disagreement", async () => {
     await press(second, "Save the annotations");
     await see(second.getByRole("alert"), "Somebody saved a new version of this scan in the meantime.");
-    await see(second, "Other annotators’ shapes are hidden");
-    assert.deepEqual(await second.locator("[data-pane] text").allTextContents(), ["1 tobacco.cartons"]);
+    await see(second, "Other annotators’ answers are hidden");
+    assert.deepEqual(await second.locator("[data-pane] text").allTextContents(), ["1 Cartons of cigarettes"]);
     await press(second, "Save the annotations");
     await see(second, "The annotators disagree on 2 of 2 objects.");
     assert.deepEqual((await shapes()).at(-1), ["tobacco.cartons", { box: { ...BOX, x: "572" } }]);
-    await press(second, "Compare and adjudicate");
-    await see(second, "You drew one of the disputed shapes, so you cannot decide.");
+    await see(second, "can adjudicate after two other people have answered");
+    assert.equal(await second.getByRole("button", { name: "Adjudicate" }).count(), 0);
   });
 
-  await step("an officer compares the annotators side by side, and adjudicates", async () => {
-    const officer = await open("uy-dna", "officer", `${path}?mode=compare`);
-    const objects = officer.getByRole("group", { name: /^Object \d$/ });
-    const [box, polygon] = ["weapon.pistol", "narcotics.bricks"].map((hasText) => objects.filter({ hasText }));
-    await box.getByRole("button").click();
+  await step("an officer compares the annotators side by side, and adjudicates in the editor", async () => {
+    const officer = await open("uy-dna", "officer", `${path}?mode=compare`, { viewport: { width: 1440, height: 900 } });
+    await press(officer.getByRole("row", { name: "weapon.pistol" }), /^Object/);
     await press(officer, "Auto");
     const placed = await officer.locator("canvas").evaluateAll((all) => all.map((it) => it.style.transform));
     assert.deepEqual(placed, [placed[0], placed[0]]);
     await see(officer.getByRole("row", { name: "tobacco.cartons" }), "94%");
-    await box.getByLabel("weapon.pistol").check();
-    await polygon.getByLabel("Nothing there").check();
-    await officer.getByLabel("Reason").fill(MARKUP);
     await inspect(officer, "scan-compare");
+    await press(officer, "Adjudicate");
+    await press(officer, "Reset");
+    const objects = officer.getByRole("group", { name: /^Object \d$/ });
+    await objects.getByLabel("Pistol").check();
+    await officer.getByLabel("Reason").fill(MARKUP);
+    // The object that only one annotator drew is neither kept nor dropped without a choice.
+    await press(officer, "Record the decision");
+    await objects.filter({ hasText: "Bricks" }).locator("input:invalid").first().waitFor();
+    assert.equal((await stored()).adjudication, undefined);
+    await inspect(officer, "scan-adjudicate");
+    await objects.filter({ hasText: "Bricks" }).getByLabel("Keep no shape").check();
+    // The adjudicator moves the kept shape, and adds an object that both annotators missed.
+    await officer.getByRole("group", { name: "Shape 1" }).getByLabel("Left").fill("571");
+    await press(officer, "Box");
+    await press(officer, /Drill$/);
+    await drag(officer, [100, 100, 200, 200]);
     await press(officer, "Record the decision");
     await see(officer, `Decided by ${login("uy-dna", "officer").name}`);
-    const { consensus, annotations } = await stored();
-    assert.deepEqual(consensus, [annotations.find((it: { label: string }) => it.label === "weapon.pistol").id]);
+    const { consensus, annotations, adjudication } = await stored();
+    const final = annotations.filter((it: { id: string }) => consensus.includes(it.id));
+    assert.deepEqual(
+      final.map((it: { label: string }) => it.label),
+      ["weapon.pistol", "tool.drill"],
+    );
+    assert.deepEqual([final[0].shape, adjudication.reason], [{ box: { ...BOX, x: "571" } }, MARKUP]);
+    await see(officer.getByRole("row", { name: "tool.drill" }), "Adjudicated");
+    await see(officer.getByRole("row", { name: "narcotics.bricks" }), "Nothing there");
+    await see(officer, "2 annotators");
+    await see(officer, "Pistol (1), Drill (1)");
+    await inspect(officer, "scan-adjudicated");
   });
 
   await step("a partner sees the result and agrees; a member without an agreement sees no image", async () => {
@@ -256,26 +261,32 @@ story("a scan is examined, annotated twice, adjudicated, and agreed by a partner
     }
     await peru.goto(path);
     await see(peru, MARKUP);
-    await see(peru.getByRole("application"), "weapon.pistol");
-    assert.equal(await peru.locator("[data-pane] text").count(), 1);
+    await see(peru.getByRole("application"), "Pistol");
+    const colours = await peru
+      .locator("[data-pane] g:has(> polygon)")
+      .evaluateAll((all) => all.map((it) => it.getAttribute("color")));
+    assert.deepEqual([colours.length, new Set(colours).size], [2, 2]);
     assert.equal(await peru.getByRole("button", { name: "Annotate" }).count(), 0);
     await press(peru, "Agree with the annotations");
     await press(peru, "Record the agreement");
     await see(peru, "Peru agreed with the annotations.");
     await see(peru, "Verified in this browser");
+    await see(peru, "this proof covers each image’s digest");
     await inspect(peru, "scan-partner");
-    await see(await open("br-rfb", "analyst", path), "This node does not hold the content");
+    const brazil = await open("br-rfb", "analyst", path);
+    await see(brazil, "This node does not hold the content");
+    await see(brazil, "The images and annotations: this proof covers the scan’s nature");
   });
 
   await step("a change that drops the adjudication and the agreement needs a confirmation", async () => {
     await second.goto(`${path}?mode=annotate`);
-    await see(second, "drops the earlier adjudication. Saving a change ends the agreement of Peru");
     await second.getByLabel("Label", { exact: true }).selectOption("weapon.pistol");
+    await see(second, "drops the earlier adjudication. Saving a change ends the agreement of Peru");
     await press(second, "Save the annotations");
     await second.locator("input[type=checkbox]:invalid").check();
     assert((await stored()).adjudication);
     await press(second, "Save the annotations");
-    await see(second, "The annotators disagree on 1 of 2 objects.");
+    await see(second, "The annotators disagree on 2 of 3 objects.");
     assert.equal((await stored()).adjudication, undefined);
   });
 
@@ -321,23 +332,28 @@ story("a scan is examined, annotated twice, adjudicated, and agreed by a partner
     await approve();
 
     const officer = await open("cl-sna", "officer", `/images/cl-sna/${id}`);
-    await see(officer, "The annotations are hidden");
+    await see(officer, "The first answer is hidden");
     await inspect(officer, "scan-blind");
-    assert.equal(await officer.getByText("weapon.pistol").count(), 0);
-    await press(officer, "Show the annotations");
-    await see(officer.getByRole("application"), "weapon.pistol");
+    assert.equal(await officer.getByText("Pistol").count(), 0);
+    await press(officer, "Show the first answer");
+    await see(officer.getByRole("application"), "Pistol");
     await annotate(officer);
+    await see(officer, "Views 2, 3, 4, 5, 6 and 7 have not been displayed here.");
+    await press(officer, "Save “I see nothing”");
+    await officer.locator("input[type=checkbox]:invalid").check();
     await press(officer, "Save “I see nothing”");
     await see(officer.getByRole("main"), "Your change awaits a supervisor’s approval.");
     await approve();
     await officer.reload();
     await see(officer, "The annotators disagree on 1 of 1 object.");
+    await press(officer, "Compare annotators");
+    await see(officer.getByRole("region", { name: "Light table" }), `${login("cl-sna", "officer").name} saw nothing.`);
   });
 
   await step("a noisy sample scan has the same pixels as in the browser's own decoder", async () => {
     const { scans } = await (await first.request.get("/v1/library/scans?member=uy-dna&reference=XR-000016")).json();
     await first.goto(`/images/uy-dna/${scans[0].id}`);
-    await see(first.getByRole("application"), "weapon.pistol");
+    await see(first.getByRole("application"), "Pistol");
     const differences = await first.evaluate(`(async () => {
       const image = await createImageBitmap(await (await fetch(document.querySelector("a[download]").href)).blob());
       const native = new OffscreenCanvas(image.width, image.height).getContext("2d");
@@ -347,8 +363,8 @@ story("a scan is examined, annotated twice, adjudicated, and agreed by a partner
       return expected.filter((value, at) => value !== shown[at]).length;
     })()`);
     assert.equal(differences, 0);
-    await press(first, "Compare and adjudicate");
-    await see(first.getByRole("application").last(), "tool.drill");
+    await press(first, "Compare annotators");
+    await see(first.getByRole("application").last(), "Drill");
     // Both annotators drew eight pallets, and only the threat is disputed.
     const kinds = await first
       .locator("[data-pane] g:has(> polygon)")

@@ -89,7 +89,6 @@ const SOURCES: Record<string, Source> = {
   governance: { concerns: events("governance"), follows: true },
   grants: { concerns: events(), follows: true },
   "reference-tables": { concerns: events("reference-tables"), follows: true },
-  "label-tables": { concerns: events("reference-tables") },
   "tables/labels": { concerns: events("reference-tables"), follows: true },
   "control-results": { concerns: records("control-results"), follows: true },
   "reference-data": { concerns: records("reference-data"), follows: true },
@@ -119,7 +118,7 @@ const UNRELATED = new Set([
   ...["connection", "exchange", "mappings", "nodes", "training", "webhooks"],
   ...["block", "check", "chosen-trust", "pixels", "preview", "proof", "table-preview", "transaction"],
   ...["channels", "pseudonyms", "record-proposals", "session", "sso", "trail", "trail-accounts", "users"],
-  ...["certified-identifier", "watch-list"],
+  ...["certified-identifier", "link-search", "watch-list"],
   ...["controls/has-proposals", "library/has-proposals", "library/choices"],
 ]);
 

@@ -1,7 +1,7 @@
 /** The seal: fetches the proof of what a page shows, verifies it in the browser, and offers it for download. */
 import { type QueryKey, useMutation, useQuery } from "@tanstack/react-query";
 import { type Proven, Refused, verify } from "precinto";
-import { type ReactElement, useState } from "react";
+import { type ReactElement, type ReactNode, useState } from "react";
 import { ApiError } from "../api/client";
 import { useSession } from "../api/session";
 import { useFormat, useText } from "../text";
@@ -41,6 +41,8 @@ interface SealProps {
   name: string;
   /** What this page shows beyond the proof. */
   limits?: string;
+  /** The limits of a proof that discloses fields of the record, and how to use such a proof. */
+  disclosure?: { limits: string; usage: ReactNode };
   /** What the proof covers, for the printed page. */
   covers?: string;
   /** The time whose state the page shows, if the reader can choose it. */
@@ -49,7 +51,7 @@ interface SealProps {
 
 /** `load` returns the proof as an ArrayBuffer. */
 export function Seal(props: SealProps): ReactElement {
-  const { queryKey, load, loadNamed, supports, name, limits, covers, aboutMs } = props;
+  const { queryKey, load, loadNamed, supports, name, covers, aboutMs } = props;
   const [t, c, format, { members }] = [useText("proof"), useText("common"), useFormat(), useSession()];
   const [open, setOpen] = useState(false);
   const pinned = useTrust().data;
@@ -77,6 +79,8 @@ export function Seal(props: SealProps): ReactElement {
   });
   const { error } = query;
   const data = error ? undefined : query.data;
+  const disclosure = data?.proven.disclosed ? props.disclosure : undefined;
+  const limits = disclosure?.limits ?? props.limits;
   const file = `${name}.precinto`;
   const save = useMutation({
     mutationFn: async (shown: Verified) => download(file, (loadNamed ? await verified(loadNamed) : shown).bytes),
@@ -122,6 +126,7 @@ export function Seal(props: SealProps): ReactElement {
               </>
             )}
             <Facts items={[[t("notProven"), data && `${limits ?? ""} ${t("limits")}`]]} />
+            {disclosure && <p>{disclosure.usage}</p>}
             {pinned && <TechnicalDetails items={fingerprints} />}
             {data && (
               <details>
@@ -152,6 +157,7 @@ export function Seal(props: SealProps): ReactElement {
           <strong>{t("uncovered")}</strong> {limits}
         </p>
       )}
+      {disclosure && <p>{disclosure.usage}</p>}
     </>
   );
 }

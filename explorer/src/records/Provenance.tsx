@@ -1,8 +1,8 @@
 /** The margin of a record's page: its seal, its entry on the ledger, and the terms under which it is shared. */
-import { type Proven, toHex } from "precinto";
-import type { ReactElement } from "react";
+import { type Disclosed, type Proven, toHex } from "precinto";
+import type { ReactElement, ReactNode } from "react";
 import { Link } from "wouter";
-import { api, ok } from "../api/client";
+import { api, ApiError, ok } from "../api/client";
 import { usePerson } from "../api/session";
 import { Seal } from "../proof/Seal";
 import { useText } from "../text";
@@ -23,13 +23,45 @@ function supports({ claims }: Proven, shown: Shown["record"]): boolean {
   );
 }
 
-/** `limits` says what the seal does not prove. `author` is the pseudonym of the person who entered the record. */
-export function Provenance({
-  subject: { type },
-  record,
-  limits,
-  author,
-}: Shown & { limits: string; author?: string }): ReactElement {
+/** Fields of the private record that the proof discloses, if the node can prove them. */
+interface Disclosure {
+  /** JSON pointers, separated by commas. */
+  fields: string;
+  /** Whether the disclosed values are those that the page shows. */
+  supports: (disclosed: Disclosed) => boolean;
+  limits: string;
+  usage: ReactNode;
+}
+
+interface Props extends Shown {
+  /** What the seal does not prove. */
+  limits: string;
+  /** The pseudonym of the person who entered the record. */
+  author?: string;
+  disclosure?: Disclosure;
+}
+
+function discloses({ disclosed }: Proven, shown: Shown["record"], disclosure?: Disclosure): boolean {
+  if (!disclosed) return true;
+  return toHex(disclosed.version.commitment) === shown.public.commitment && Boolean(disclosure?.supports(disclosed));
+}
+
+async function loadProof(type: string, { member, id, version }: Shown["record"], fields?: string): Promise<unknown> {
+  const parseAs = "arrayBuffer";
+  if (fields) {
+    const params = { path: { type, id }, query: { member, version, fields } };
+    try {
+      return await ok(api.GET("/v1/records/{type}/{id}/proof", { params, parseAs }));
+    } catch (error) {
+      // A node that cannot disclose the fields of this version can still prove its public facts.
+      if (!(error instanceof ApiError) || error.retryable || error.code === "unreachable") throw error;
+    }
+  }
+  const body = { records: [{ member, id }] };
+  return ok(api.POST("/v1/records/{type}/proof", { params: { path: { type } }, body, parseAs }));
+}
+
+export function Provenance({ subject: { type }, record, limits, author, disclosure }: Props): ReactElement {
   const [t, c, person] = [useText("records"), useText("common"), usePerson()];
   const { member, id, sharing } = record;
   const agreements = sharing?.agreements.map((it) => (
@@ -40,19 +72,12 @@ export function Provenance({
   return (
     <>
       <Seal
-        queryKey={[type, member, id, record.transaction]}
+        queryKey={[type, member, id, record.transaction, disclosure?.fields]}
         name={`${type}-${id}`}
         limits={limits}
-        load={() =>
-          ok(
-            api.POST("/v1/records/{type}/proof", {
-              params: { path: { type } },
-              body: { records: [{ member, id }] },
-              parseAs: "arrayBuffer",
-            }),
-          )
-        }
-        supports={(proven) => supports(proven, record)}
+        disclosure={disclosure}
+        load={() => loadProof(type, record, disclosure?.fields)}
+        supports={(proven) => supports(proven, record) && discloses(proven, record, disclosure)}
       />
       <Facts
         items={[

@@ -60,6 +60,10 @@ interface FormProps {
   draft?: Pick<Draft<object>, "clear" | "isRestored">;
   /** Label of the second button; by default, "Cancel". */
   cancel?: string;
+  /** Further controls after the buttons. */
+  further?: ReactNode;
+  /** Whether the buttons stay at the bottom of the window while the form is longer than that. */
+  sticky?: boolean;
   children?: ReactNode;
 }
 
@@ -72,6 +76,8 @@ export function Form({
   onCancel,
   cancel,
   draft,
+  further,
+  sticky,
   children,
 }: FormProps): ReactElement {
   const c = useText("common");
@@ -89,6 +95,7 @@ export function Form({
     <form
       ref={form}
       className={css.stack}
+      data-sticky={sticky || undefined}
       onChange={({ target }) => (target as HTMLElement).dataset.field === field && setEdited(error)}
       onSubmit={(event) => {
         event.preventDefault();
@@ -117,6 +124,7 @@ export function Form({
           </Button>
         )}
         {onCancel && <Button onClick={discarding(draft, onCancel)}>{cancel ?? c("cancel")}</Button>}
+        {further}
       </Actions>
     </form>
   );
@@ -128,7 +136,8 @@ export const discarding = (draft: FormProps["draft"], leave: () => void) => (): 
   leave();
 };
 
-const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "center" });
+/** A ref that scrolls its element into view when the element appears. */
+export const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "center" });
 
 /** A form in a dialog, which closes when the form succeeds. */
 export function FormDialog({

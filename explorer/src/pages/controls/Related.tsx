@@ -3,10 +3,10 @@ import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { api, ok } from "../../api/client";
 import { useSession } from "../../api/session";
+import { CONTAINER_DAYS, ofConsignment, type Row } from "../../records/consignment";
 import { type JsonObject, listAt, textAt } from "../../records/json";
 import { useOutlineWords } from "../../records/outline";
 import { factsOf, type Id, pathOf, type Result, toneOf, type } from "../../records/results";
-import { CONTAINER_DAYS, ofConsignment, type Row } from "../../records/SameConsignment";
 import { useFormat, useText } from "../../text";
 import { Section } from "../../ui/layout";
 import { Day, Member, Status } from "../../ui/marks";
@@ -44,7 +44,7 @@ export function Related({ of, document }: { of: Id; document: JsonObject }): Rea
     const sharing = (shared: string) => (rows: Result[]) => rows.map((it): Row => ({ ...it, shared }));
     const lists = await Promise.all([
       of.member === member ? find({ prompted_by: of.id }).then(sharing(t("prompted"))) : [],
-      ofConsignment(consignment),
+      ofConsignment(consignment).then((rows) => rows.filter((it) => !it.withdrawn)),
       ...firms.map(([identifier, name]) => find({ identifier, limit: PER_FIRM + 1 }).then(sharing(name))),
     ]);
     const rows = new Map<string, Row>();

@@ -9,7 +9,7 @@ import { Notices } from "../../records/Notices";
 import { Provenance } from "../../records/Provenance";
 import { documentOf } from "../../records/record";
 import { factsOf, type Id, pathOf, reload, type Result, RESULTS, toneOf, type, useResult } from "../../records/results";
-import { SameConsignment } from "../../records/SameConsignment";
+import { LinkedScans } from "../../records/scans/Links";
 import { useWords } from "../../records/words";
 import { useFormat, useText } from "../../text";
 import { Loaded } from "../../ui/feedback";
@@ -53,7 +53,7 @@ export function ResultPage(id: Id): ReactElement {
             </Stack>
             {document && <Content document={document} {...id} />}
             {document && <Related of={id} document={document} />}
-            <SameConsignment type="reference-data" identifiers={listAt(document, "/identifiers")} at={controlled} />
+            {document && <LinkedScans result={result} current={!version} />}
             {(version || result.version > 1) && (
               <Versions subject={RESULTS} record={result} change={(it) => <Changes of={it} />} />
             )}

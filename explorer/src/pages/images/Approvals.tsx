@@ -4,13 +4,14 @@ import type { ReactElement } from "react";
 import { useSession } from "../../api/session";
 import { Approvals } from "../../records/Approvals";
 import { Fields } from "../../records/Fields";
-import { type Json, type JsonObject, listAt, textAt } from "../../records/json";
+import { get, type Json, type JsonObject, listAt, textAt } from "../../records/json";
 import { documentOf } from "../../records/record";
+import { SCANS } from "../../records/scans/scans";
 import { useText } from "../../text";
 import { Facts } from "../../ui/layout";
 import css from "./images.module.css";
-import { SCANS } from "./library";
 import { Preview } from "./Preview";
+import { FINAL } from "./scan/record";
 
 const PREVIEW_WIDTH = 640;
 
@@ -40,7 +41,12 @@ function pointsOf(annotation: Json): string {
 function Proposed({ id, document }: { id: string; document: JsonObject }): ReactElement {
   const [t, types, { member }] = [useText("images", "common"), useText("codes"), useSession()];
   const threats = listAt(document, "/goods/irregularities").map((it) => types.code("irregularity-types", String(it)));
-  const annotations = listAt(document, "/annotations").filter((it) => textAt(it, "/review") !== "rejected");
+  const all = listAt(document, "/annotations");
+  // An adjudicator's final shapes repeat the annotations that they accept.
+  const final = get(document, "/adjudication") ? all.filter((it) => textAt(it, "/id").startsWith(FINAL)) : [];
+  const annotations = final.length > 0 ? final : all.filter((it) => textAt(it, "/review") !== "rejected");
+  const authors = new Set(all.map((it) => textAt(it, "/author")));
+  const sawNothing = listAt(document, "/answers").filter((it) => !authors.has(textAt(it, "/author"))).length;
   const labels = annotations.map((it) => textAt(it, "/label"));
   return (
     <>
@@ -66,11 +72,21 @@ function Proposed({ id, document }: { id: string; document: JsonObject }): React
       ))}
       <Facts
         items={[
-          [t("threat"), threats.join(", ") || t("category.none")],
+          [
+            t("threat"),
+            threats.join(", ") || t(get(document, "/goods/irregularities") ? "category.none" : "notExamined"),
+          ],
+          [
+            t("consignment"),
+            listAt(document, "/identifiers")
+              .map((it) => textAt(it, "/value"))
+              .join(", "),
+          ],
           [
             t("annotations"),
             [...new Set(labels)].map((label) => `${label} (${labels.filter((it) => it === label).length})`).join(", "),
           ],
+          [t("emptyAnswers"), sawNothing > 0 && sawNothing],
           [t("nature"), t.code("nature", textAt(document, "/nature"))],
           [t("licence"), t.code("licence", textAt(document, "/licence/use"))],
           [t("personsInImages"), t.code("anonymization", textAt(document, "/anonymization/images"))],

@@ -3,6 +3,8 @@ import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useEffect } from "react";
 import { Link } from "wouter";
 import { api, ok, type Schemas } from "../../api/client";
+import { useSession } from "../../api/session";
+import { SCANS, scansOf } from "../../records/scans/scans";
 import { useFormat, useText } from "../../text";
 import { Empty, Loaded, Note } from "../../ui/feedback";
 import { type Options, Select, TextFilter } from "../../ui/fields";
@@ -13,15 +15,27 @@ import { Outdated } from "../../ui/Outdated";
 import { useFilters } from "../../ui/state";
 import { ExportAll } from "../../ui/tables";
 import css from "./images.module.css";
-import { FILTERS, galleryPath, loadReport, scanPath, type Selection, toneOf, whileIndexing } from "./library";
+import {
+  COMMON,
+  FILTERS,
+  galleryPath,
+  loadReport,
+  queryOf,
+  scanPath,
+  type Selection,
+  toneOf,
+  useLabelTables,
+  whileIndexing,
+} from "./library";
 import { Preview } from "./Preview";
-import { listedPath, scansOf } from "./queue";
+import { listedPath } from "./queue";
 
 const PAGE = 50;
 const PREVIEW_WIDTH = 320;
 
 export function Gallery(): ReactElement {
   const t = useText("images", "common");
+  const { can } = useSession();
   const filters = useFilters(...FILTERS, "cursor");
   const { cursor, ...selection } = filters.value;
   const queryKey = ["library", "scans", filters.value];
@@ -29,7 +43,9 @@ export function Gallery(): ReactElement {
     ...useListQuery(queryKey),
     // The node checks the values, which come from the address.
     queryFn: () =>
-      ok(api.GET("/v1/library/scans", { params: { query: { ...(filters.value as object), limit: PAGE } } })),
+      ok(
+        api.GET("/v1/library/scans", { params: { query: { ...(queryOf(selection) as object), cursor, limit: PAGE } } }),
+      ),
     refetchInterval: whileIndexing,
   });
   useEffect(() => void (isReturning() || scrollTo(0, 0)), [cursor]);
@@ -50,6 +66,7 @@ export function Gallery(): ReactElement {
         <p role="status">
           <strong>{query.data && t("scanCount", { count: query.data.total })}</strong>
         </p>
+        {"answered" in queryOf(selection) && can(...SCANS.authors) && <p>{t("ownOmitted")}</p>}
         <small>{t("viewsReported")}</small>
         {filtered && <Link href="/images">{t("clearFilters")}</Link>}
       </Actions>
@@ -75,6 +92,10 @@ export function Gallery(): ReactElement {
   );
 }
 
+/** Returns a scan's categories, or else the value of the threat filter under which the scan is listed. */
+const threatsOf = ({ threats, clean }: Schemas["ScanOutline"]): string[] =>
+  threats.length > 0 ? threats : [clean ? "none" : "unknown"];
+
 /** Exports the facts of the list, without images. */
 function ExportScans({ selection }: { selection: Selection }): ReactElement {
   const [t, c] = [useText("images", "codes"), useText("common")];
@@ -82,12 +103,19 @@ function ExportScans({ selection }: { selection: Selection }): ReactElement {
     <Actions>
       <ExportAll<Schemas["ScanOutline"]>
         name="scans"
-        load={(cursor) => scansOf({ ...selection, cursor })}
+        load={(cursor) => scansOf({ ...queryOf(selection), cursor })}
         columns={[
           { title: c("reference"), text: (it) => it.reference },
+          { title: t("fileName"), text: (it) => it.file_name },
           { title: c("date"), text: (it) => it.captured },
           { title: c("administration"), text: (it) => it.member },
-          { title: c("threats"), text: (it) => it.threats.map((code) => t.code("category", code)).join(", ") },
+          {
+            title: c("threats"),
+            text: (it) =>
+              threatsOf(it)
+                .map((code) => t.code("category", code))
+                .join(", "),
+          },
           { title: c("labels"), text: (it) => it.labels.join(", ") },
           { title: t("scanner"), text: (it) => it.scanner },
           { title: t("nature"), text: (it) => t.code("nature", it.nature) },
@@ -113,10 +141,16 @@ function Filters({
     queryFn: () => loadReport(),
     refetchInterval: whileIndexing,
   });
-  const { data: labels } = useQuery({
-    queryKey: ["tables", "labels"],
-    queryFn: () => ok(api.GET("/v1/library/labels")),
-  });
+  const { member } = useSession();
+  const tables = useLabelTables().data?.tables.filter((it) => it.owner === member || it.owner === COMMON) ?? [];
+  // The report names the other classes, such as those of a partner's table. The node's first table has the last word.
+  const described = new Map([
+    ...tables.toReversed().flatMap((it) => it.labels.map((code) => [code, it.descriptions[code]] as const)),
+    ...(report?.labels ?? []).map((it) => [it.label, it.description] as const),
+  ]);
+  const labels: Options = [...described.keys()]
+    .sort()
+    .map((it) => [it, [it, described.get(it)].filter(Boolean).join(": ")]);
   const plain = (names: string[] = []): Options =>
     [...new Set(names)]
       .filter(Boolean)
@@ -134,13 +168,13 @@ function Filters({
     <div role="search" aria-label={t("title")}>
       <FilterBar of={selection} className={css.grid}>
         <TextFilter
-          label={c("reference")}
+          label={t("search")}
           value={selection.reference ?? ""}
           onChange={(reference) => onChange({ reference })}
         />
         {select("member", c("administration"), members.filterOptions)}
         {select("threat", c("threat"), t.options("category"))}
-        {select("label", c("label"), plain(labels?.tables.flatMap((it) => it.labels)))}
+        {select("label", c("label"), labels)}
         {select("scanner", t("scanner"), plain(report?.scanners.map((it) => it.name)))}
         {select("nature", t("nature"), t.options("nature"))}
         {select("review", t("review"), t.options("review"))}
@@ -167,11 +201,12 @@ function Tile({ scan, selection }: { scan: Schemas["ScanOutline"]; selection: Se
         )}
         {scan.reference ?? `${id.slice(0, 8)}…`}
       </Link>
+      {scan.file_name && <small className={css.fileName}>{scan.file_name}</small>}
       <p>
         {threats.length > 0 ? (
           <strong>{threats.map((it) => t.code("category", it)).join(", ")}</strong>
         ) : (
-          t("category.none")
+          t(scan.clean ? "category.none" : "threatUnknown")
         )}
         <Status tone={toneOf(scan.review)}>{t.code("review", scan.review)}</Status>
       </p>

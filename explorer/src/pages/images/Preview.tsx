@@ -2,9 +2,10 @@
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useState } from "react";
 import { api, ApiError, baseUrl, ok } from "../../api/client";
+import { type } from "../../records/scans/scans";
 import { useText } from "../../text";
 import css from "./images.module.css";
-import { hasPreview, type } from "./library";
+import { hasPreview } from "./library";
 
 interface Props {
   member: string;

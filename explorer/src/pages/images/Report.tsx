@@ -1,4 +1,4 @@
-/** The library report: the gaps first, then what the library holds. No record is read. */
+/** The library report: the labels first, then what the library holds. No record is read. */
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import type { ReactElement, ReactNode } from "react";
 import { Link } from "wouter";
@@ -6,8 +6,8 @@ import type { Schemas } from "../../api/client";
 import { useFormat, useText } from "../../text";
 import { Empty, Loaded, Note } from "../../ui/feedback";
 import { Select } from "../../ui/fields";
-import { Row, Section, Stack } from "../../ui/layout";
-import { Member, Status, useMembers, Verdict, Withheld } from "../../ui/marks";
+import { Row, Section } from "../../ui/layout";
+import { Member, Status, useMembers, Withheld } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { type Column, Table } from "../../ui/tables";
 import css from "./images.module.css";
@@ -17,8 +17,6 @@ type Library = Schemas["LibraryReport"];
 type Count = Schemas["LibraryCount"];
 
 const THRESHOLDS = [5, 10, 20, 50, 100, 500, 1_000];
-/** The verdict names this many gaps. */
-const NAMED_GAPS = 3;
 
 export function Report(): ReactElement {
   const [t, c] = [useText("images", "codes"), useText("common")];
@@ -41,7 +39,7 @@ export function Report(): ReactElement {
           </>
         ) : (
           <div className={css.report}>
-            <Gaps report={report} />
+            <Labels report={report} />
             <Unshared of={report.unshared} />
             <Section title={t("holdings")}>
               <p>
@@ -91,27 +89,32 @@ function useUnanimous(): Column<{ objects: number; unanimous: number }> {
   };
 }
 
-function Gaps({ report: { labels, few, member: own } }: { report: Library }): ReactElement {
-  const [t, c, format, members] = [useText("images"), useText("common"), useFormat(), useMembers()];
-  const [filters, unanimous] = [useFilters("few"), useUnanimous()];
+function Labels({ report: { labels, few, member: own } }: { report: Library }): ReactElement {
+  const t = useText("images");
+  const c = useText("common");
+  const members = useMembers();
+  const filters = useFilters("few");
+  const unanimous = useUnanimous();
   const rows = labels
     .map((it) => ({ ...it, theirs: it.partners.reduce((sum, { images }) => sum + images, 0) }))
     .sort((a, b) => Number(b.gap) - Number(a.gap) || a.own - b.own || b.theirs - a.theirs);
-  const gaps = rows.filter((it) => it.gap).map((it) => it.label);
-  const named =
-    gaps.length > NAMED_GAPS ? [...gaps.slice(0, NAMED_GAPS), t("others", { count: gaps.length - NAMED_GAPS })] : gaps;
   const real = (count: number): ReactElement => <small>{t("realCount", { count })}</small>;
   return (
-    <Stack>
-      <Verdict tone={gaps.length > 0 ? "suspended" : "neutral"} then={gaps.length > 0 && t("partnersHaveMore")}>
-        {gaps.length > 0 ? t("gaps", { few, labels: format.list(named) }) : t("noGaps", { few })}
-      </Verdict>
+    <Section title={c("labels")}>
       <Table
-        label={c("labels")}
+        label={c("label")}
         rows={rows}
         empty={t("noLabels")}
         columns={[
-          { title: c("label"), cell: ({ label }) => <Link href={galleryPath({ label })}>{label}</Link> },
+          {
+            title: c("label"),
+            cell: ({ label, description }) => (
+              <>
+                <Link href={galleryPath({ label })}>{label}</Link>
+                <p>{description}</p>
+              </>
+            ),
+          },
           { title: c("status"), cell: (it) => it.gap && <Status tone="suspended">{t("gap")}</Status> },
           {
             title: t("ownImages"),
@@ -149,7 +152,7 @@ function Gaps({ report: { labels, few, member: own } }: { report: Library }): Re
         />
       </Row>
       <small>{t("gapsHint")}</small>
-    </Stack>
+    </Section>
   );
 }
 

@@ -3,12 +3,12 @@ import { Route, Switch, useLocation } from "wouter";
 import { ApiError } from "../../api/client";
 import { useSession } from "../../api/session";
 import { useHasProposals } from "../../records/proposals";
+import { SCANS } from "../../records/scans/scans";
 import { useText } from "../../text";
 import { ErrorNote, Loading } from "../../ui/feedback";
 import { LinkButton } from "../../ui/fields";
 import { NotFound, Page, Tabs } from "../../ui/layout";
 import { Gallery } from "./Gallery";
-import { SCANS } from "./library";
 import { Report } from "./Report";
 
 const Approvals = lazy(() => import("./Approvals"));

@@ -1,13 +1,17 @@
 /** What the pages of the X-ray library share. */
+import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { api, ok, type Schemas } from "../../api/client";
-import type { Subject } from "../../records/proposals";
 import type { Tone } from "../../ui/marks";
 
-export const type = "reference-data";
-export const SCANS: Subject = { type, section: "library", authors: ["annotator", "officer"] };
+/** The owner of a table that belongs to all members. */
+export const COMMON = "common";
 
 export const FILTERS = ["reference", "member", "threat", "label", "scanner", "nature", "review"] as const;
 export type Selection = Partial<Record<(typeof FILTERS)[number], string>>;
+
+/** Returns the node's filters for a list. Nobody reviews their own work, so the scans that await review omit it. */
+export const queryOf = (selection: Selection): Selection & { answered?: boolean } =>
+  selection.review === "proposed" ? { ...selection, answered: false } : selection;
 
 export const galleryPath = (selection: Selection): string => `/images?${new URLSearchParams(selection)}`;
 export const scanPath = ({ member, id }: { member: string; id: string }): string => `/images/${member}/${id}`;
@@ -21,6 +25,9 @@ export const toneOf = (review: string): Tone => TONES[review] ?? "neutral";
 /** Repeats a query while the node builds its index. */
 export const whileIndexing = ({ state }: { state: { data?: { indexing: boolean } } }): number | false =>
   state.data?.indexing ? 1_000 : false;
+
+export const useLabelTables = (): UseQueryResult<Schemas["LabelTables"]> =>
+  useQuery({ queryKey: ["tables", "labels"], queryFn: () => ok(api.GET("/v1/library/labels")) });
 
 export const loadReport = (few?: number): Promise<Schemas["LibraryReport"]> =>
   ok(api.GET("/v1/library/report", { params: { query: { few } } }));

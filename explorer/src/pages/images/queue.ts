@@ -1,37 +1,27 @@
 /** The gallery's list as an annotator's work queue. A scan's address holds the list's filters in the parameter `list`. */
 import { useLocation, useSearchParams } from "wouter";
-import { api, ApiError, ok } from "../../api/client";
 import { allPending } from "../../records/proposals";
+import { scansOf, type } from "../../records/scans/scans";
 import { useText } from "../../text";
 import { announce } from "../../ui/feedback";
 import { allPages } from "../../ui/tables";
-import { FILTERS, galleryPath, scanPath, type Selection, type } from "./library";
+import { FILTERS, galleryPath, queryOf, scanPath, type Selection } from "./library";
+import type { Task } from "./scan/draft";
 
 type Scan = { member: string; id: string };
-
-/** The largest page of the gallery. */
-const PAGE = 100;
 
 /** The address of a scan that is opened from a list. The question mark keeps a list without filters in the address. */
 export const listedPath = (scan: Scan, selection: Selection, more = {}): string =>
   `${scanPath(scan)}?${new URLSearchParams({ list: `?${new URLSearchParams(selection)}`, ...more })}`;
 
-/** Returns a page of the library, which must be complete: while the node builds its index, scans are missing. */
-export async function scansOf(query: Selection & { cursor?: string }) {
-  // The node checks the values, which come from the address.
-  const page = await ok(api.GET("/v1/library/scans", { params: { query: { ...(query as object), limit: PAGE } } }));
-  if (page.indexing) throw new ApiError("index-incomplete", "", "", true);
-  return { rows: page.scans, next: page.next };
-}
-
 /**
  * Returns own scans that follow a scan in the list now, without those whose change awaits approval. The position is
  * the node's `ScanKey`, which also holds after a save has taken the scan out of the list.
  */
-async function following({ member, id }: Scan, captured: string, selection: Selection): Promise<Scan[]> {
+async function following({ member, id }: Scan, captured: string, filters: object): Promise<Scan[]> {
   const waiting = new Set((await allPending(type)).map((it) => it.id));
   return allPages(async (cursor = `${Date.parse(captured)}.${id}.${member}`) => {
-    const page = await scansOf({ ...selection, member, cursor });
+    const page = await scansOf({ ...filters, member, cursor });
     const rows = page.rows.filter((it) => !waiting.has(it.id));
     return { rows, next: rows.length > 0 ? undefined : page.next };
   });
@@ -45,23 +35,25 @@ export interface Queue {
 }
 
 /** Returns the list from which a scan was opened, if there is one. */
-export function useQueue(scan: Scan, captured: string | undefined): Queue | undefined {
+export function useQueue(scan: Scan, captured: string | undefined, task: Task): Queue | undefined {
   const [t, [params], [, navigate]] = [useText("images"), useSearchParams(), useLocation()];
   const list = params.get("list");
   if (!list || !captured) return undefined;
   const filters = [...new URLSearchParams(list)].filter(([name]) => FILTERS.some((it) => it === name));
   const selection: Selection = Object.fromEntries(filters);
   const path = galleryPath(selection);
+  // An adjudicator continues with scans that others have answered. In a list of all states, those are the contested ones.
+  const query = task === "adjudicate" ? { review: "contested", ...selection, answered: false } : queryOf(selection);
   return {
     path,
     async advance(contended, signal) {
-      const scans = await following(scan, captured, selection);
+      const scans = await following(scan, captured, query);
       // Two people who work off one review state would meet again at every scan. In other lists, each does all scans.
-      const at = contended && selection.review ? Math.floor(scans.length / 2) : 0;
+      const at = contended && query.review ? Math.floor(scans.length / 2) : 0;
       const next = scans[at];
       if (signal.aborted) return;
       if (at > 0) announce(t("movedAhead", { count: at }));
-      if (next) navigate(listedPath(next, selection, { mode: "annotate" }));
+      if (next) navigate(listedPath(next, selection, { mode: task }));
       else navigate(path, { state: { ended: true } });
       scrollTo(0, 0);
     },

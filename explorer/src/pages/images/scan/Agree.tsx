@@ -1,11 +1,12 @@
 /** An annotator's public agreement with the annotations of a partner's scan. */
 import { type ReactElement, useState } from "react";
 import { api, committed, ok, WAIT } from "../../../api/client";
+import type { Stored } from "../../../records/scans/scans";
 import { useText } from "../../../text";
 import { announce } from "../../../ui/feedback";
 import { Button } from "../../../ui/fields";
 import { FormDialog } from "../../../ui/forms";
-import { readScan, reload, type Stored } from "./record";
+import { readScan, reload } from "./record";
 
 export function Agree({ record }: { record: Stored }): ReactElement {
   const t = useText("scan");

@@ -1,8 +1,9 @@
 /** Two annotators side by side. */
 import { type ReactElement, useState } from "react";
 import { useText } from "../../../text";
+import { useClasses } from "./classes";
 import { LightTable } from "./LightTable";
-import { isOverruled, type Numbered, objectsOf } from "./Objects";
+import { isOverruled, type Numbered, objectsOf } from "./matched";
 import { type Kind, Shapes } from "./Outline";
 import { type Annotation, type ScanData, useAuthor } from "./record";
 import type { Viewer } from "./viewer";
@@ -13,11 +14,17 @@ function kindOf(object: Numbered, mark: Annotation): Kind {
 }
 
 export function Comparison({ scan, viewer }: { scan: ScanData; viewer: Viewer }): ReactElement {
-  const [t, author] = [useText("scan"), useAuthor(scan)];
-  // The record counts an annotator who saw nothing, but does not name that person.
+  const t = useText("scan");
+  const author = useAuthor(scan);
+  const classes = useClasses(scan);
+  // An older record counts an annotator who saw nothing, but does not name that person.
   const authors = (scan.review?.annotators ?? 0) > scan.authors.length ? [...scan.authors, ""] : scan.authors;
   const [chosen, setChosen] = useState([0, 1]);
-  const name = (it = ""): string => (it ? author(it) : t("sawNothing"));
+  function name(pseudonym = ""): string {
+    if (!pseudonym) return t("sawNothing");
+    const who = author(pseudonym);
+    return scan.annotations.some((it) => it.author === pseudonym) ? who : t("whoSawNothing", { who, count: 1 });
+  }
   const objects = objectsOf(scan).filter((it) => it.image === viewer.index);
   const panes = chosen.map((at, side) => ({
     title:
@@ -45,7 +52,8 @@ export function Comparison({ scan, viewer }: { scan: ScanData; viewer: Viewer })
             // Only differences have a label, so that they stand out.
             .map((it) => ({
               shape: it.shape,
-              label: object.unanimous ? "" : it.label,
+              label: object.unanimous ? "" : classes.name(it.label),
+              colour: classes.colour(it.label),
               kind: kindOf(object, it),
               number: object.number,
             })),

@@ -1,14 +1,55 @@
 /** What the record says besides its images and annotations, and what each version changed. */
-import type { ReactElement, ReactNode } from "react";
+import { type ReactElement, type ReactNode, useState } from "react";
+import { useSession } from "../../../api/session";
 import type { Version } from "../../../records/History";
+import { READERS } from "../../../records/paths";
+import { Correction } from "../../../records/scans/Correction";
+import { factsOf, SCANS } from "../../../records/scans/scans";
 import { useFormat, useText } from "../../../text";
+import { Button } from "../../../ui/fields";
+import { Dialog } from "../../../ui/forms";
 import { Facts, Section } from "../../../ui/layout";
 import { Time, useMembers, Withheld } from "../../../ui/marks";
-import { type Content, factsOf, type ScanData } from "./record";
+import { useClasses } from "./classes";
+import type { Content, ScanData } from "./record";
+import { nameOf } from "./table";
 
-export function Details({ scan: { record, content } }: { scan: ScanData }): ReactElement {
-  const [t, facts] = [useText("scan", "images", "codes", "common"), factsOf(record)];
-  const { captured, device, goods, taxonomy } = content ?? {};
+/** Returns the labels that hold in a scan whose review is complete, each with its number of objects. */
+function useAgreedObjects(scan: ScanData): string {
+  const classes = useClasses(scan);
+  const { review, annotations } = scan;
+  if (review?.state !== "reviewed" && review?.state !== "adjudicated") return "";
+  const counts = new Map<string, number>();
+  for (const { id, label } of annotations)
+    if (label && review.consensus.includes(id)) counts.set(label, (counts.get(label) ?? 0) + 1);
+  return [...counts].map(([label, count]) => `${classes.name(label)} (${count})`).join(", ");
+}
+
+function Correct({ id }: { id: string }): ReactElement {
+  const t = useText("scanFacts");
+  const [open, setOpen] = useState(false);
+  const close = (): void => setOpen(false);
+  return (
+    <>
+      <Button onClick={() => setOpen(true)}>{t("correct")}</Button>
+      {open && (
+        <Dialog title={t("correct")} onClose={close}>
+          <Correction id={id} onClose={close} />
+        </Dialog>
+      )}
+    </>
+  );
+}
+
+export function Details({ scan, isEditable }: { scan: ScanData; isEditable: boolean }): ReactElement {
+  const t = useText("scan", "images", "codes", "common");
+  const { can } = useSession();
+  const agreedObjects = useAgreedObjects(scan);
+  const { record, content, review, labels } = scan;
+  const facts = factsOf(record);
+  const threats = facts.categories.map((it) => t.code("category", it)).join(", ");
+  const table = labels?.table ?? content?.taxonomy;
+  const { captured, device, goods } = content ?? {};
   /** The schema requires these fields, so only their owner can have removed them. */
   const required = (value: ReactNode): ReactNode => value || (record.partial && <Withheld />);
   const lines = (entries: NonNullable<Content["goods"]>["found"]): ReactNode =>
@@ -16,11 +57,12 @@ export function Details({ scan: { record, content } }: { scan: ScanData }): Reac
       ? entries.map(({ description, hs }, at) => <p key={at}>{[description, hs && `(${hs})`].join(" ")}</p>)
       : undefined;
   return (
-    <Section title={t("details")}>
+    <Section title={t("details")} actions={isEditable && can(...SCANS.authors) && <Correct id={record.id} />}>
       <Facts
         items={[
           [t("nature"), t.code("nature", facts.nature)],
-          [t("threats"), facts.categories.map((it) => t.code("category", it)).join(", ") || t("noThreats")],
+          [t("threats"), threats || t(review?.clean ? "noThreats" : "category.unknown")],
+          [t("agreedObjects"), agreedObjects],
           [t("irregularities"), goods?.irregularities?.map((it) => t.code("irregularity-types", it)).join(", ")],
           [t("concealment"), goods?.concealment && t.code("concealment-methods", goods.concealment)],
           [t("goods"), !goods && required(undefined)],
@@ -28,15 +70,21 @@ export function Details({ scan: { record, content } }: { scan: ScanData }): Reac
           [t("found"), lines(goods?.found)],
           [t("confirmed"), goods?.confirmed && t.code("confirmed", goods.confirmed)],
           [t("consignment"), content?.identifiers?.flatMap((it) => it.value ?? []).join(", ")],
+          // A reader of control results has the link in a section of its own.
+          [t("controlResult"), content?.control_result && !can(...READERS) && t("linked")],
           [t("captured"), required(captured && <Time at={captured} />)],
           [t("scanner"), required([device?.maker, device?.model].filter(Boolean).join(" "))],
-          [t("labelTable"), taxonomy && `${taxonomy.table} ${taxonomy.version}`],
+          [t("labelTable"), table && nameOf(table)],
+          [t("fileName"), content?.file_name],
           [t("licence"), t.code("licence", facts.licence)],
         ]}
       />
     </Section>
   );
 }
+
+/** The fields that a save in the editor changes. */
+const ANSWER_FIELDS = ["annotations", "answers", "agreement"];
 
 export function useChange(): (version: Version, before: Version) => string {
   const [t, format, members] = [useText("scan", "records"), useFormat(), useMembers()];
@@ -46,6 +94,7 @@ export function useChange(): (version: Version, before: Version) => string {
       return t("agreedBy", { partners: format.list(partners.map(members.name)) });
     const changed = (field: string) => it.changes?.filter(({ pointer }) => pointer.split("/")[1] === field) ?? [];
     if (changed("adjudication").some(({ after }) => after !== undefined && after !== null)) return t("adjudication");
-    return t(changed("annotations").length + changed("agreement").length > 0 ? "annotated" : "corrected");
+    if (changed("control_result").length > 0) return t("linkChanged");
+    return t(ANSWER_FIELDS.some((it) => changed(it).length > 0) ? "annotated" : "corrected");
   };
 }

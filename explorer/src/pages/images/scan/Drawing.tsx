@@ -1,5 +1,6 @@
 /** Draws, moves and resizes shapes with the pointer. A press that this layer does not take pans the image. */
 import { type PointerEvent, type ReactElement, useState } from "react";
+import type { Classes } from "./classes";
 import type { Marks } from "./draft";
 import {
   boundsOf,
@@ -15,12 +16,11 @@ import {
   type Shape,
   snap,
 } from "./geometry";
-import { type Kind, Labels, Outline, pointsText } from "./Outline";
+import { distinct, type Kind, type Labelled, Labels, Outline, pointsText } from "./Outline";
 import { positionIn } from "./Pane";
 import css from "./scan.module.css";
+import type { Tools } from "./tools";
 import type { Viewer } from "./viewer";
-
-export type Tool = "select" | "box" | "polygon";
 
 /** Distances in screen pixels: a shorter movement is a click, and a click this near to a corner hits the corner. */
 const [CLICK, NEAR] = [3, 7];
@@ -36,15 +36,14 @@ interface Gesture {
 interface Props {
   viewer: Viewer;
   marks: Marks;
-  tool: Tool;
-  /** The corners of the polygon that is being drawn. */
-  corners: Point[];
-  setCorners: (corners: Point[]) => void;
-  onClose: () => void;
-  onAdd: (shape: Shape) => void;
+  tools: Tools;
+  classes: Classes;
+  /** Other people's shapes, which cannot be edited. Only the disputed ones have a label. */
+  beneath: Labelled[];
 }
 
-export function Drawing({ viewer, marks, tool, corners, setCorners, onClose, onAdd }: Props): ReactElement {
+export function Drawing({ viewer, marks, tools, classes, beneath }: Props): ReactElement {
+  const { tool, corners, setCorners } = tools;
   const { view, scale, toPane } = viewer;
   const [gesture, setGesture] = useState<Gesture>();
   const [cursor, setCursor] = useState<Point>();
@@ -72,14 +71,15 @@ export function Drawing({ viewer, marks, tool, corners, setCorners, onClose, onA
     if (!gesture || (!gesture.to && distance(locate(event), gesture.from) * scale <= CLICK)) return;
     const shape = gesture.shapeAt(locate(event), gesture.from);
     if (problemOf(shape, view)) return;
-    if (gesture.at === undefined) onAdd(shape);
+    if (gesture.at === undefined) tools.add(shape);
     else marks.update(gesture.at, { shape });
   }
   function draw(event: PointerEvent): void {
     if (tool === "box") return begin(event, undefined, (to, from) => boxAround([snap(from, view), snap(to, view)]));
     const point = snap(locate(event), view);
     // The second click of a double click is near the last corner.
-    if ([corners[0], corners.at(-1)].some((it) => it && distance(it, point) * scale <= NEAR)) return onClose();
+    if ([corners[0], corners.at(-1)].some((it) => it && distance(it, point) * scale <= NEAR))
+      return tools.closePolygon();
     marks.select(undefined);
     setCursor(point);
     if (corners.length < MAX_CORNERS) setCorners([...corners, point]);
@@ -115,8 +115,10 @@ export function Drawing({ viewer, marks, tool, corners, setCorners, onClose, onA
   const shown = marks.all
     .map((it, at) => ({ ...it, at, number: at + 1, kind: kindOf(at), shape: (gesture?.at === at && live) || it.shape }))
     .filter((it) => it.image === viewer.index)
+    .map((it) => ({ ...it, label: classes.name(it.label), colour: classes.colour(it.label) }))
     .toSorted((a, b) => area(b.shape) - area(a.shape));
   const selected = shown.find((it) => it.at === marks.selected);
+  const colour = classes.colour(tools.label ?? "");
   const first = corners[0] && toPane(corners[0]);
   return (
     <g
@@ -131,7 +133,10 @@ export function Drawing({ viewer, marks, tool, corners, setCorners, onClose, onA
         height="100%"
         onPointerDown={tool === "select" ? () => marks.select(undefined) : taking(draw)}
       />
-      {shown.map(({ at, shape, kind }) => (
+      {beneath.map((it, at) => (
+        <Outline key={at} viewer={viewer} {...it} />
+      ))}
+      {shown.map(({ at, shape, kind, colour }) => (
         <g
           key={at}
           className={css.movable}
@@ -139,14 +144,14 @@ export function Drawing({ viewer, marks, tool, corners, setCorners, onClose, onA
             begin(event, at, (to, from) => moved(shape, { x: to.x - from.x, y: to.y - from.y }, view)),
           )}
         >
-          <Outline {...{ viewer, shape, kind }} />
+          <Outline {...{ viewer, shape, kind, colour }} />
         </g>
       ))}
-      <Labels viewer={viewer} items={shown} />
-      {live && gesture.at === undefined && <Outline viewer={viewer} shape={live} kind="selected" />}
+      <Labels viewer={viewer} items={[...distinct(beneath.filter((it) => it.kind === "disputed")), ...shown]} />
+      {live && gesture.at === undefined && <Outline viewer={viewer} shape={live} kind="selected" colour={colour} />}
       {selected && handles(selected.at, selected.shape)}
       {first && (
-        <g className={css.outline} data-kind="selected">
+        <g className={css.outline} data-kind="selected" color={colour}>
           {[0, 1].map((layer) => (
             <polyline key={layer} points={pointsText([...corners, ...(cursor ? [cursor] : [])].map(toPane))} />
           ))}

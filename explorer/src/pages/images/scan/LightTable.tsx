@@ -2,11 +2,11 @@
 import { type ReactElement, type ReactNode, useState } from "react";
 import { ApiError, baseUrl } from "../../../api/client";
 import { useSession } from "../../../api/session";
+import { type } from "../../../records/scans/scans";
 import { useFormat, useText } from "../../../text";
 import { ErrorNote, Loading, Note } from "../../../ui/feedback";
 import { Button, Check } from "../../../ui/fields";
 import { Stack } from "../../../ui/layout";
-import { type } from "../library";
 import type { Point } from "./geometry";
 import { Pane, ZOOM_STEP } from "./Pane";
 import { MAX_CONTRAST, type Pixels, valuesAt, windowOf } from "./pixels";

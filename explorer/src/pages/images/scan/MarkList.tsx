@@ -10,13 +10,13 @@ import { boxAround, cornersText, DECIMAL, parseCorners, polygonThrough, problemO
 import { ShowButton } from "./Objects";
 import type { Mark } from "./record";
 import css from "./scan.module.css";
+import type { TableChoice } from "./table";
 import type { Viewer } from "./viewer";
 
 interface Props {
   viewer: Viewer;
   marks: Marks;
-  /** Absent if the node lacks the record's label table. */
-  labels?: string[];
+  choice: TableChoice;
 }
 
 export function MarkList({ onAdd, ...props }: Props & { onAdd: (shape: Shape) => void }): ReactElement {
@@ -35,12 +35,14 @@ export function MarkList({ onAdd, ...props }: Props & { onAdd: (shape: Shape) =>
     setAdded(undefined);
     addBox.current?.focus();
   }
+  function removeAll(): void {
+    marks.set([]);
+    marks.select(undefined);
+    setAdded(undefined);
+    addBox.current?.focus();
+  }
   return (
-    // Enter in a field would file a new version of the record.
-    <div
-      className={css.list}
-      onKeyDown={(it) => it.key === "Enter" && it.target instanceof HTMLInputElement && it.preventDefault()}
-    >
+    <div className={css.list}>
       {marks.all.length === 0 && <Empty>{t("noShapes")}</Empty>}
       {marks.all.map((mark, at) => (
         <Row key={at} {...props} {...{ mark, at }} focus={at === added} onRemove={() => remove(at)} />
@@ -50,13 +52,15 @@ export function MarkList({ onAdd, ...props }: Props & { onAdd: (shape: Shape) =>
           {t("addBox")}
         </Button>
         <Button onClick={() => add(polygonThrough)}>{t("addPolygon")}</Button>
+        {marks.all.length > 0 && <Button onClick={removeAll}>{t("deleteAll")}</Button>}
       </Actions>
     </div>
   );
 }
 
 function Row(props: Props & { mark: Mark; at: number; focus: boolean; onRemove: () => void }): ReactElement {
-  const { viewer, marks, labels, mark, at } = props;
+  const { viewer, marks, mark, at } = props;
+  const { labels, classes } = props.choice;
   const [t, { shape }] = [useText("scan", "common"), mark];
   const view = viewer.views[mark.image];
   const problem = view ? problemOf(shape, view) : "outside";
@@ -82,7 +86,10 @@ function Row(props: Props & { mark: Mark; at: number; focus: boolean; onRemove: 
         {viewer.views.length > 1 && <small>{t("viewNo", { number: mark.image + 1 })}</small>}
       </div>
       {labels ? (
-        <Select {...label} options={[...new Set([...labels, mark.label])].filter(Boolean).map((it) => [it, it])} />
+        <Select
+          {...label}
+          options={[...new Set([...labels, mark.label])].filter(Boolean).map((it) => [it, classes.fullName(it)])}
+        />
       ) : (
         <Input {...label} maxLength={64} />
       )}

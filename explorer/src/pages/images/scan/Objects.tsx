@@ -1,4 +1,4 @@
-/** The objects of a scan: the annotations that the node matched across annotators, and what holds for each. */
+/** The objects of a scan, on the light table and as a list. */
 import type { ReactElement } from "react";
 import { useFormat, useText } from "../../../text";
 import { Note } from "../../../ui/feedback";
@@ -6,50 +6,24 @@ import { Button } from "../../../ui/fields";
 import { Section } from "../../../ui/layout";
 import { Status } from "../../../ui/marks";
 import { Table } from "../../../ui/tables";
+import { useClasses } from "./classes";
 import { boundsOf, cornersOf } from "./geometry";
 import { TABLE_ID } from "./LightTable";
-import { type Labelled, Shapes } from "./Outline";
-import { type Annotation, type Mark, type ScanData, type ScanObject, useAuthor } from "./record";
+import { isOverruled, type Numbered, objectsOf, standing } from "./matched";
+import { type Labelled, Shapes, Swatch } from "./Outline";
+import { isFinal, type Mark, type ScanData, useAuthor, useDrawer } from "./record";
 import css from "./scan.module.css";
 import type { Viewer } from "./viewer";
 
-export interface Numbered extends ScanObject {
-  number: number;
-  marks: Annotation[];
-  /** The annotations that hold. A record may state several, with different labels. */
-  holding: Annotation[];
-}
-
-/** Without the node's comparison, every annotation is an object of its own. */
-export function objectsOf({ review, annotations }: ScanData): Numbered[] {
-  const byId = new Map(annotations.map((it) => [it.id, it]));
-  const find = (ids: string[]): Annotation[] => ids.flatMap((id) => byId.get(id) ?? []);
-  const single = ({ id, image, review }: Annotation): ScanObject => ({
-    ...{ image, annotations: [id], overlap: 1, unanimous: true, settled: true },
-    consensus: review === "rejected" ? undefined : id,
-  });
-  return (review?.objects.length ? review.objects : annotations.map(single)).map((it, at) => ({
-    ...it,
-    number: at + 1,
-    marks: find(it.annotations),
-    holding: find(it.annotations.filter((id) => id === it.consensus || review?.consensus.includes(id))),
-  }));
-}
-
-/** Returns the annotations that hold, or all annotations of an object that is not settled. */
-export const standing = ({ marks, settled, holding }: Numbered): Annotation[] => (settled ? holding : marks);
-
-/** Whether the object is settled against this annotation. Another annotator's matching shape is not overruled. */
-export const isOverruled = ({ settled, holding }: Numbered, { review, label }: Annotation): boolean =>
-  settled && (review === "rejected" || !holding.some((it) => it.label === label));
-
 export function Overlay({ scan, viewer }: { scan: ScanData; viewer: Viewer }): ReactElement {
+  const classes = useClasses(scan);
   const items = objectsOf(scan)
     .filter((it) => it.image === viewer.index)
     .flatMap((object): Labelled[] => {
-      const label = [...new Set(standing(object).map((it) => it.label))].join(" / ");
+      const label = [...new Set(standing(object).map((it) => classes.name(it.label)))].join(" / ");
       const kind = object.settled || object.unanimous ? "plain" : "disputed";
-      return standing(object).map(({ shape }) => ({ shape, kind, label, number: object.number }));
+      const { number } = object;
+      return standing(object).map((it) => ({ shape: it.shape, colour: classes.colour(it.label), kind, label, number }));
     });
   return <Shapes {...{ viewer, items }} />;
 }
@@ -68,10 +42,24 @@ export function ShowButton({ viewer, marks, text }: { viewer: Viewer; marks: Mar
   );
 }
 
+/** Names the annotators whose answer has no shape. */
+export function SawNothing({ scan }: { scan: ScanData }): ReactElement | false {
+  const t = useText("scan");
+  const format = useFormat();
+  const author = useAuthor(scan);
+  const names = scan.authors.filter((it) => !scan.annotations.some((mark) => mark.author === it)).map(author);
+  return names.length > 0 && <p>{t("whoSawNothing", { who: format.list(names), count: names.length })}</p>;
+}
+
 export function Objects({ scan, viewer }: { scan: ScanData; viewer: Viewer }): ReactElement {
-  const [t, c, format, author] = [useText("scan", "images"), useText("common"), useFormat(), useAuthor(scan)];
+  const t = useText("scan", "images");
+  const c = useText("common");
+  const format = useFormat();
+  const drawer = useDrawer(scan);
+  const classes = useClasses(scan);
   const compared = (scan.review?.annotators ?? 0) > 1 && Boolean(scan.review?.objects.length);
   function status({ marks, settled, unanimous, consensus }: Numbered): ReactElement {
+    if (marks.some((it) => isFinal(scan, it))) return <Status tone="valid">{t("object.decided")}</Status>;
     if (!settled && !unanimous) return <Status tone="suspended">{t("object.disputed")}</Status>;
     if (settled && !consensus) return <Status tone="ended">{t("object.rejected")}</Status>;
     if (!unanimous)
@@ -85,20 +73,20 @@ export function Objects({ scan, viewer }: { scan: ScanData; viewer: Viewer }): R
       const Label = isOverruled(object, it) ? "del" : "span";
       return (
         <p key={it.id}>
-          <Label>
-            <code>{it.label}</code>
-          </Label>{" "}
-          <small>{[author(it.author), it.tool].filter(Boolean).join(", ")}</small>
+          <Swatch colour={classes.colour(it.label)} /> <Label>{classes.fullName(it.label)}</Label>{" "}
+          <small>{[drawer(it), it.tool].filter(Boolean).join(", ")}</small>
         </p>
       );
     });
+  const isCompared = ({ marks }: Numbered): boolean => marks.filter((it) => !isFinal(scan, it)).length > 1;
+  const isUnshared = scan.record.partial && scan.authors.length === 0;
   return (
     <Section title={t("annotations")}>
       {scan.review?.truncated && <Note tone="suspended">{t("truncated")}</Note>}
       <Table
         label={t("objects")}
         rows={objectsOf(scan).filter((it) => it.marks.length > 0)}
-        empty={t(scan.record.partial ? "noneShared" : "noAnnotations")}
+        empty={t(isUnshared ? "noneShared" : "noAnnotations")}
         columns={[
           {
             title: t("object"),
@@ -109,11 +97,12 @@ export function Objects({ scan, viewer }: { scan: ScanData; viewer: Viewer }): R
           compared && {
             title: t("overlap"),
             numeric: true,
-            text: (it) => (it.marks.length > 1 ? format.number(it.overlap, { style: "percent" }) : "–"),
+            text: (it) => (isCompared(it) ? format.number(it.overlap, { style: "percent" }) : "–"),
           },
           { title: c("status"), cell: status },
         ]}
       />
+      <SawNothing scan={scan} />
     </Section>
   );
 }

@@ -9,20 +9,31 @@ export type Kind = "plain" | "disputed" | "rejected" | "selected";
 export interface Labelled {
   shape: Shape;
   kind: Kind;
-  number: number;
+  colour: string;
+  /** What identifies the shape in the page's list. */
+  number: number | string;
   /** Absent if the owner withholds it. */
   label?: string;
 }
 
 /** The size of a label's characters, which have a fixed width. */
 const [CHARACTER, LINE] = [7.2, 18];
+/** The most characters of a label on the image. A description can be a whole sentence. */
+const MAX_LABEL = 32;
+
+const shortened = (text: string): string => (text.length > MAX_LABEL ? `${text.slice(0, MAX_LABEL - 1)}…` : text);
+
+/** A class's colour, which always stands beside the class's name. */
+export function Swatch({ colour }: { colour: string }): ReactElement {
+  return <i className={css.swatch} style={{ background: colour }} />;
+}
 
 export const pointsText = (points: Point[]): string => points.map(({ x, y }) => `${x},${y}`).join(" ");
 
-export function Outline({ viewer, shape, kind }: { viewer: Viewer; shape: Shape; kind: Kind }): ReactElement {
+export function Outline({ viewer, shape, kind, colour }: { viewer: Viewer } & Omit<Labelled, "number">): ReactElement {
   const points = pointsText(cornersOf(shape).map(viewer.toPane));
   return (
-    <g className={css.outline} data-kind={kind}>
+    <g className={css.outline} data-kind={kind} color={colour}>
       <polygon points={points} />
       <polygon points={points} />
     </g>
@@ -42,19 +53,19 @@ export function Labels({ viewer, items }: { viewer: Viewer; items: Labelled[] })
     .map((it) => ({ ...it, ...boundsOf(cornersOf(it.shape).map(toPane)) }))
     .filter((it) => intersect(it, { x: 0, y: 0, ...pane }))
     .sort((a, b) => Number(a.kind === "plain") - Number(b.kind === "plain") || a.width * a.height - b.width * b.height);
-  const placed: (Bounds & { text: string; kind: Kind })[] = [];
-  for (const { x, y, kind, number, label = "" } of visible) {
-    const fitting = [`${number} ${label}`.trim(), `${number}`]
+  const placed: (Bounds & { text: string; colour: string })[] = [];
+  for (const { x, y, colour, number, label = "" } of visible) {
+    const fitting = [`${number} ${shortened(label)}`.trim(), `${number}`]
       .map((text) => {
         const width = text.length * CHARACTER + 8;
         const corner = { x: clamp(x - 1, 0, Math.max(0, pane.width - width)), y: Math.max(0, y - LINE - 2) };
-        return { ...corner, width, height: LINE, text, kind };
+        return { ...corner, width, height: LINE, text, colour };
       })
       .find((it) => !placed.some((other) => intersect(it, other)));
     if (fitting) placed.push(fitting);
   }
-  return placed.map(({ text, kind, ...bounds }, at) => (
-    <g key={at} className={css.tag} data-kind={kind}>
+  return placed.map(({ text, colour, ...bounds }, at) => (
+    <g key={at} className={css.tag} color={colour}>
       <rect {...bounds} />
       <text x={bounds.x + 4} y={bounds.y + 13}>
         {text}
@@ -63,14 +74,17 @@ export function Labels({ viewer, items }: { viewer: Viewer; items: Labelled[] })
   ));
 }
 
-/** Draws shapes that cannot be edited. Of the shapes with the same number, only one has a label. */
+/** Of the shapes with the same number, only one has a label. */
+export const distinct = (items: Labelled[]): Labelled[] => [...new Map(items.map((it) => [it.number, it])).values()];
+
+/** Draws shapes that cannot be edited. */
 export function Shapes({ viewer, items }: { viewer: Viewer; items: Labelled[] }): ReactElement {
   return (
     <>
-      {items.map(({ shape, kind }, at) => (
-        <Outline key={at} {...{ viewer, shape, kind }} />
+      {items.map((it, at) => (
+        <Outline key={at} viewer={viewer} {...it} />
       ))}
-      <Labels viewer={viewer} items={[...new Map(items.map((it) => [it.number, it])).values()]} />
+      <Labels viewer={viewer} items={distinct(items)} />
     </>
   );
 }

@@ -1,55 +1,90 @@
-/** The user's own shapes while they are edited, with undo. They stay in the tab's storage until they are saved. */
+/** The user's work in the editor, with undo for its shapes. It stays in the tab's storage until it is saved. */
 import { useState } from "react";
 import { useSession } from "../../../api/session";
 import { useDraft } from "../../../ui/state";
+import { proposalFor } from "./decision";
 import type { Mark, ScanData } from "./record";
 
 const MAX_UNDO = 200;
 
+/** An annotator saves one answer. An adjudicator saves the scan's final shapes. */
+export type Task = "annotate" | "adjudicate";
+
+/** A shape in the editor. `source` is the id of the annotation from which an adjudicator took it. */
+export type Drafted = Mark & { source?: string };
+
 export interface Marks {
-  all: Mark[];
-  /** Whether the shapes differ from the saved ones. */
+  all: Drafted[];
+  /** Whether the shapes differ from those with which the editor starts. */
   changed: boolean;
   /** Consecutive changes with the same `step`, such as the keystrokes in one field, are undone together. */
-  set: (marks: Mark[], step?: string) => void;
+  set: (marks: Drafted[], step?: string) => void;
   update: (at: number, changes: Partial<Mark>, step?: string) => void;
   remove: (at: number) => void;
   undo?: () => void;
   redo?: () => void;
   selected?: number;
   select: (at: number | undefined) => void;
-  /** The label table that the user chose for a record without one. The choice holds for the next scans too. */
-  table: { value: string; onChange: (value: string) => void };
+}
+
+interface Bound<T> {
+  value: T;
+  onChange: (value: T) => void;
+}
+
+export interface Work {
+  marks: Marks;
+  /** The label table to which the user moves the scan; empty if the scan stays with its table. */
+  table: Bound<string>;
+  /** The keys of the objects on which the adjudicator has decided. */
+  decided: Bound<string[]>;
+  reason: Bound<string>;
+  /** Whether anything would be lost without a save. */
+  changed: boolean;
   clear: () => void;
 }
 
 export const markOf = ({ image, label, shape }: Mark): Mark => ({ image, label, shape });
 
-export function useMarks({ record, annotations }: ScanData): Marks {
+export function useWork(scan: ScanData, task: Task): Work {
   const { pseudonym } = useSession().account;
-  const saved = annotations.filter((it) => it.author === pseudonym).map(markOf);
-  const draft = useDraft(`annotate:${record.id}`, { marks: saved });
-  const choice = useDraft("label-table", { table: "" });
-  const [{ past, future, step: last }, setHistory] = useState<{ past: Mark[][]; future: Mark[][]; step?: string }>({
+  const own: Drafted[] = scan.annotations.filter((it) => it.author === pseudonym).map(markOf);
+  const start = task === "adjudicate" ? proposalFor(scan) : { marks: own, decided: [] };
+  const initial = { ...start, table: "", reason: "" };
+  // An object that appears after the first change is not in the draft's shapes, so it must not count as decided.
+  const draft = useDraft(`${task}:${scan.record.id}`, initial, "decided");
+  return {
+    marks: useMarks(draft.bind("marks"), start.marks),
+    table: draft.bind("table"),
+    decided: draft.bind("decided"),
+    reason: draft.bind("reason"),
+    changed: JSON.stringify(draft.value) !== JSON.stringify(initial),
+    clear: draft.clear,
+  };
+}
+
+function useMarks({ value: all, onChange }: Bound<Drafted[]>, start: Drafted[]): Marks {
+  const [history, setHistory] = useState<{ past: Drafted[][]; future: Drafted[][]; step?: string }>({
     past: [],
     future: [],
   });
   const [selected, select] = useState<number>();
-  const all = draft.value.marks;
+  const { past, future } = history;
 
-  function set(marks: Mark[], step?: string): void {
-    setHistory({ past: step && step === last ? past : [...past, all].slice(-MAX_UNDO), future: [], step });
-    draft.set({ marks });
+  function set(marks: Drafted[], step?: string): void {
+    setHistory({ past: step && step === history.step ? past : [...past, all].slice(-MAX_UNDO), future: [], step });
+    onChange(marks);
   }
-  function restore(marks: Mark[], past: Mark[][], future: Mark[][]): void {
+  function restore(marks: Drafted[], past: Drafted[][], future: Drafted[][]): void {
     setHistory({ past, future });
-    draft.set({ marks });
+    onChange(marks);
     select(undefined);
   }
-  const [before, after] = [past.at(-1), future.at(-1)];
+  const before = past.at(-1);
+  const after = future.at(-1);
   return {
-    ...{ all, set, selected, select, clear: draft.clear },
-    changed: JSON.stringify(all) !== JSON.stringify(saved),
+    ...{ all, set, selected, select },
+    changed: JSON.stringify(all) !== JSON.stringify(start),
     update: (at, changes, step) =>
       set(
         all.map((it, index) => (index === at ? { ...it, ...changes } : it)),
@@ -61,6 +96,5 @@ export function useMarks({ record, annotations }: ScanData): Marks {
     },
     undo: before && (() => restore(before, past.slice(0, -1), [...future, all])),
     redo: after && (() => restore(after, [...past, all], future.slice(0, -1))),
-    table: choice.bind("table"),
   };
 }

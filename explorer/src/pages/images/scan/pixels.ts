@@ -2,7 +2,7 @@
 // fast-png 8 inflates with fflate, which loses data in runs of more than 128 KiB of literals. Noisy scans have such runs.
 import { decode, type DecodedPng } from "fast-png";
 import { api, ok } from "../../../api/client";
-import { type } from "../library";
+import { type } from "../../../records/scans/scans";
 import { type Bounds, clamp, type Point, type Size } from "./geometry";
 import { type Id, type View } from "./record";
 

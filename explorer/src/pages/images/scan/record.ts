@@ -1,16 +1,18 @@
 /** A scan as the API returns it. */
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
-import { api, ApiError, ok, queries, type Schemas } from "../../../api/client";
+import { api, ok, queries, type Schemas } from "../../../api/client";
 import { usePerson } from "../../../api/session";
+import { SCANS, type Stored, type } from "../../../records/scans/scans";
 import { useText } from "../../../text";
-import { SCANS, type } from "../library";
 import type { Shape, Size } from "./geometry";
 
 export type Id = { member: string; id: string };
-export type Stored = Schemas["RecordAnswer"];
 export type Review = Schemas["ScanReview"];
 export type ScanObject = Schemas["ScanObject"];
-type Facts = Extract<Schemas["FactsAnswer"], { modality: string }>;
+export type Taxonomy = { table: string; version: string };
+
+/** The start of the ids of an adjudicator's shapes. */
+export const FINAL = "final:";
 
 /** One image file of a scan. */
 export interface View extends Size {
@@ -46,7 +48,10 @@ export interface Content {
   device?: { maker?: string; model?: string };
   identifiers?: { scheme?: string; value?: string }[];
   goods?: { declared?: Goods; found?: Goods; irregularities?: string[]; concealment?: string; confirmed?: string };
-  taxonomy?: { table: string; version: string };
+  taxonomy?: Taxonomy;
+  answers?: { author?: string }[];
+  control_result?: string;
+  file_name?: string;
   annotations?: Annotation[];
   adjudication?: { by?: string; decided?: string; reason?: string };
   author?: string;
@@ -58,26 +63,40 @@ export interface ScanData {
   content?: Content;
   /** Absent for an earlier version. */
   review?: Review;
+  /** The table and the descriptions of the labels; absent for an earlier version. */
+  labels?: Schemas["ScanLabels"];
   annotations: Annotation[];
-  /** The pseudonyms of the annotations' authors. */
+  /** The pseudonyms of the annotators, including those who saw nothing. The adjudicator is not among them. */
   authors: string[];
 }
 
-export const factsOf = (record: Stored): Facts => record.public.facts as Facts;
+/** Whether an annotation is one of the adjudicator's final shapes. After a dropped decision, those are an answer. */
+export const isFinal = ({ content }: Pick<ScanData, "content">, { id }: Annotation): boolean =>
+  Boolean(content?.adjudication) && id?.startsWith(FINAL);
+
+export const hasAnswered = ({ authors }: ScanData, pseudonym?: string | null): boolean =>
+  authors.some((it) => it === pseudonym);
+
+/** Returns the number of people besides this one who have answered. */
+export const othersOf = (scan: ScanData, pseudonym?: string | null): number =>
+  (scan.review?.annotators ?? 0) - Number(scan.review?.authors.some((it) => it === pseudonym) ?? false);
 
 /** Reads one version, by default the newest. */
 export async function readScan({ member, id }: Id, version?: number): Promise<ScanData> {
-  const { record, review } = version
+  const { record, review, labels } = version
     ? {
         record: await ok(
           api.GET("/v1/records/{type}/{id}", { params: { path: { type, id }, query: { member, version } } }),
         ),
         review: undefined,
+        labels: undefined,
       }
     : await ok(api.GET("/v1/library/scans/{id}", { params: { path: { id }, query: { member } } }));
   const content = (record.record ?? undefined) as Content | undefined;
   const annotations = content?.annotations?.filter((it) => it.shape) ?? [];
-  return { record, content, review, annotations, authors: [...new Set(annotations.flatMap((it) => it.author ?? []))] };
+  const drawers = annotations.filter((it) => !isFinal({ content }, it)).flatMap((it) => it.author ?? []);
+  const answered = review?.authors ?? content?.answers?.flatMap((it) => it.author ?? []) ?? [];
+  return { record, content, review, labels, annotations, authors: [...new Set([...answered, ...drawers])] };
 }
 
 /** Each read is reported to the owner, so ledger events do not repeat it. */
@@ -97,14 +116,10 @@ export function useAuthor({ authors }: ScanData): (pseudonym: string | undefined
   return (it) => (it ? (person(it) ?? t("annotatorNo", { number: authors.indexOf(it) + 1 })) : t("unnamed"));
 }
 
-/** Returns a handler for a failed save. It explains a conflict with another person, and loads that person's version. */
-export function useConflicts(onConflict?: () => void): (error: unknown) => Promise<never> {
+/** Returns who drew an annotation: an annotator, or the adjudicator. */
+export function useDrawer(scan: ScanData): (annotation: Annotation) => string {
   const t = useText("scan");
-  return async (error) => {
-    const code = error instanceof ApiError && error.code;
-    if (code !== "not-newest" && code !== "pending-exists") throw error;
-    onConflict?.();
-    await reload();
-    throw new Error(t(`conflict.${code}`));
-  };
+  const person = usePerson();
+  const author = useAuthor(scan);
+  return (it) => (isFinal(scan, it) ? t("finalBy", { who: person(it.author) ?? t("thirdPerson") }) : author(it.author));
 }

@@ -1,11 +1,12 @@
 /** The state of the light table: the chosen view, its pixels, zoom, position and levels. All panes share this state. */
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { useState } from "react";
+import type { Stored } from "../../../records/scans/scans";
 import { useFilters } from "../../../ui/state";
 import { hasPreview } from "../library";
 import { type Bounds, clamp, type Point, type Size } from "./geometry";
 import { type Levels, levelsFor, loadPixels, NEUTRAL, type Pixels } from "./pixels";
-import type { Id, Stored, View } from "./record";
+import type { Id, View } from "./record";
 
 /** The most screen pixels for one pixel of the record. */
 const MAX_SCALE = 32;
@@ -20,6 +21,8 @@ export interface Viewer {
   choose: (index: number) => void;
   /** Absent for a format of which the node has no preview. */
   pixels?: UseQueryResult<Pixels>;
+  /** The indexes of the views whose pixels have not been shown. */
+  unseen: number[];
   /** The size of a pane on the screen. */
   pane: Size;
   setPane: (size: Size) => void;
@@ -60,6 +63,8 @@ export function useViewer(id: Stored, views: [View, ...View[]]): Viewer {
     gcTime: 0,
     structuralSharing: false,
   });
+  const [seen, setSeen] = useState<string[]>([]);
+  if (pixels.data && !seen.includes(view.sha256)) setSeen([...seen, view.sha256]);
 
   const fitting = Math.min(pane.width / view.width, pane.height / view.height);
   const limit = (zoom: number): number => clamp(zoom, 1, Math.max(1, MAX_SCALE / fitting));
@@ -95,6 +100,7 @@ export function useViewer(id: Stored, views: [View, ...View[]]): Viewer {
   return {
     ...{ id, views, view, choose, pane, setPane, zoom, scale, toImage, levels, adjust, overlay, setOverlay },
     index: views.indexOf(view),
+    unseen: views.flatMap((it, at) => (seen.includes(it.sha256) ? [] : at)),
     pixels: enabled ? pixels : undefined,
     toPane: (it) => ({ x: origin.x + it.x * scale, y: origin.y + it.y * scale }),
     zoomBy: (factor, around = middle) => move(factor, around, { x: 0, y: 0 }),

@@ -3,6 +3,8 @@ import { memo, type ReactElement, useCallback, useEffect, useRef, useState } fro
 import { Link, useLocation } from "wouter";
 import { ApiError, queries } from "../../../api/client";
 import { useSession } from "../../../api/session";
+import { NOT_EXAMINED } from "../../../records/scans/cargo";
+import { SCANS } from "../../../records/scans/scans";
 import { useText } from "../../../text";
 import { ErrorNote, Note, Progress } from "../../../ui/feedback";
 import { Button, Field } from "../../../ui/fields";
@@ -13,7 +15,7 @@ import { Status } from "../../../ui/marks";
 import { useDraft } from "../../../ui/state";
 import { Table } from "../../../ui/tables";
 import css from "../images.module.css";
-import { galleryPath, SCANS } from "../library";
+import { galleryPath } from "../library";
 import { BLANK, MAX_FILE_GIB } from "./document";
 import { Facts } from "./Facts";
 import { FaultLine, FaultList, NewTab, useFaults } from "./Faults";
@@ -27,7 +29,7 @@ const isDone = ({ state }: Item): boolean => "href" in state;
 
 export default function Batch(): ReactElement {
   const [t, c, { member, account }, [, navigate]] = [useText("upload"), useText("common"), useSession(), useLocation()];
-  const draft = useDraft<Common>("scans", { ...BLANK, threats: [""], fileTimes: false, used: "" });
+  const draft = useDraft<Common>("scans", { ...BLANK, threats: [NOT_EXAMINED], fileTimes: false, used: "" });
   const [faults, running, keys] = [useFaults(), useRef<AbortController>(null), useRef(0)];
   const [items, setItems] = useState<Item[]>([]);
   const [excess, setExcess] = useState(0);

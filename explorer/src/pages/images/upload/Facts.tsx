@@ -1,9 +1,11 @@
 /** The fields of a new scan besides its files. In a batch, they apply to every scan. */
 import type { ComponentProps, ReactElement } from "react";
 import { zoneAt } from "../../../records/draft";
-import { useLanguage, useText } from "../../../text";
-import { Button, Check, Input, type Options, Select } from "../../../ui/fields";
-import { Actions, Section } from "../../../ui/layout";
+import { isIrregular } from "../../../records/scans/cargo";
+import { ThreatFields, useCodes } from "../../../records/scans/ThreatFields";
+import { useText } from "../../../text";
+import { Check, Input, Select } from "../../../ui/fields";
+import { Section } from "../../../ui/layout";
 import css from "../images.module.css";
 import { type Entry, type Field, REFERENCE_CHARACTERS } from "./document";
 import type { Faults } from "./Faults";
@@ -16,7 +18,8 @@ interface Props {
 }
 
 export function Facts({ draft, faults: { errorAt, edit }, batch }: Props): ReactElement {
-  const [t, language] = [useText("upload", "images", "codes", "common"), useLanguage()];
+  const t = useText("upload", "images", "common");
+  const concealments = useCodes("concealment-methods");
   const bind = (name: Field): Pick<ComponentProps<typeof Input>, "label" | "value" | "error" | "onChange"> => ({
     label: t(`field.${name}`),
     value: draft.value[name],
@@ -27,13 +30,10 @@ export function Facts({ draft, faults: { errorAt, edit }, batch }: Props): React
     },
   });
   const { threats, "/captured": captured } = draft.value;
-  const sorted = (prefix: string): Options =>
-    t.options(prefix).sort((a, b) => a[1].localeCompare(b[1], language.locale));
   function setThreats(changed: string[]): void {
     edit("/goods/irregularities");
-    draft.set({ threats: changed[0] === "none" ? ["none"] : changed });
+    draft.set({ threats: changed });
   }
-  const irregular = !["", "none"].includes(threats[0] ?? "");
   return (
     <>
       <Section title={t(batch ? "scans" : "scan")}>
@@ -65,41 +65,13 @@ export function Facts({ draft, faults: { errorAt, edit }, batch }: Props): React
         {batch && <Check label={t("fileTimes")} checked={batch.fileTimes} onChange={batch.setFileTimes} />}
       </Section>
       <Section title={t("cargo")}>
-        {threats.map((threat, at) => (
-          <div key={at} className={css.grid}>
-            <div className={css.wide}>
-              <Select
-                label={at === 0 ? t("threat") : `${t("threat")} ${at + 1}`}
-                options={[
-                  ...(at === 0 ? [["none", t("category.none")] as const] : []),
-                  ...sorted("irregularity-types"),
-                ]}
-                error={errorAt(`/goods/irregularities/${at}`)}
-                value={threat}
-                onChange={(it) => setThreats(threats.with(at, it))}
-                required
-              />
-            </div>
-          </div>
-        ))}
-        {irregular && (
-          <Actions>
-            <Button kind="link" onClick={() => setThreats([...threats, ""])}>
-              {t("addThreat")}
-            </Button>
-            {threats.length > 1 && (
-              <Button kind="link" onClick={() => setThreats(threats.slice(0, -1))}>
-                {t("removeThreat")}
-              </Button>
-            )}
-          </Actions>
-        )}
+        <ThreatFields value={threats} onChange={setThreats} errorAt={(at) => errorAt(`/goods/irregularities/${at}`)} />
         <div className={css.grid}>
           <div className={css.wide}>
             <Input {...bind("/goods/declared/0/description")} optional />
           </div>
           <Select {...bind("/goods/confirmed")} options={t.options("confirmed")} optional />
-          {irregular && <Select {...bind("/goods/concealment")} options={sorted("concealment-methods")} optional />}
+          {isIrregular(threats) && <Select {...bind("/goods/concealment")} options={concealments} optional />}
         </div>
       </Section>
       <Section title={t("attestation")}>

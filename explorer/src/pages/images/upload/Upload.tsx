@@ -5,12 +5,14 @@ import { api, ApiError, filed, ok, queries } from "../../../api/client";
 import { upload } from "../../../api/files";
 import { useSession } from "../../../api/session";
 import { isProposed } from "../../../records/proposals";
+import { NOT_EXAMINED } from "../../../records/scans/cargo";
+import { SCANS, type } from "../../../records/scans/scans";
 import { useText } from "../../../text";
 import { announce, Progress } from "../../../ui/feedback";
 import { Form } from "../../../ui/forms";
 import { useDraft } from "../../../ui/state";
 import css from "../images.module.css";
-import { scanPath, SCANS, type } from "../library";
+import { scanPath } from "../library";
 import { BLANK, documentOf, type Entry, send, type View } from "./document";
 import { Facts } from "./Facts";
 import { type Fault, FaultList, useFaults } from "./Faults";
@@ -27,7 +29,7 @@ async function conflicts(member: string, reference: string): Promise<Fault[]> {
 
 export default function Upload(): ReactElement {
   const [t, { member, account }, [, navigate]] = [useText("upload", "images"), useSession(), useLocation()];
-  const draft = useDraft<Entry>("scan", { ...BLANK, threats: [""] });
+  const draft = useDraft<Entry>("scan", { ...BLANK, threats: [NOT_EXAMINED] });
   const [views, setViews] = useState<View[]>([]);
   const faults = useFaults();
   const { refused } = faults;

@@ -1,7 +1,8 @@
 /** Builds the record of a new scan from the form, and sends it. */
 import { api, ok, type Schemas, WAIT } from "../../../api/client";
 import { now, zoneAt } from "../../../records/draft";
-import { type } from "../library";
+import { irregularitiesOf, isIrregular } from "../../../records/scans/cargo";
+import { type } from "../../../records/scans/scans";
 import type { Header } from "./header";
 
 /** The form's fields, named by their JSON pointers in the record. */
@@ -28,7 +29,7 @@ export const REFERENCE_CHARACTERS = "A-Za-z0-9.\\/_:\\-";
 /** The node's limit. */
 export const MAX_FILE_GIB = 16;
 
-/** The first threat is `none` if the scan shows nothing irregular. */
+/** `threats` has the values of `ThreatFields`. */
 export type Entry = typeof BLANK & { threats: string[] };
 
 /** One file of the scan. */
@@ -55,7 +56,6 @@ export function documentOf(entry: Entry, views: Described[], pseudonym: string):
     text("/identifiers/0/value"),
     text("/goods/declared/0/description"),
   ];
-  const irregularities = entry.threats.filter((it) => it !== "none");
   return {
     reference: text("/reference"),
     nature: text("/nature"),
@@ -74,8 +74,8 @@ export function documentOf(entry: Entry, views: Described[], pseudonym: string):
     identifiers: container && [{ scheme: "container", value: container }],
     goods: {
       declared: description && [{ description }],
-      irregularities,
-      concealment: irregularities.length > 0 ? text("/goods/concealment") : undefined,
+      irregularities: irregularitiesOf(entry.threats),
+      concealment: isIrregular(entry.threats) ? text("/goods/concealment") : undefined,
       confirmed: text("/goods/confirmed"),
     },
     anonymization: { images: text("/anonymization/images"), metadata: text("/anonymization/metadata"), by: pseudonym },

@@ -1,0 +1,96 @@
+/** The adjudicator's panel beside the light table. It asks for a choice on every object that is not unanimous. */
+import type { ReactElement } from "react";
+import { useText } from "../../../text";
+import { Check, Input } from "../../../ui/fields";
+import { Section } from "../../../ui/layout";
+import { type Classes, useClasses } from "./classes";
+import { copyOf, isFrom, isOpen, keptOf, keyOf } from "./decision";
+import type { Work } from "./draft";
+import { type Numbered, objectsOf } from "./matched";
+import { SawNothing, ShowButton } from "./Objects";
+import { type Labelled, Swatch } from "./Outline";
+import { type Annotation, isFinal, type ScanData, useDrawer } from "./record";
+import css from "./scan.module.css";
+import type { Viewer } from "./viewer";
+
+interface Props {
+  scan: ScanData;
+  viewer: Viewer;
+  work: Work;
+}
+
+/** Returns the annotators' shapes of the shown view, which lie beneath the final ones. */
+export function answersBeneath(
+  { scan, viewer, work }: Props,
+  classes: Classes,
+  title: (number: number) => string,
+): Labelled[] {
+  return objectsOf(scan)
+    .filter((it) => it.image === viewer.index)
+    .flatMap((object) => {
+      const answers = object.marks.filter((it) => !isFinal(scan, it));
+      const label = [...new Set(answers.map((it) => classes.name(it.label)))].join(" / ");
+      const kind = isOpen(object, work) ? "disputed" : "rejected";
+      const number = title(object.number);
+      return answers.map((it): Labelled => ({
+        shape: it.shape,
+        colour: classes.colour(it.label),
+        kind,
+        label,
+        number,
+      }));
+    });
+}
+
+export function Decisions({ scan, viewer, work }: Props): ReactElement {
+  const t = useText("scan", "common");
+  const drawer = useDrawer(scan);
+  const classes = useClasses(scan);
+  const { marks, decided } = work;
+  const objects = objectsOf(scan).filter((it) => it.marks.length > 0 && (!it.unanimous || !keptOf(it, work)));
+  function choose(object: Numbered, mark?: Annotation): void {
+    marks.set([...marks.all.filter((it) => !isFrom(object, it)), ...(mark ? [copyOf(mark)] : [])]);
+    marks.select(undefined);
+    decided.onChange([...new Set([...decided.value, keyOf(object)])]);
+  }
+  return (
+    <Section title={t("adjudication")}>
+      <small>{t(objects.length > 0 ? "adjudicationHint" : "nothingDisputed")}</small>
+      <SawNothing scan={scan} />
+      <div className={css.choices}>
+        {objects.map((object) => {
+          const kept = keptOf(object, work);
+          const radio = { type: "radio", name: `object-${object.number}`, required: true };
+          return (
+            <fieldset key={keyOf(object)} className={css.choice} data-open={isOpen(object, work) || undefined}>
+              <legend>
+                <ShowButton viewer={viewer} marks={object.marks} text={t("objectNo", { number: object.number })} />
+              </legend>
+              {object.marks.map((mark) => (
+                <Check
+                  key={mark.id}
+                  {...radio}
+                  label={
+                    <>
+                      <Swatch colour={classes.colour(mark.label)} /> {classes.name(mark.label)}{" "}
+                      <small>{drawer(mark)}</small>
+                    </>
+                  }
+                  checked={kept?.source === mark.id}
+                  onChange={() => choose(object, mark)}
+                />
+              ))}
+              <Check
+                {...radio}
+                label={t("dropObject")}
+                checked={!kept && !isOpen(object, work)}
+                onChange={() => choose(object)}
+              />
+            </fieldset>
+          );
+        })}
+      </div>
+      <Input label={t("reason")} required pattern=".*\S.*" maxLength={500} {...work.reason} />
+    </Section>
+  );
+}

@@ -1,0 +1,35 @@
+/** Tells an annotator that others have answered. Their answers stay hidden until the annotator asks for them. */
+import { type ReactElement, useState } from "react";
+import { useSession } from "../../../api/session";
+import { useText } from "../../../text";
+import { Note } from "../../../ui/feedback";
+import { Button } from "../../../ui/fields";
+import { markOf, type Marks } from "./draft";
+import { objectsOf, standing } from "./matched";
+import { othersOf, type ScanData } from "./record";
+
+export function Others({ scan, marks }: { scan: ScanData; marks: Marks }): ReactElement | null {
+  const t = useText("scan");
+  const { pseudonym } = useSession().account;
+  const [asked, setAsked] = useState(false);
+  const existing = objectsOf(scan).flatMap((it) => standing(it).slice(0, 1).map(markOf));
+  if (othersOf(scan, pseudonym) === 0) return null;
+  function copy(): void {
+    setAsked(true);
+    if (existing.length > 0) marks.set(existing);
+  }
+  return (
+    <Note>
+      <p>{t("independent")}</p>
+      {marks.all.length === 0 && (
+        <>
+          <p>{t("reviewHint")}</p>
+          <Button kind="link" onClick={copy}>
+            {t("startFromExisting")}
+          </Button>
+          <p role="status">{asked && existing.length === 0 && t("noneExisting")}</p>
+        </>
+      )}
+    </Note>
+  );
+}

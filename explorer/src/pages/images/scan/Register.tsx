@@ -1,0 +1,64 @@
+/** The lower part of a scan's page: its facts, links and history, with the seal in the margin. */
+import type { Disclosed } from "precinto";
+import type { ReactElement, ReactNode } from "react";
+import { useSession } from "../../../api/session";
+import { Holders, Versions } from "../../../records/History";
+import { isWithin } from "../../../records/json";
+import { Provenance } from "../../../records/Provenance";
+import { LinkedResults } from "../../../records/scans/Links";
+import { SCANS } from "../../../records/scans/scans";
+import { useText } from "../../../text";
+import { Columns } from "../../../ui/layout";
+import { Details, useChange } from "./Details";
+import type { ScanData, View } from "./record";
+import css from "./scan.module.css";
+
+const IMAGES = "/images";
+
+/** Whether a proof discloses the digests of exactly these views. */
+const hasDigests = ({ disclosure: { fields } }: Disclosed, views: View[]): boolean =>
+  views.every((it, at) => fields.get(`${IMAGES}/${at}/sha256`) === it.sha256) &&
+  !fields.has(`${IMAGES}/${views.length}/sha256`);
+
+export function Register({ scan, children }: { scan: ScanData; children?: ReactNode }): ReactElement {
+  const t = useText("scan");
+  const { member } = useSession();
+  const change = useChange();
+  const { record, content, review } = scan;
+  const shown = { subject: SCANS, record };
+  const isOwn = record.member === member;
+  const isEditable = isOwn && Boolean(review && content) && !record.withdrawn;
+  const views = content?.images ?? [];
+  const hasImages = views.length > 0 && !record.withheld?.some((it) => isWithin(it, IMAGES));
+  const disclosure = {
+    fields: IMAGES,
+    supports: (it: Disclosed) => hasDigests(it, views),
+    limits: t("imageProofLimits"),
+    usage: (
+      <>
+        {t("imageProofUsage")}{" "}
+        <code>
+          precinto verify FILE <span className={css.nowrap}>--document IMAGE</span>
+        </code>
+      </>
+    ),
+  };
+  return (
+    <Columns
+      margin={
+        <Provenance
+          {...shown}
+          limits={t("proofLimits")}
+          author={content?.author}
+          disclosure={hasImages ? disclosure : undefined}
+        />
+      }
+    >
+      {children}
+      <Details {...{ scan, isEditable }} />
+      <LinkedResults scan={record} isEditable={isEditable} />
+      {(!review || record.version > 1) && <Versions {...shown} change={change} />}
+      {isOwn && <Holders {...shown} />}
+    </Columns>
+  );
+}

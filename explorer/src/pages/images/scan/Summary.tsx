@@ -1,0 +1,80 @@
+/** The verdict of a scan's page: how far the scan is reviewed, and with which result. */
+import type { ReactElement } from "react";
+import { usePerson } from "../../../api/session";
+import { Notices } from "../../../records/Notices";
+import { factsOf, SCANS } from "../../../records/scans/scans";
+import { useFormat, useText } from "../../../text";
+import { Note } from "../../../ui/feedback";
+import { Stack } from "../../../ui/layout";
+import { useMembers, Verdict } from "../../../ui/marks";
+import { toneOf } from "../library";
+import type { ScanData } from "./record";
+
+interface Props {
+  scan: ScanData;
+  version?: number;
+  viewable: boolean;
+  /** Whether the user must not learn the first annotator's answer. */
+  blind: boolean;
+}
+
+export function Summary({ scan, version, viewable, blind }: Props): ReactElement {
+  const t = useText("scan");
+  const format = useFormat();
+  const person = usePerson();
+  const { record, content } = scan;
+  const { by, decided, reason } = content?.adjudication ?? {};
+  return (
+    <Stack>
+      <Notices subject={SCANS} {...{ record, version }}>
+        {blind ? <Verdict tone="neutral">{t("oneAnswer")}</Verdict> : <Result scan={scan} />}
+        {decided && (
+          <p>
+            {t("decidedBy", { who: person(by) ?? t("thirdPerson"), day: format.day(decided) })}{" "}
+            {reason && <q>{reason}</q>}
+          </p>
+        )}
+      </Notices>
+      {content && !viewable && <Note>{t(factsOf(record).modality === "x-ray" ? "imagesWithheld" : "spectra")}</Note>}
+    </Stack>
+  );
+}
+
+function Result({ scan: { record, content, review, annotations } }: { scan: ScanData }): ReactElement {
+  const t = useText("scan", "records");
+  const format = useFormat();
+  const members = useMembers();
+  if (record.withdrawn) {
+    return (
+      <Verdict tone="neutral" then={`${t.code("withdrawal", record.withdrawn)}.`}>
+        {t("verdict.withdrawn", { owner: members.name(record.member), day: format.day(record.recorded_ms) })}
+      </Verdict>
+    );
+  }
+  const { annotation } = factsOf(record);
+  const agreed =
+    annotation === "agreed" &&
+    t("partnersAgree", { partners: format.list(record.public.endorsed_by.map(members.name)) });
+  // Without the node's comparison, only the ledger's public fact is known.
+  if (!review || review.state === "none") {
+    const tone = annotation === "reviewed" || agreed ? "valid" : "neutral";
+    return (
+      <Verdict tone={tone}>{agreed || t.code("verdict", content?.adjudication ? "adjudicated" : annotation)}</Verdict>
+    );
+  }
+  const { state, annotators, overlap, objects, consensus } = review;
+  const open = objects.filter((it) => !it.settled).length;
+  const isSettled = state === "reviewed" || state === "adjudicated";
+  const foundNothing = isSettled ? consensus.length === 0 : state === "proposed" && annotations.length === 0;
+  const measured =
+    typeof overlap === "number" &&
+    !foundNothing &&
+    t("measured", { annotators, overlap: format.number(overlap, { style: "percent" }) });
+  return (
+    <Verdict tone={toneOf(state)} then={[measured, agreed].filter(Boolean).join(" ")}>
+      {state === "contested" && open > 0
+        ? t("disagree", { open, total: objects.length })
+        : t.code(foundNothing ? "nothing" : "verdict", state)}
+    </Verdict>
+  );
+}

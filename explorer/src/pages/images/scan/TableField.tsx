@@ -1,0 +1,35 @@
+/** The editor's choice of a label table. */
+import type { ReactElement } from "react";
+import { useText } from "../../../text";
+import { Note } from "../../../ui/feedback";
+import { Select } from "../../../ui/fields";
+import { COMMON } from "../library";
+import css from "./scan.module.css";
+import { nameOf, type TableChoice } from "./table";
+
+export function TableField({ choice }: { choice: TableChoice }): ReactElement {
+  const t = useText("scan");
+  const { offered, current, chosen, labels } = choice;
+  const moves = current && chosen && nameOf(current) !== nameOf(chosen);
+  return (
+    <>
+      {offered.length > 1 && (
+        <div className={css.narrow}>
+          <Select
+            label={t("labelTable")}
+            hint={moves ? t("movesTable", { table: nameOf(current) }) : undefined}
+            blank={chosen ? false : undefined}
+            options={offered.map((it) => [
+              nameOf(it),
+              it.owner === COMMON ? t("commonTable", { table: nameOf(it) }) : nameOf(it),
+            ])}
+            value={chosen ? nameOf(chosen) : ""}
+            onChange={choice.choose}
+          />
+        </div>
+      )}
+      {offered.length === 0 && <Note tone="suspended">{t("noTables")}</Note>}
+      {chosen && !labels && <Note tone="suspended">{t("tableMissing", { table: nameOf(chosen) })}</Note>}
+    </>
+  );
+}

@@ -1,0 +1,42 @@
+/** The names and colours under which a scan's labels are shown. */
+import { useLabelTables } from "../library";
+import type { ScanData } from "./record";
+
+/** Bright colours, which stand out on a shape's dark underline. The first ones differ most. */
+const COLOURS = [
+  ...["#4fe0f0", "#ffb938", "#ff7ad9", "#7dee6a", "#ff6b5e", "#a99bff"],
+  ...["#fff066", "#5aa9ff", "#2fc9a0", "#d9a57a", "#ffd3dd", "#b9c94a"],
+];
+/** The colour of a shape without a known label. */
+const UNLABELLED = "#ffffff";
+
+export interface Classes {
+  /** The label's description, or its code if the description is missing. An ambiguous description has both. */
+  name: (code: string) => string;
+  /** The label's description with its code. */
+  fullName: (code: string) => string;
+  colour: (code: string) => string;
+}
+
+/** A label's position in `codes` decides its colour, so that it has the same colour in every scan of its table. */
+export function classesOf(codes: string[], descriptions: Record<string, string> = {}): Classes {
+  const described = new Map(Object.entries(descriptions));
+  const uses = new Map<string, number>();
+  for (const text of described.values()) uses.set(text, (uses.get(text) ?? 0) + 1);
+  const fullName = (code: string): string => (described.has(code) ? `${described.get(code)} (${code})` : code);
+  return {
+    fullName,
+    name(code) {
+      const text = described.get(code);
+      return text && uses.get(text) === 1 ? text : fullName(code);
+    },
+    colour: (code) => COLOURS[codes.indexOf(code) % COLOURS.length] ?? UNLABELLED,
+  };
+}
+
+/** Returns the classes of a scan's stored annotations. */
+export function useClasses({ labels, annotations }: ScanData): Classes {
+  const table = useLabelTables().data?.tables.find((it) => it.sha256 === labels?.table?.sha256);
+  const used = [...new Set(annotations.map((it) => it.label))].sort();
+  return classesOf(table?.labels ?? used, table?.descriptions ?? labels?.descriptions);
+}

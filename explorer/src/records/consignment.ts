@@ -1,0 +1,56 @@
+/** Finds the records that share a consignment identifier. Outlines report no read to the owners. */
+import { api, ok, type Schemas } from "../api/client";
+import { DAY_MS } from "../text";
+import { allPages } from "../ui/tables";
+import { type Json, textAt } from "./json";
+import type { Result } from "./results";
+
+/** Containers are reused, so a container links only records that are at most this far apart. */
+export const CONTAINER_DAYS = 30;
+
+export interface Consignment {
+  /** The type of the records to find. */
+  type: "control-result" | "reference-data";
+  /** The identifiers and the time of the page's record. An agreement may withhold any of them. */
+  identifiers: Json[];
+  at?: string;
+}
+
+/** A record with what it has in common with the page's record. */
+export type Row = Result & { shared: string };
+
+/** A scan or a control result in the other's list. */
+export type Listed = Pick<Result, "member" | "id" | "reference" | "happened" | "withdrawn"> & {
+  fileName?: string | null;
+  /** The identifier that it shares with the page's record. */
+  shared?: string;
+  /** Whether the scan names the result. */
+  isLinked?: boolean;
+};
+
+export function listedScan({ member, id, reference, captured, file_name }: Schemas["ScanOutline"]): Listed {
+  return { member, id, reference, happened: captured, fileName: file_name };
+}
+
+export function usable({ identifiers, at = "" }: Consignment): { scheme: string; value: string }[] {
+  return identifiers
+    .map((it) => ({ scheme: textAt(it, "/scheme"), value: textAt(it, "/value") }))
+    .filter(({ scheme, value }) => scheme && value && (scheme !== "container" || Date.parse(at)));
+}
+
+/** Returns the outlines of the records of a consignment, also of withdrawn ones. */
+export async function ofConsignment(consignment: Consignment): Promise<Row[]> {
+  const time = Date.parse(consignment.at ?? "");
+  const rows = new Map<string, Row>();
+  const near = { from: String(time - CONTAINER_DAYS * DAY_MS), until: String(time + CONTAINER_DAYS * DAY_MS) };
+  for (const { scheme, value } of usable(consignment)) {
+    const query = { identifier: `${scheme} ${value}`, outline: true, ...(scheme === "container" && near) };
+    const found = await allPages(async (cursor) => {
+      const params = { path: { type: consignment.type }, query: { ...query, cursor } };
+      const page = await ok(api.GET("/v1/records/{type}", { params }));
+      return { rows: page.records, next: page.next };
+    });
+    for (const it of found) rows.set(`${it.member}/${it.id}`, { ...it, shared: value });
+  }
+  return [...rows.values()];
+}

@@ -1,0 +1,109 @@
+/** The form that corrects the facts of an own scan, and sets or removes its link to a control result. */
+import { useQuery } from "@tanstack/react-query";
+import type { ReactElement } from "react";
+import { api, filed, ok, WAIT } from "../../api/client";
+import { useFormat, useText } from "../../text";
+import { announce, Loaded, Note } from "../../ui/feedback";
+import { Input, Select } from "../../ui/fields";
+import { Form } from "../../ui/forms";
+import { Row } from "../../ui/layout";
+import { useDraft } from "../../ui/state";
+import { type JsonObject, put, textAt } from "../json";
+import { documentOf, reload } from "../record";
+import { RESULTS } from "../results";
+import { cargoOf, containersOf, isIrregular, proposedCargo, withCargo } from "./cargo";
+import { Losses } from "./Losses";
+import { useConflicts } from "./saving";
+import { SCANS, type Stored, type } from "./scans";
+import { ThreatFields, useCodes } from "./ThreatFields";
+
+interface Props {
+  /** The id of the scan. */
+  id: string;
+  /** The id of the control result to link, or null to remove the link. Without it, the link stays. */
+  link?: string | null;
+  onClose: () => void;
+}
+
+const readOwn = (type: string, id: string): Promise<Stored> =>
+  ok(api.GET("/v1/records/{type}/{id}", { params: { path: { type, id } } }));
+
+export function Correction(props: Props): ReactElement {
+  const t = useText("scanFacts");
+  const { id, link } = props;
+  const query = useQuery({
+    queryKey: [SCANS.section, "facts", id, link],
+    gcTime: 0,
+    queryFn: async () => ({
+      scan: await readOwn(type, id),
+      result: link ? documentOf(await readOwn(RESULTS.type, link)) : undefined,
+    }),
+  });
+  return (
+    <Loaded query={query}>
+      {({ scan, result }) => {
+        const document = scan.withdrawn ? undefined : documentOf(scan);
+        return document ? <Fields {...props} {...{ scan, document, result }} /> : <Note>{t("notCorrectable")}</Note>;
+      }}
+    </Loaded>
+  );
+}
+
+function Fields(props: Props & { scan: Stored; document: JsonObject; result?: JsonObject }): ReactElement {
+  const { id, link, scan, document, result, onClose } = props;
+  const t = useText("scanFacts", "upload");
+  const outcomes = useText("scan");
+  const format = useFormat();
+  const conflict = useConflicts();
+  const concealments = useCodes("concealment-methods");
+  const stored = cargoOf(document);
+  // The draft has only the fields that the user changed, so the others follow a colleague's new version.
+  const draft = useDraft(`scan-facts:${id}:${link}`, result ? proposedCargo(document, result) : stored);
+  const linked = textAt(document, "/control_result");
+  const containers = result ? containersOf(result) : [];
+  const containerHint = [
+    stored.identifier &&
+      stored.identifier !== draft.value.identifier &&
+      t("hadContainer", { container: stored.identifier }),
+    containers.length > 1 && t("resultContainers", { containers: format.list(containers) }),
+  ];
+  async function submit(): Promise<void> {
+    const corrected = withCargo(document, draft.value);
+    const record = link === undefined ? corrected : put(corrected, "/control_result", link ?? undefined);
+    const body = { records: [record], follows: [scan.version] };
+    const { outcome } = await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path: { type } }, body }))
+      .then(({ results }) => filed(results[0]))
+      .catch(conflict);
+    announce(outcomes.code("outcome", outcome));
+    draft.clear();
+    onClose();
+    await reload(SCANS);
+  }
+  const names = { scan: textAt(document, "/reference"), result: textAt(result, "/reference") };
+  const action = link === undefined ? "correct" : link ? "link" : "unlink";
+  return (
+    <Form submit={t(`submit.${action}`)} draft={draft} onSubmit={submit} onCancel={onClose}>
+      <p>{t(`lead.${action}`, names)}</p>
+      {link && linked && linked !== link && <Note tone="suspended">{t("replacesLink")}</Note>}
+      <ThreatFields {...draft.bind("threats")} />
+      {isIrregular(draft.value.threats) && (
+        <Select label={t("field./goods/concealment")} options={concealments} optional {...draft.bind("concealment")} />
+      )}
+      <Row>
+        <Select
+          label={t("field./goods/confirmed")}
+          options={t.options("confirmed")}
+          optional
+          {...draft.bind("confirmed")}
+        />
+        <Input
+          label={t("field./identifiers/0/value")}
+          hint={containerHint.filter(Boolean).join(" ")}
+          optional
+          {...draft.bind("identifier")}
+        />
+      </Row>
+      <Losses record={scan} />
+    </Form>
+  );
+}

@@ -1,0 +1,89 @@
+/** Finds the own scan or control result that an officer wants to link. */
+import { useQuery } from "@tanstack/react-query";
+import { type ReactElement, useState } from "react";
+import { api, ok } from "../../api/client";
+import { useSession } from "../../api/session";
+import { useText } from "../../text";
+import { Loaded } from "../../ui/feedback";
+import { Button, Input } from "../../ui/fields";
+import { Form } from "../../ui/forms";
+import { Day } from "../../ui/marks";
+import { Table } from "../../ui/tables";
+import { type Listed, listedScan } from "../consignment";
+import { scansOf } from "./scans";
+
+/** The most matches that the dialog lists. */
+const MAX_MATCHES = 10;
+
+interface Props {
+  /** The type of the record to find. */
+  type: "control-result" | "reference-data";
+  onChoose: (id: string) => void;
+  onClose: () => void;
+}
+
+async function find(
+  type: Props["type"],
+  member: string,
+  reference: string,
+): Promise<{ rows: Listed[]; more: boolean }> {
+  const query = { member, reference, limit: MAX_MATCHES };
+  if (type === "reference-data") {
+    const { rows, next } = await scansOf(query);
+    return { rows: rows.map(listedScan), more: Boolean(next) };
+  }
+  const params = { path: { type }, query: { ...query, outline: true, withdrawn: false } };
+  return { rows: (await ok(api.GET("/v1/records/{type}", { params }))).records, more: false };
+}
+
+export function Finder({ type, onChoose, onClose }: Props): ReactElement {
+  const t = useText("scanFacts", "common");
+  const { member } = useSession();
+  const [typed, setTyped] = useState("");
+  const [reference, setReference] = useState("");
+  const query = useQuery({
+    queryKey: ["link-search", type, reference],
+    queryFn: () => find(type, member, reference),
+    enabled: Boolean(reference),
+    gcTime: 0,
+  });
+  async function search(): Promise<void> {
+    if (typed.trim() === reference) await query.refetch();
+    else setReference(typed.trim());
+  }
+  return (
+    <Form submit={t("find")} onSubmit={search} onCancel={onClose}>
+      <Input label={t(`search.${type}`)} value={typed} onChange={setTyped} pattern=".*\S.*" required />
+      {reference && (
+        <Loaded query={query}>
+          {({ rows, more }) => (
+            <>
+              <Table
+                label={t("matches")}
+                rows={rows}
+                empty={t(`notFound.${type}`)}
+                columns={[
+                  {
+                    title: t("reference"),
+                    cell: (it) => (
+                      <>
+                        <p>{it.reference}</p>
+                        <small>{it.fileName}</small>
+                      </>
+                    ),
+                  },
+                  { title: t("date"), cell: (it) => it.happened && <Day at={it.happened} /> },
+                  {
+                    title: t("actions"),
+                    cell: (it) => <Button onClick={() => onChoose(it.id)}>{t("linkRow")}</Button>,
+                  },
+                ]}
+              />
+              {more && <small>{t("moreMatches", { count: MAX_MATCHES })}</small>}
+            </>
+          )}
+        </Loaded>
+      )}
+    </Form>
+  );
+}

@@ -1,0 +1,106 @@
+/** The links between scans and control results, as either page lists and changes them. */
+import { type ReactElement, useState } from "react";
+import { api, ok } from "../../api/client";
+import { useSession } from "../../api/session";
+import { useText } from "../../text";
+import { Button } from "../../ui/fields";
+import { Dialog } from "../../ui/forms";
+import { allPages } from "../../ui/tables";
+import { type Consignment, type Listed, listedScan } from "../consignment";
+import { listAt, textAt } from "../json";
+import { documentOf } from "../record";
+import { SameConsignment } from "../SameConsignment";
+import { Correction } from "./Correction";
+import { Finder } from "./Finder";
+import { scansOf, type Stored } from "./scans";
+
+/** The control results of a scan. `isEditable`: the page shows the newest version of an own scan. */
+export function LinkedResults({ scan, isEditable }: { scan: Stored; isEditable: boolean }): ReactElement {
+  const { member } = useSession();
+  const document = documentOf(scan);
+  const id = textAt(document, "/control_result");
+  const type = "control-result";
+  async function load(): Promise<Listed[]> {
+    // Reading a partner's result would be reported to its owner, although the user has not opened it.
+    if (scan.member !== member) return [{ member: scan.member, id }];
+    const result = await ok(api.GET("/v1/records/{type}/{id}", { params: { path: { type, id } } }));
+    const content = documentOf(result);
+    const reference = textAt(content, "/reference") || undefined;
+    return [{ member, id, reference, happened: textAt(content, "/controlled"), withdrawn: result.withdrawn }];
+  }
+  return (
+    <Links
+      consignment={{ type, identifiers: listAt(document, "/identifiers"), at: textAt(document, "/captured") }}
+      linked={id ? { key: id, load } : undefined}
+      canLink={isEditable}
+      canUnlink={isEditable}
+      pairWith={(result) => ({ scan: scan.id, result })}
+    />
+  );
+}
+
+/** The scans of a control result. `current`: the page shows the result's newest version. */
+export function LinkedScans({ result, current }: { result: Stored; current: boolean }): ReactElement {
+  const { member } = useSession();
+  const document = documentOf(result);
+  const type = "reference-data";
+  const query = { member: result.member, control_result: result.id };
+  const load = async (): Promise<Listed[]> =>
+    (await allPages((cursor) => scansOf({ ...query, cursor }))).map(listedScan);
+  const isOwn = current && result.member === member;
+  return (
+    <Links
+      consignment={{ type, identifiers: listAt(document, "/identifiers"), at: textAt(document, "/controlled") }}
+      linked={{ key: result.id, load }}
+      canLink={isOwn && !result.withdrawn}
+      canUnlink={isOwn}
+      pairWith={(scan) => ({ scan, result: result.id })}
+    />
+  );
+}
+
+interface Props {
+  consignment: Consignment;
+  linked?: { key: string; load: () => Promise<Listed[]> };
+  canLink: boolean;
+  canUnlink: boolean;
+  /** Returns the ids of the scan and of the result, given the one that is not the page's. */
+  pairWith: (id: string) => { scan: string; result: string };
+}
+
+function Links({ consignment, linked, canLink, canUnlink, pairWith }: Props): ReactElement {
+  const t = useText("scanFacts");
+  const { member, can } = useSession();
+  // The dialog searches until the user has chosen the other record.
+  const [open, setOpen] = useState<{ other?: string; unlinks?: boolean }>();
+  const { type } = consignment;
+  const isOfficer = can("officer");
+  const pair = open?.other ? pairWith(open.other) : undefined;
+  const close = (): void => setOpen(undefined);
+  function rowAction({ id, member: owner, isLinked }: Listed): ReactElement | false {
+    return (
+      owner === member &&
+      (isLinked ? canUnlink : canLink) && (
+        <Button onClick={() => setOpen({ other: id, unlinks: isLinked })}>{t(isLinked ? "unlink" : "linkRow")}</Button>
+      )
+    );
+  }
+  return (
+    <>
+      <SameConsignment
+        {...{ consignment, linked }}
+        action={isOfficer && canLink && <Button onClick={() => setOpen({})}>{t(`link.${type}`)}</Button>}
+        rowAction={isOfficer && canUnlink ? rowAction : undefined}
+      />
+      {open && (
+        <Dialog key={open.other} title={t(open.unlinks ? "submit.unlink" : `link.${type}`)} onClose={close}>
+          {pair ? (
+            <Correction id={pair.scan} link={open.unlinks ? null : pair.result} onClose={close} />
+          ) : (
+            <Finder type={type} onChoose={(other) => setOpen({ other })} onClose={close} />
+          )}
+        </Dialog>
+      )}
+    </>
+  );
+}

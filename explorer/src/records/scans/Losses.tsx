@@ -1,0 +1,30 @@
+/** What a new version of a scan drops. The form around this note cannot be sent until the user accepts that. */
+import type { ReactElement } from "react";
+import { useFormat, useText } from "../../text";
+import { Note } from "../../ui/feedback";
+import { Check } from "../../ui/fields";
+import { useMembers } from "../../ui/marks";
+import { factsOf, type Stored } from "./scans";
+
+interface Props {
+  record: Stored;
+  dropsAdjudication?: boolean;
+}
+
+export function Losses({ record, dropsAdjudication }: Props): ReactElement | null {
+  const t = useText("scan");
+  const format = useFormat();
+  const members = useMembers();
+  const partners = format.list(record.public.endorsed_by.map(members.name));
+  const losses = [
+    ...(dropsAdjudication ? [t("dropsAdjudication")] : []),
+    ...(factsOf(record).annotation === "agreed" ? [t("dropsAgreement", { partners })] : []),
+  ];
+  if (losses.length === 0) return null;
+  return (
+    <Note tone="suspended">
+      <p>{losses.join(" ")}</p>
+      <Check key={losses.join()} label={t("saveAnyway")} required onChange={() => undefined} />
+    </Note>
+  );
+}

@@ -1,0 +1,76 @@
+/** The facts about a scan's cargo that become known after the scan, as a form has them. */
+import { get, type Json, type JsonObject, listAt, put, textAt } from "../json";
+
+/** The only threat of a scan whose cargo nobody has examined. */
+export const NOT_EXAMINED = "unknown";
+/** The only threat of a scan that shows nothing irregular. */
+export const NO_THREAT = "none";
+
+const IRREGULARITIES = "/goods/irregularities";
+
+export interface Cargo {
+  /** Types of irregularity, or else `NOT_EXAMINED` or `NO_THREAT`. */
+  threats: string[];
+  concealment: string;
+  confirmed: string;
+  /** The number of the scan's first container. */
+  identifier: string;
+}
+
+export const isIrregular = ([first = ""]: string[]): boolean => !["", NOT_EXAMINED, NO_THREAT].includes(first);
+
+/** Returns the record's list of irregularities, which a scan lacks if nobody has examined its cargo. */
+export function irregularitiesOf(threats: string[]): string[] | undefined {
+  if (isIrregular(threats)) return [...new Set(threats)];
+  return threats[0] === NO_THREAT ? [] : undefined;
+}
+
+const isContainer = (identifier: Json): boolean => textAt(identifier, "/scheme") === "container";
+
+export const containersOf = (document: JsonObject): string[] =>
+  listAt(document, "/identifiers")
+    .filter(isContainer)
+    .map((it) => textAt(it, "/value"));
+
+export function cargoOf(scan: JsonObject): Cargo {
+  const types = listAt(scan, IRREGULARITIES).map(String);
+  return {
+    threats: types.length > 0 ? types : [get(scan, IRREGULARITIES) ? NO_THREAT : NOT_EXAMINED],
+    concealment: textAt(scan, "/goods/concealment"),
+    confirmed: textAt(scan, "/goods/confirmed"),
+    identifier: containersOf(scan)[0] ?? "",
+  };
+}
+
+/** Adds what a control result found. Of several containers, only the user knows which one was scanned. */
+export function proposedCargo(scan: JsonObject, result: JsonObject): Cargo {
+  const cargo = cargoOf(scan);
+  const found = (field: string): string[] => listAt(result, "/irregularities").flatMap((it) => textAt(it, field) || []);
+  const types = [...new Set([...(irregularitiesOf(cargo.threats) ?? []), ...found("/type")])];
+  const [container, another] = containersOf(result);
+  const isNew = container && !another && !containersOf(scan).includes(container);
+  return {
+    ...cargo,
+    threats: types.length > 0 ? types : cargo.threats,
+    concealment: cargo.concealment || (found("/concealment")[0] ?? ""),
+    identifier: isNew ? container : cargo.identifier,
+  };
+}
+
+function withContainer(identifiers: Json[], value: string): Json[] | undefined {
+  const at = identifiers.findIndex(isContainer);
+  const entries = value ? [{ scheme: "container", value }] : [];
+  const changed = at < 0 ? [...identifiers, ...entries] : identifiers.toSpliced(at, 1, ...entries);
+  return changed.length > 0 ? changed : undefined;
+}
+
+/** Returns the scan's document with these facts. Every other field stays as it is. */
+export function withCargo(scan: JsonObject, { threats, concealment, confirmed, identifier }: Cargo): JsonObject {
+  const values: [pointer: string, value: Json | undefined][] = [
+    [IRREGULARITIES, irregularitiesOf(threats)],
+    ["/goods/concealment", (isIrregular(threats) && concealment) || undefined],
+    ["/goods/confirmed", confirmed || undefined],
+    ["/identifiers", withContainer(listAt(scan, "/identifiers"), identifier.trim())],
+  ];
+  return values.reduce((before, [pointer, value]) => put(before, pointer, value), scan);
+}
