@@ -208,13 +208,13 @@ class Routes:
         ]
         if provable:
             form = {"entries": [it["entry"] for it in provable], "date": time}
-            file = self.party.checked(self.party.http.post("aeo/check/proof", json=form)).content
+            file = self.party.checked(self.party.proof("POST", "aeo/check/proof", json=form)).content
             reasons = [it["reason"] for it in provable]
             assert [it.reason for it in verify_list(file, self.trust).rows] == reasons
             self.keep("list", story, file, reasons)
         at = story.random.randrange(-len(story.identifiers), 0)
         query = {**BENEFIT, **form_of(story.identifiers[at]), "date": time}
-        response = self.party.http.get("aeo/benefit/proof", params=query)
+        response = self.party.proof("GET", "aeo/benefit/proof", params=query)
         if response.is_success:
             reason = rows[at]["reason"] if "authorization" in rows[at] else "unknown-operator"
             assert verify(response.content, self.trust).answer.reason == reason, query

@@ -11,6 +11,8 @@ from datetime import UTC, datetime, timedelta
 
 import httpx
 
+from network import eventually
+
 ISSUER = "uy-dna"
 PARTY = "br-rfb"
 TERMS = {"types": ["AEOS"], "roles": ["exporter"], "valid_from": "2020-01-01"}
@@ -35,6 +37,16 @@ class Account:
 
     def commit(self, path, **form):
         return self.post(path, form, wait="committed", timeout_ms=30_000)
+
+    def proof(self, method, path, **request):
+        """Returns the response once the node has a signed state, which it may lack after a restart."""
+
+        def answered():
+            response = self.http.request(method, path, **request)
+            is_early = not response.is_success and response.json()["code"] == "not-attested"
+            return None if is_early else response
+
+        return eventually("a signed state", answered, 60)
 
     @staticmethod
     def checked(response):
