@@ -3,9 +3,8 @@
 use std::collections::BTreeSet;
 
 use axum::{
-    Json,
     extract::State,
-    http::HeaderValue,
+    http::{HeaderValue, header::CONTENT_TYPE},
     response::{IntoResponse, Response},
 };
 use precinto_protocol::{
@@ -245,7 +244,9 @@ pub(crate) async fn check(
     let unpermitted = state.feed.findings.unpermitted(params.findings).await?;
     let answer =
         CheckAnswer { rows, eligible, role, names: has_names, unnamed, unpermitted, as_of };
-    Ok(Json(answer).into_response())
+    // A vector takes the many small writes of a long list faster than the buffer of `axum::Json`.
+    let body = serde_json::to_vec(&answer).expect("the answer has only text as keys");
+    Ok(([(CONTENT_TYPE, "application/json")], body).into_response())
 }
 
 /// Refuses results of which a verifier would find a withheld one eligible.
