@@ -232,17 +232,19 @@ pub struct Catalogue {
 
 impl Catalogue {
     /// Adds a record whose document was filed at `filed_ms`, and returns its key; `None` if the record is not a scan.
+    /// The document lacks the `withheld` fields.
     pub fn add(
         &mut self,
         version: &Version<Facts>,
         document: &Value,
+        withheld: &[String],
         filed_ms: u64,
     ) -> Option<ScanKey> {
         let Facts::Reference(facts) = &version.facts else { return None };
         if facts.modality != Modality::XRay {
             return None;
         }
-        let matching = Matching::of(document);
+        let matching = Matching::of_copy(document, withheld);
         let review = ScanReview::of_matching(document, &matching, Some(facts));
         let text = |name: &str| document[name].as_str().map(str::to_owned);
         let device = ["maker", "model"].iter().filter_map(|it| document["device"][it].as_str());

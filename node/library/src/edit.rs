@@ -184,7 +184,8 @@ pub(crate) fn set_answers(
     }
     // Without the list, the record fits an older schema, and nodes of earlier releases can receive it.
     if needs_list {
-        document["answers"] = annotators.iter().map(|it| json!({ "author": it })).collect();
+        let answer = |author| json!({ "author": author, "review": "proposed" });
+        document["answers"] = annotators.iter().map(answer).collect();
     }
     Ok(())
 }

@@ -91,6 +91,13 @@ impl<'a> Matching<'a> {
         Matching { annotations, annotators, has_answers: answers > 0, objects, truncated }
     }
 
+    /// Groups the annotations of a copy that lacks the `withheld` fields. A withheld list of answers may exist.
+    pub(crate) fn of_copy(document: &'a Value, withheld: &[String]) -> Matching<'a> {
+        let mut matching = Matching::of(document);
+        matching.has_answers |= withheld.iter().any(|it| it.starts_with("/answers"));
+        matching
+    }
+
     /// Returns the objects that annotators drew, if there is a second annotator.
     pub(crate) fn compared(&self) -> impl Iterator<Item = &Object> {
         self.objects.iter().filter(|it| it.has_votes && self.annotators > 1)

@@ -71,7 +71,7 @@ pub struct ScanReview {
     /// Pseudonyms of the annotators that the record names.
     pub authors: Vec<String>,
     /// Whether the scan is known to show no threat. The record lists no irregularity, and either the review found no
-    /// object, or the record states that nothing is irregular. Beside an agreed object, that statement needs `goods.confirmed`.
+    /// object, or the record states that nothing is irregular. Beside an agreed or open object, that statement needs `goods.confirmed`.
     pub clean: bool,
     /// Mean overlap of the objects; absent without a second annotator.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -91,9 +91,9 @@ impl ScanReview {
         ScanReview::of_matching(document, &Matching::of(document), None)
     }
 
-    /// Reviews a copy of a record. Its public facts show whether an agreement withholds annotations or irregularities.
-    pub fn of_copy(document: &Value, facts: &ReferenceFacts) -> ScanReview {
-        ScanReview::of_matching(document, &Matching::of(document), Some(facts))
+    /// Reviews a copy that lacks the `withheld` fields. The public facts show whether annotations or irregularities exist.
+    pub fn of_copy(document: &Value, facts: &ReferenceFacts, withheld: &[String]) -> ScanReview {
+        ScanReview::of_matching(document, &Matching::of_copy(document, withheld), Some(facts))
     }
 
     pub(crate) fn of_matching(
@@ -130,7 +130,8 @@ impl ScanReview {
             true if document.get("adjudication").is_some() => ReviewState::Adjudicated,
             true => ReviewState::Reviewed,
         };
-        let may_have_objects = are_withheld || !consensus.is_empty();
+        let may_have_objects =
+            are_withheld || objects.iter().any(|it| it.consensus.is_some() || !it.settled);
         let clean = facts.is_none_or(|it| it.categories.is_empty())
             && is_clean(&document["goods"], state, may_have_objects);
         ScanReview {

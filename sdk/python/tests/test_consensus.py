@@ -47,7 +47,7 @@ def test_an_export_names_the_object_of_a_minority_and_leaves_it_out(tmp_path, ca
 
 
 def answers(count):
-    return [{"author": f"{n}" * 32} for n in range(count)]
+    return [{"author": f"{n}" * 32, "review": "proposed"} for n in range(count)]
 
 
 def test_a_listed_minority_keeps_its_image_out_of_an_export(caplog):

@@ -497,7 +497,7 @@ def test_authors_are_listed_only_if_a_minority_would_be_outvoted(
     source = write(tmp_path, "bags.json", to_coco(AnnotationSet(images, tuple(drawn))))
     options = (*CAPTURED, "--coco", source, "--no-file-names")
     run = file(*options)
-    assert run.records["minority.png"]["answers"] == [{"author": it} for it in authors]
+    assert run.records["minority.png"]["answers"] == [{"author": it, "review": "proposed"} for it in authors]
     with labelled.client(1) as client:
         scans = [client.library.scan(run.ids[it]) for it in lefts]
     assert [it.review.state for it in scans] == ["contested", "reviewed"]

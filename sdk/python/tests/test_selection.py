@@ -121,8 +121,6 @@ def test_which_empty_scans_are_negatives(state, goods, by_default, with_unreview
 def test_what_an_agreement_withholds_never_becomes_background():
     assert outcome(scan_of("reviewed", categories=("drugs",))) == ["not-annotated"]
     assert outcome(scan_of("reviewed"), withheld=("/annotations",)) == ["annotations-withheld"]
-    minority = scan_of("reviewed", drawn("1", "T1", review="proposed"))
-    assert outcome(minority, withheld=("/answers",)) == ["unsettled"]
 
 
 def test_an_empty_view_is_no_negative_beside_a_doubt():

@@ -32,6 +32,9 @@ const LINKED_MEMBER: &str = "/prompted_by/member";
 /// The field of a scan that no partner receives.
 const FILE_NAME: &str = "/file_name";
 
+/// The author of a scan's first annotation. An agreement that withholds it also withholds the authors of the answers.
+const ANNOTATOR: &str = "/annotations/0/author";
+
 /// When a node was last known to have executed all that was committed. Times are those of a clock that never jumps.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct Confirmed(Option<Duration>);
@@ -193,7 +196,11 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
         if share.withheld.is_empty() && !record.fields().iter().any(|it| is_reserved(&it.pointer)) {
             return Ok(Given::Whole { text: entry.text, secret });
         }
-        let is_hidden = |it: &str| share.withholds(it) || is_reserved(it);
+        let hides_annotators = share.withholds(ANNOTATOR);
+        let names_annotator = |it: &str| it.starts_with("/answers/") && it.ends_with("/author");
+        let is_hidden = |it: &str| {
+            share.withholds(it) || is_reserved(it) || (hides_annotators && names_annotator(it))
+        };
         let shown = record.show(&Secret::new(secret), |it| !is_hidden(&it.pointer));
         if shown.fields.is_empty() {
             return not_held();

@@ -48,7 +48,9 @@ fn add_copy(
         endorsed_by: Vec::new(),
         approved_by: None,
     };
-    catalogue.add(&version, copy, 0).expect("the record is a scan")
+    let names = document.as_object().expect("a record is an object").keys();
+    let withheld = names.filter(|it| copy.get(it).is_none()).map(|it| format!("/{it}"));
+    catalogue.add(&version, copy, &Vec::from_iter(withheld), 0).expect("the record is a scan")
 }
 
 /// Returns a catalogue in which `uy` has one gun and a contested object, and `br` has two guns.
@@ -162,13 +164,19 @@ fn filters_find_answers_file_names_links_and_unknown_threats() {
 }
 
 #[test]
-fn withheld_annotations_do_not_make_a_clean_scan() {
+fn a_minoritys_object_makes_no_clean_scan_whatever_is_withheld() {
     let mut scan = drawn(&[(ANA, &[]), (BEN, &[]), (CAT, &[at("gun", 0)])]);
     scan["goods"] = json!({"irregularities": []});
-    let mut copy = scan.clone();
-    copy.as_object_mut().unwrap().remove("annotations");
-    let mut catalogue = Catalogue::default();
-    add_copy(&mut catalogue, ("pe", 1), &scan, &copy);
-    let outline = &catalogue.page(&tables(), &ScanFilter::default(), None, 1).scans[0];
-    assert_eq!((outline.review, outline.clean), (ReviewState::None, false));
+    for (withheld, state) in [
+        ("place", ReviewState::Contested),
+        ("answers", ReviewState::Contested),
+        ("annotations", ReviewState::None),
+    ] {
+        let mut copy = scan.clone();
+        copy.as_object_mut().unwrap().remove(withheld);
+        let mut catalogue = Catalogue::default();
+        add_copy(&mut catalogue, ("pe", 1), &scan, &copy);
+        let outline = &catalogue.page(&tables(), &ScanFilter::default(), None, 1).scans[0];
+        assert_eq!((outline.review, outline.clean), (state, false), "{withheld}");
+    }
 }

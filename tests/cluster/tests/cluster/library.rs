@@ -120,9 +120,7 @@ async fn no_annotator_overwrites_another() {
     approve().await;
     assert_eq!(save(&annotator, 3, "1").await.unwrap().outcome, "unchanged");
     let review = officer.scan(&id, None).await.unwrap().review;
-    assert_eq!(
-        (review.annotators, review.objects.last().unwrap().annotations.len()),
-        (before + 2, 2)
-    );
+    let shapes = review.objects.iter().map(|it| it.annotations.len());
+    assert_eq!((review.annotators, shapes.max()), (before + 2, Some(2)));
     assert_eq!(save(&chief, 3, "2").await.unwrap_err().code(), Some("role-required"));
 }

@@ -1,9 +1,10 @@
-//! What a partner gets of a scan: no file name, and a proof of the images.
+//! What a partner gets of a scan: no file name and no withheld annotator, but a proof of the images.
 
 use std::fs;
 
+use precinto_client::types::Share;
 use precinto_cluster_tests::{Network, PATIENCE, eventually};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::{
     commands::{assert_fails, json, run},
@@ -28,10 +29,15 @@ async fn outline(network: &Network, version: u32) -> Value {
 async fn a_partner_proves_an_image_and_never_learns_its_file_name() {
     let network = Network::start_voters().await;
     let id = file_images(&network.client(1), &[b"side".to_vec(), b"top".to_vec()]).await;
-    network.pool(TYPE, &[1, 2]).await;
+    let withheld = vec!["/annotations/*/author".into()];
+    let share = Share { record_type: TYPE.into(), withheld, ..Share::default() };
+    network.pool_shares(vec![share], &[1, 2]).await;
 
-    let mut scan = json(&network, &["record", "show", TYPE, &id])["document"].take();
+    let mut scan = json(&network, &["record", "show", TYPE, &id])["record"].take();
     scan["file_name"] = "informant-7.png".into();
+    let annotations = scan["annotations"].as_array().unwrap().iter();
+    let answers = annotations.map(|it| json!({ "author": it["author"], "review": "proposed" }));
+    scan["answers"] = answers.collect();
     let named = file(&network, "named.json", &scan.to_string());
     scan["control_result"] = "0".repeat(32).into();
     let linked = file(&network, "linked.json", &scan.to_string());
@@ -44,8 +50,9 @@ async fn a_partner_proves_an_image_and_never_learns_its_file_name() {
     assert_eq!(found["scans"][0]["id"], id);
     assert_eq!(outline(&network, 2).await["file_name"], Value::Null);
     let show = [&AT_PARTNER[..], &["record", "show", TYPE, &id, "--member", "uy-dna"]].concat();
-    let copy = json(&network, &show).to_string();
-    assert!(copy.contains("images") && !copy.contains("informant"), "{copy}");
+    let copy = json(&network, &show);
+    assert!(!copy.to_string().contains("informant"), "{copy}");
+    assert_eq!(copy["record"]["answers"], json!([{"review": "proposed"}, {"review": "proposed"}]));
 
     // An agreement is a new version with the same document.
     let agree = ["--account", "annotator", "record", "agree", &id, "--member", "uy-dna"];
@@ -55,7 +62,7 @@ async fn a_partner_proves_an_image_and_never_learns_its_file_name() {
     let proof = network.root().join("images.precinto");
     let proof = proof.to_str().unwrap();
     let prove = |field| [&show[..], &["--proof", proof, "--field", field]].concat();
-    assert_fails(&network, &prove("/goods"), 2, &["/images"]);
+    assert_fails(&network, &prove("/goods"), 1, &["/images"]);
     json(&network, &prove("/images"));
     assert!(!fs::read(proof).unwrap().windows(9).any(|it| it == b"informant"));
     let genuine = file(&network, "top.png", "top");

@@ -55,7 +55,7 @@ pub(super) async fn compute<T: Send + 'static>(
 fn reviewed(kept: KeptRecord, tables: &LabelTables) -> Result<ScanAnswer, ApiError> {
     let document = document(&kept)?;
     let review = match &kept.version.facts {
-        Facts::Reference(facts) => ScanReview::of_copy(&document, facts),
+        Facts::Reference(facts) => ScanReview::of_copy(&document, facts, &kept.withheld),
         _ => ScanReview::of(&document),
     };
     let labelling = Labelling::of(&kept.version.member, &document, kept.filed_ms);

@@ -58,7 +58,7 @@ class Selection:
         )
         try:
             self._check_record(scan, document)
-            unsettled = self._unsettled_images(scan, document)
+            unsettled = _unsettled_images(scan)
             by_image = _consensus_by_image(scan, document, unsettled)
             self._check_meanings(scan, {it["label"] for drawn in by_image.values() for it in drawn})
         except LeftOutError as error:
@@ -114,21 +114,6 @@ class Selection:
             raise LeftOutError(Reason.UNSETTLED, "the scan has too many overlapping shapes to compare")
         if scan.review.state is ReviewState.PROPOSED and not self.unreviewed:
             raise LeftOutError(Reason.UNREVIEWED, "nobody reviewed the annotations; see --unreviewed")
-
-    def _unsettled_images(self, scan: Scan, document: dict[str, Any]) -> set[int]:
-        """Returns the positions of the images that have an object without a decision."""
-        # The only annotator's objects are open because they lack a review, which --unreviewed waives.
-        if scan.review.state is ReviewState.PROPOSED:
-            return set()
-        unsettled = {it.image for it in scan.review.objects if not it.settled}
-        if {"/answers", "/answers/*"} & {*self._withheld(scan.record)}:
-            # Without the answers, the node takes an object that a minority drew for outvoted.
-            rejected = {
-                it["id"] for it in document.get("annotations") or () if it.get("review") == "rejected"
-            }
-            outvoted = (it for it in scan.review.objects if it.consensus is None)
-            unsettled.update(it.image for it in outvoted if not rejected.issuperset(it.annotations))
-        return unsettled
 
     def _check_meanings(self, scan: Scan, codes: set[str]) -> None:
         """Refuses a scan unless the labels that the set would use are classes of the set's table."""
@@ -212,6 +197,14 @@ def _consensus_by_image(
         if it["id"] in used and it["image"] not in unsettled:
             by_image[it["image"]].append(it)
     return dict(by_image)
+
+
+def _unsettled_images(scan: Scan) -> set[int]:
+    """Returns the positions of the images that have an object without a decision."""
+    # The only annotator's objects are open because they lack a review, which --unreviewed waives.
+    if scan.review.state is ReviewState.PROPOSED:
+        return set()
+    return {it.image for it in scan.review.objects if not it.settled}
 
 
 def _hides_annotations(withheld: Iterable[str]) -> bool:

@@ -43,8 +43,8 @@ impl Projection for Scans {
     const NAME: &str = "scans";
     const TYPE: RecordType = RecordType::ReferenceData;
 
-    /// The document, and the time at which it was filed.
-    type Read = (Value, u64);
+    /// The document, its withheld fields, and the time at which it was filed.
+    type Read = (Value, Vec<String>, u64);
     type Item = Option<ScanKey>;
 
     fn basis<'a>(
@@ -62,15 +62,15 @@ impl Projection for Scans {
     }
 
     fn read(version: &Version<Facts>, document: &Value, basis: Basis<'_>) -> Self::Read {
-        (document.clone(), basis.filed_ms.unwrap_or(version.recorded_ms))
+        (document.clone(), basis.withheld().into(), basis.filed_ms.unwrap_or(version.recorded_ms))
     }
 
     fn include(
         &mut self,
         version: &Version<Facts>,
-        (document, filed_ms): Self::Read,
+        (document, withheld, filed_ms): Self::Read,
     ) -> Self::Item {
-        self.catalogue.add(version, &document, filed_ms)
+        self.catalogue.add(version, &document, &withheld, filed_ms)
     }
 
     fn exclude(&mut self, _: &str, item: Self::Item) {

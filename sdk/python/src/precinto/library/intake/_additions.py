@@ -32,7 +32,8 @@ def file_name(path: str) -> str:
 
 def answers_of(annotations: Sequence[dict[str, Any]]) -> list[dict[str, str]]:
     """Returns the `answers` that list the authors of annotations."""
-    return [{"author": it} for it in sorted({it["author"] for it in annotations})]
+    authors = sorted({it["author"] for it in annotations})
+    return [{"author": it, "review": Review.PROPOSED.value} for it in authors]
 
 
 def with_answers(scan: dict[str, Any]) -> dict[str, Any]:
