@@ -497,7 +497,9 @@ def test_authors_are_listed_only_if_a_minority_would_be_outvoted(
     source = write(tmp_path, "bags.json", to_coco(AnnotationSet(images, tuple(drawn))))
     options = (*CAPTURED, "--coco", source, "--no-file-names")
     run = file(*options)
-    assert run.records["minority.png"]["answers"] == [{"author": it, "review": "proposed"} for it in authors]
+    assert run.records["minority.png"]["answers"] == [
+        {"author": it, "review": "proposed"} for it in authors
+    ]
     with labelled.client(1) as client:
         scans = [client.library.scan(run.ids[it]) for it in lefts]
     assert [it.review.state for it in scans] == ["contested", "reviewed"]
@@ -540,6 +542,10 @@ def test_a_scan_moves_only_to_the_table_that_the_user_names(
         run = file(*options)
         assert (run.status, set(run.outcomes.values())) == (1, {"differs"})
         run = file(*options, "--correct")
+        assert (run.status, owners()) == (1, ["common", "common", "uy-dna"])
+        assert f"--redefine {PISTOL} if" in run.err
+        assert "--redefine: typo is not a label" in file(*options, "--correct", "--redefine", "typo").err
+        run = file(*options, "--correct", "--redefine", PISTOL)
         assert (run.status, owners()) == (1, ["uy-dna", "common", "uy-dna"])
         assert f'"Label {PISTOL}" in common/cargo-labels 2026-1, and "Banknotes" in uy-dna/' in run.err
         assert officer.library.scan(first.ids[names["pallet"]]).review.state == "reviewed"

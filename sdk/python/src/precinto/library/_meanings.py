@@ -66,9 +66,9 @@ class HeldTable:
 
 def remedy(table: ScanTable | None) -> str:
     """Returns how a scan of another table can become part of a set."""
-    move = "have its owner move it to a common table"
+    move = "have its owner move it to the set's table if that has the same objects"
     if table is None:
-        return f"{REMEDY}{move}, and share its `taxonomy`"
+        return f"{REMEDY}have its `taxonomy` shared, and {move}"
     if not table.held:
         return f"{REMEDY}have {table.owner} share `reference-table` under an agreement, or {move}"
     return f"{REMEDY}{move}, or use --table {table.owner}/{table.name} --table-version {table.version}"

@@ -43,8 +43,9 @@ _MAX_NAMED = 20
 _MAX_CAUSES = 5
 _POOLING = (
     "To include them: if the node lacks their table, share `reference-table` under an agreement. Otherwise"
-    " have their owner move them to a common table (`file --table OWNER/NAME --correct`), or build a set of"
-    " their table with --table and --table-version."
+    " build a set of their table with --table and --table-version. Moving them helps only if the set's"
+    " table has the same objects: their owner then runs `file --table OWNER/NAME --correct`, with"
+    " `--rename CODE=OTHER` for an object that has another code there."
 )
 
 

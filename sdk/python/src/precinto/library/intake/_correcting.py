@@ -30,12 +30,19 @@ class Merge:
         self.obstacle: str | None = None
         """The reason why `--correct` cannot file the new version."""
 
-    def apply(self, table: LabelTable | None) -> None:
-        """Applies the input, and moves the scan to the `table` that the user named."""
+    def apply(self, table: LabelTable | None, *, default: LabelTable | None = None) -> None:
+        """Applies the input, and moves the scan to the `table` that the user named.
+
+        `default` is the table of the input's labels if the user named none.
+        """
         self._apply_facts()
         is_from_input = self._apply_labels()
-        if table and "annotations" in self._old and "annotations" in self._new:
+        if "annotations" not in self._old or "annotations" not in self._new:
+            return
+        if table:
             self._move(table, is_from_input=is_from_input)
+        elif default and self._takes_stated_version():
+            self._protect_meanings(default)
 
     def changed_fields(self) -> list[str]:
         """Returns the fields that the new version changes."""
@@ -46,12 +53,17 @@ class Merge:
         # The ids of the annotations change with the irregularities, and the answers with the authors.
         replaced = (*self.changed_fields(), "annotations", "answers")
         new = {name: it if name in replaced else self._old[name] for name, it in self._new.items()}
-        if "taxonomy" in new and "taxonomy" in self._old and not self._is_moved:
-            present = _moving.present_taxonomy(self._old, self._labels())
-            # New labels can need the newest version of the scan's own table, but never another table.
-            if "taxonomy" not in replaced or new["taxonomy"]["table"] != present["table"]:
-                new["taxonomy"] = present
+        has_table = "taxonomy" in new and "taxonomy" in self._old
+        if has_table and not self._is_moved and not self._takes_stated_version():
+            new["taxonomy"] = _moving.present_taxonomy(self._old, self._labels())
         return new
+
+    def _takes_stated_version(self) -> bool:
+        """New labels can need the newest version of the scan's own table, but never another table."""
+        if "taxonomy" not in self._old or self._new["taxonomy"] == self._old["taxonomy"]:
+            return False
+        present = _moving.present_taxonomy(self._old, self._labels())
+        return bool(self._new["taxonomy"]["table"] == present["table"])
 
     def _apply_facts(self) -> None:
         old = self._old
@@ -100,11 +112,13 @@ class Merge:
             return
         self._new = {**self._new, "taxonomy": _moving.moved_taxonomy(table, old)}
         self._is_moved = True
-        if not (cause := _moving.changed_meaning(table, old, self._labels())):
-            return
-        if not is_from_input:
+        if is_from_input:
+            self._protect_meanings(table)
+        elif cause := _moving.changed_meaning(table, old, self._labels()):
             self.obstacle = (
                 f"the move to {table} would change labels that this input does not replace: {cause}"
             )
-        elif merging.is_reviewed(old) and not self._asked.reviewed:
-            self.obstacle = f"{cause}, and {_NEEDS_REVIEW}"
+
+    def _protect_meanings(self, table: LabelTable) -> None:
+        if problem := _moving.unstated_meanings(table, self._old, self._new, self._labels(), self._asked):
+            self.obstacle = problem

@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+import shlex
+from argparse import Namespace
+
+from precinto.annotations.taxonomy import label_form
 from precinto.library.intake.merging import Document
 from precinto.library.labels import LabelTable
 from precinto.library.types import ScanLabels
@@ -40,9 +44,42 @@ def is_in(table: LabelTable, scan: Document, labels: ScanLabels | None) -> bool:
 
 def changed_meaning(table: LabelTable, scan: Document, labels: ScanLabels | None) -> str | None:
     """Returns how a move to a table would change the meaning of a scan's labels."""
+    return _difference(table, _codes(scan), labels)
+
+
+def unstated_meanings(
+    table: LabelTable, old: Document, new: Document, labels: ScanLabels | None, asked: Namespace
+) -> str | None:
+    """Returns the codes that both versions use and that change their meaning unasked, with the remedies."""
+    stored = _codes(old)
+    # The validation refuses a code that the table lacks.
+    kept = stored & _codes(new) & table.classes.keys()
+    problems = []
+    for code in sorted(kept - set(getattr(asked, "redefine", ())) - _reassigned(stored, asked.rename)):
+        if cause := _difference(table, {code}, labels):
+            source = next((label for label, it in asked.rename if it == code), code)
+            problems.append(
+                f"{cause}: use --rename {shlex.quote(f'{source}=OTHER')} if {table} has that object under"
+                f" another code, or --redefine {shlex.quote(code)} if the label means what that table says"
+            )
+    return "; ".join(problems) or None
+
+
+def _codes(scan: Document) -> set[str]:
+    return {it["label"] for it in scan["annotations"]}
+
+
+def _reassigned(stored: set[str], renames: list[tuple[str, str]]) -> set[str]:
+    """Returns the stored codes that `--rename` takes from one label and gives to another, as in a swap."""
+    renamed = {label_form(label): it for label, it in renames}
+    moves = {code: new for code in stored if (new := renamed.get(label_form(code), code)) != code}
+    return moves.keys() & moves.values()
+
+
+def _difference(table: LabelTable, codes: set[str], labels: ScanLabels | None) -> str | None:
     if table.held is None or labels is None:
         return "the node does not report the meanings of labels, and needs an upgrade"
     # The labels of a table that nobody published have no meaning that could change.
     if labels.table is None:
         return None
-    return table.held.difference(labels, {it["label"] for it in scan["annotations"]})
+    return table.held.difference(labels, codes)

@@ -73,6 +73,11 @@ class Item:
     correction: dict[str, Any] | None = None
     """The version to file instead of `document`, if the scan is on record."""
 
+    @property
+    def would_be_corrected(self) -> bool:
+        """Whether the scan is on record, and its valid correction is not filed."""
+        return self.result is Result.NEW and self.correction is not None
+
     def note(self, remark: str) -> None:
         """Warns of a part of the input that is not applied, and repeats the warning in the report."""
         LOG.warning(remark, extra={"item": self.name})

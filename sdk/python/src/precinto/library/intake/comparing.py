@@ -53,8 +53,15 @@ class OnRecord:
         self.by_reference[stored.document["reference"]] = stored
         self.by_digest.update((it["sha256"], stored) for it in stored.document.get("images", ()))
 
-    def compare(self, item: Item, asked: Namespace, *, table: LabelTable | None = None) -> None:
-        """Decides on an item whose file or reference is on record. `table` is as in `compare`."""
+    def compare(
+        self,
+        item: Item,
+        asked: Namespace,
+        *,
+        table: LabelTable | None = None,
+        default: LabelTable | None = None,
+    ) -> None:
+        """Decides on an item whose file or reference is on record. The tables are as in `compare`."""
         digest = item.file["sha256"]
         named = self.by_reference.get(str(item.reference))
         stored = named if named and has_file(named.document, digest) else self.by_digest.get(digest)
@@ -66,7 +73,7 @@ class OnRecord:
         ):
             stored = None  # A reference of the user's own files a withdrawn image again.
         if stored:
-            compare(item, stored, asked, correct=asked.correct, table=table)
+            compare(item, stored, asked, correct=asked.correct, table=table, default=default)
         elif named:
             item.refuse(f"the record {item.reference} exists, with another image")
 
@@ -77,11 +84,18 @@ def has_file(document: Document, digest: str) -> bool:
 
 
 def compare(
-    item: Item, stored: Stored, asked: Namespace, *, correct: bool, table: LabelTable | None = None
+    item: Item,
+    stored: Stored,
+    asked: Namespace,
+    *,
+    correct: bool,
+    table: LabelTable | None = None,
+    default: LabelTable | None = None,
 ) -> None:
     """Sets the outcome of an item whose file is in a scan, or prepares the scan's correction.
 
-    `table` is the label table that the user named, to which a correction moves the scan.
+    `table` is the label table that the user named, to which a correction moves the scan. `default` is the
+    table of the input's labels if the user named none.
     """
     old = stored.document
     is_foreign = old["reference"] != item.reference or len(old["images"]) > 1
@@ -92,7 +106,7 @@ def compare(
         item.note("is part of a scan that was filed in another way; this input was not applied to it")
         return item.end(stored.result)
     merge = Merge(item, stored.document, stored.past, asked, is_endorsed=bool(stored.endorsed_by))
-    merge.apply(table)
+    merge.apply(table, default=default)
     obstacle = merge.obstacle
     if stored.endorsed_by:
         partners = ", ".join(stored.endorsed_by)

@@ -64,6 +64,7 @@ def translate_labels(
     named = [("--rename", it) for _, it in asked.rename] + [
         ("--irregularity", it) for it, _ in asked.irregularity
     ]
+    named += [("--redefine", it) for it in getattr(asked, "redefine", ())]
     for option, code in named:
         if code not in table.classes and not any(code in it for it in recorded.values()):
             raise BuildError(f"{option}: {code} is not a label of {table}")

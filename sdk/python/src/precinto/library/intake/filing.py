@@ -47,7 +47,7 @@ def file_directory(client: Client, asked: Namespace) -> Summary:
     omit_if_refused(client, collection.having(Result.NEW))
     compared = collection.having(Result.NEW)
     for item in shown("scans compared", compared, len(compared)):
-        on_record.compare(item, asked, table=table if is_table_named else None)
+        on_record.compare(item, asked, table=table if is_table_named else None, default=table)
     _check(client, collection.having(Result.NEW))
     summary.is_refused = bool(collection.having(Result.INVALID)) and not asked.skip_invalid
     if not summary.is_refused:

@@ -70,6 +70,14 @@ def _add_labels(command: argparse.ArgumentParser) -> None:
     add("--table-version", metavar="LABEL", help="version of that table (default: the one in force today)")
     _add_pairs(group, "--rename", "LABEL=CODE", "file a label of the collection as this code of the table")
     add(
+        "--redefine",
+        action="append",
+        default=[],
+        metavar="CODE",
+        help="with --correct, state that the labels on record with this code mean what the new table or"
+        " version says; repeatable",
+    )
+    add(
         "--clean-label",
         action="append",
         default=[],

@@ -64,6 +64,7 @@ class Summary:
             "directory": str(self.collection.root),
             "dry_run": self.dry_run,
             "outcomes": {it: counts[it] for it in Result if counts[it]},
+            "would_correct": self._corrections(),
             "labels": dict(self._labels()),
         }
 
@@ -71,6 +72,9 @@ class Summary:
         """Returns the output for people."""
         counts = self._counts()
         yield f"{self.collection.root}{' (dry run)' if self.dry_run else ''}:"
+        if corrections := self._corrections():
+            counts[Result.NEW] -= corrections
+            yield f"  {corrections:>6}  would be corrected: on record, and would get a new version"
         yield from (f"  {counts[it]:>6}  {it}: {_EXPLANATIONS[it]}" for it in Result if counts[it])
         if labels := self._labels():
             yield "Images by label: " + ", ".join(f"{label} {n}" for label, n in labels.most_common())
@@ -78,12 +82,16 @@ class Summary:
     def write_report(self, file: IO[str]) -> None:
         """Writes a JSON line for each file."""
         for it in self.collection.items:
-            line = {"file": it.name, "outcome": it.result, "reference": it.reference}
+            line: dict[str, object] = {"file": it.name, "outcome": it.result, "reference": it.reference}
             line |= {"sha256": it.file.get("sha256"), "detail": "; ".join(it.details)}
+            line |= {"would_correct": it.would_be_corrected}
             file.write(json.dumps({name: value for name, value in line.items() if value}) + "\n")
 
     def _counts(self) -> Counter[Result]:
         return Counter(it.result for it in self.collection.items)
+
+    def _corrections(self) -> int:
+        return sum(it.would_be_corrected for it in self.collection.items)
 
     def _labels(self) -> Counter[str]:
         items = (it for it in self.collection.items if it.result not in (Result.INVALID, Result.COPY))
