@@ -25,6 +25,13 @@ async function isInWindow(control: Locator): Promise<boolean> {
   return box !== null && box.y >= 0 && box.y + box.height <= DESKTOP.height;
 }
 
+/** Whether the middle of an element is in the window, with nothing on top of it. */
+const isUncovered = (locator: Locator): Promise<boolean> =>
+  locator.evaluate((element) => {
+    const { x, y, width, height } = element.getBoundingClientRect();
+    return element.contains(element.ownerDocument.elementFromPoint(x + width / 2, y + height / 2));
+  });
+
 story("an image unit records clean scans, adjudicates a list, and links a seizure", async ({ open, step }) => {
   const prefix = `U${unique()}/`;
   const directory = mkdtempSync(join(tmpdir(), "precinto-annotation-"));
@@ -44,6 +51,14 @@ story("an image unit records clean scans, adjudicates a list, and links a seizur
   async function answer(page: Page, id: string, annotations: object[]): Promise<void> {
     const body = { version: (await scanOf(id)).record.version, taxonomy: TAXONOMY, annotations };
     await send(page, "PUT", `/v1/library/scans/${id}/annotations?${COMMITTED}`, body);
+  }
+  /** Submits the open dialog with a wrong check digit, and then empties that field. */
+  async function refusesContainer(submit: string): Promise<void> {
+    const field = dialog.getByLabel("Container no.");
+    await field.fill("MSKU1234560");
+    await press(dialog, submit);
+    await see(field.and(officer.locator("[aria-invalid=true]")).locator(".."), "The check digit does not fit.");
+    await field.fill("");
   }
   let clean = "";
 
@@ -73,6 +88,12 @@ story("an image unit records clean scans, adjudicates a list, and links a seizur
     await see(annotator, "Nothing was saved, because the image had not loaded.");
     show();
     await see(annotator, "This node has no label table.");
+    await annotator.getByRole("application").waitFor();
+    for (const viewport of [PHONE, DESKTOP]) {
+      await annotator.setViewportSize(viewport);
+      await annotator.evaluate("scrollTo(0, 0)");
+      assert(await isUncovered(annotator.getByRole("alert")));
+    }
     await press(annotator, "Save “I see nothing”");
     await see(annotator, "One person saw nothing. The scan awaits review.");
     assert.equal((await stored(clean)).answers.length, 1);
@@ -106,7 +127,7 @@ story("an image unit records clean scans, adjudicates a list, and links a seizur
 
   await step("the proof covers the image, and the seal refuses a page with another digest", async () => {
     await press(officer, /Verified in this browser/);
-    await see(dialog, "--document IMAGE");
+    await see(dialog, "--genesis genesis.cbor --document IMAGE");
     const [download] = await Promise.all([officer.waitForEvent("download"), press(dialog, "Download the proof")]);
     const copy = join(directory, "a.png");
     writeFileSync(copy, image);
@@ -184,11 +205,24 @@ story("an image unit records clean scans, adjudicates a list, and links a seizur
       await cli("--at", "uy-dna", "table", "publish", table, ...options);
     }
     await officer.goto(`/images/uy-dna/${seized}?mode=annotate`);
+    await officer.getByRole("application").waitFor();
+    await file("reference-data", { ...(await stored(seized)), place: "UYPDP" });
+    const outdated = officer.getByRole("status").filter({ hasText: "This page may be out of date." });
+    assert(await isUncovered(outdated));
+    await press(outdated, "Refresh");
+    await outdated.waitFor({ state: "detached" });
+    const label = officer.getByRole("group", { name: "Shape 1" }).getByLabel("Label");
     await officer.getByLabel("Label table").selectOption(`${name} 1`);
+    await see(officer, "meant “Pistol”. In the chosen table it means “Banknotes”.");
+    await press(officer, "Save the annotations");
+    assert.equal(await label.and(officer.locator(":invalid:focus")).inputValue(), "");
+    await label.selectOption("weapon.pistol");
     await see(officer.getByRole("application"), "Banknotes");
     await press(officer, "Save the annotations");
     await see(officer.getByRole("alert"), "weapon.pistol");
     await officer.getByLabel("Label table").selectOption(`${name} 2`);
+    await see(officer, "meant “Banknotes”. In the chosen table it means “Pistol”.");
+    await label.selectOption("weapon.pistol");
     await press(officer, "Save the annotations");
     await see(fact(officer, "Label table"), `${name} 2`);
     const { taxonomy, adjudication } = await stored(seized);
@@ -201,11 +235,12 @@ story("an image unit records clean scans, adjudicates a list, and links a seizur
     const before = await stored(seized);
     await press(officer, "Correct the facts");
     await dialog.getByLabel("Content known by").selectOption("opened");
+    await refusesContainer("Save the facts");
     await file("reference-data", { ...before, place: "UYMVD" });
     await press(dialog, "Save the facts");
     await see(dialog, "Somebody saved a new version of this scan in the meantime.");
     await press(dialog, "Save the facts");
-    await see(fact(officer, "Content known from"), "Physical inspection");
+    await see(fact(officer, "Content known by"), "Physical inspection");
     const goods = { ...before.goods, confirmed: "opened" };
     assert.deepEqual(await stored(seized), { ...before, place: "UYMVD", goods });
   });
@@ -252,7 +287,7 @@ story("an image unit records clean scans, adjudicates a list, and links a seizur
     await press(scans.getByRole("row", { name: `${prefix}12` }), "Unlink");
     assert.equal((await stored(empty)).control_result, result);
     await dialog.getByLabel("Threat").selectOption({ label: "Not examined" });
-    await dialog.getByLabel("Container no.").fill("");
+    await refusesContainer("Remove the link");
     await press(dialog, "Remove the link");
     await dialog.waitFor({ state: "detached" });
     const { control_result, goods, identifiers } = await stored(empty);
@@ -267,6 +302,14 @@ story("an image unit records clean scans, adjudicates a list, and links a seizur
     await cli(...supervisor, "record", "withdraw", "control-result", result, "--reason", "duplicate");
     await officer.goto(`/images/uy-dna/${seized}`);
     await see(results.getByRole("row", { name: `${prefix}seizure` }), "Withdrawn: Duplicate");
+    await see(results, "Check the scan’s facts");
     await inspect(officer, "scan-linked");
+  });
+
+  await step("a scan in which nobody saw the recorded threat does not look clean", async () => {
+    const before = await stored(clean);
+    await file("reference-data", { ...before, goods: { ...before.goods, irregularities: ["firearms"] } });
+    await officer.goto(`/images/uy-dna/${clean}`);
+    await see(officer, "The annotators saw nothing, although a threat is recorded.");
   });
 });

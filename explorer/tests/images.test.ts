@@ -95,7 +95,7 @@ story("the X-ray library is browsed, counted and extended", async ({ open, step 
 
   await step("the report describes the labels, and its counts lead to the scans", async () => {
     await page.getByRole("link", { name: "Library report" }).click();
-    await see(page.getByRole("row", { name: "narcotics.bricks Bricks of narcotics" }), "Gap");
+    await see(page.getByRole("row", { name: "narcotics.bricks" }), "Bricks of narcotics");
     await see(page.getByRole("region", { name: "Images that you cannot use" }), "Brazil");
     await inspect(page, "images-report");
     await page.setViewportSize(NARROW);

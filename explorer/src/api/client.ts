@@ -116,6 +116,8 @@ export function filed(result: Schemas["FilingAnswer"] | undefined): Schemas["Fil
   const mistake = { field, cause: fault && (FAULT_CAUSES[fault.code] ?? fault.code) };
   if (result.error)
     throw new ApiError(result.error.code, faults || result.error.detail, result.error.hint, false, mistake);
+  // A document that fails validation has faults, but no error.
+  if (result.outcome === "refused") throw new ApiError("invalid-field", faults, "", false, mistake);
   if (result.transaction) committed(result.transaction);
   return result;
 }

@@ -14,11 +14,13 @@ interface Props {
   consignment: Consignment;
   /** Loads the linked records. `key` changes if they do. */
   linked?: { key: string; load: () => Promise<Listed[]> };
+  /** Advice for a linked record that is withdrawn. */
+  ifWithdrawn?: string;
   action?: ReactNode;
   rowAction?: (row: Listed) => ReactNode;
 }
 
-export function SameConsignment({ consignment, linked, action, rowAction }: Props): ReactElement | null {
+export function SameConsignment({ consignment, linked, ifWithdrawn, action, rowAction }: Props): ReactElement | null {
   const t = useText("resultLinks");
   const c = useText("common");
   const format = useFormat();
@@ -56,6 +58,7 @@ export function SameConsignment({ consignment, linked, action, rowAction }: Prop
                     <Status tone="ended">{withdrawn(it.withdrawn)}</Status>
                   </p>
                 )}
+                {it.withdrawn && ifWithdrawn && <p>{ifWithdrawn}</p>}
               </>
             ),
           },

@@ -62,8 +62,10 @@ interface FormProps {
   cancel?: string;
   /** Further controls after the buttons. */
   further?: ReactNode;
-  /** Whether the buttons stay at the bottom of the window while the form is longer than that. */
+  /** Whether the alerts and the buttons stay at the bottom of the window while the form is longer than that. */
   sticky?: boolean;
+  /** Further alerts of a sticky form. */
+  alerts?: ReactNode;
   children?: ReactNode;
 }
 
@@ -78,6 +80,7 @@ export function Form({
   draft,
   further,
   sticky,
+  alerts,
   children,
 }: FormProps): ReactElement {
   const c = useText("common");
@@ -91,6 +94,24 @@ export function Form({
   useEffect(() => {
     if (field && text) form.current?.querySelector<HTMLElement>(`[data-field="${CSS.escape(field)}"]`)?.focus();
   }, [error, field, text, form]);
+  const buttons = (
+    <Actions>
+      <Button
+        type="submit"
+        kind={danger ? "danger" : secondary || other ? undefined : "primary"}
+        aria-disabled={isPending}
+      >
+        {isPending && !variables ? c("working") : submit}
+      </Button>
+      {other && (
+        <Button ref={other.ref} type="submit" name="other" kind="primary" aria-disabled={isPending}>
+          {isPending && variables ? c("working") : other.submit}
+        </Button>
+      )}
+      {onCancel && <Button onClick={discarding(draft, onCancel)}>{cancel ?? c("cancel")}</Button>}
+      {further}
+    </Actions>
+  );
   return (
     <form
       ref={form}
@@ -105,27 +126,24 @@ export function Form({
     >
       {draft?.isRestored && <Note>{c("restored")}</Note>}
       <FieldError value={field && text && edited !== error ? { field, text } : undefined}>{children}</FieldError>
-      {error && (
-        <div ref={reveal}>
-          <ErrorNote error={error} />
+      {sticky ? (
+        <div className={css.foot}>
+          <div className={css.alerts}>
+            {alerts}
+            {error && <ErrorNote error={error} />}
+          </div>
+          {buttons}
         </div>
+      ) : (
+        <>
+          {error && (
+            <div ref={reveal}>
+              <ErrorNote error={error} />
+            </div>
+          )}
+          {buttons}
+        </>
       )}
-      <Actions>
-        <Button
-          type="submit"
-          kind={danger ? "danger" : secondary || other ? undefined : "primary"}
-          aria-disabled={isPending}
-        >
-          {isPending && !variables ? c("working") : submit}
-        </Button>
-        {other && (
-          <Button ref={other.ref} type="submit" name="other" kind="primary" aria-disabled={isPending}>
-            {isPending && variables ? c("working") : other.submit}
-          </Button>
-        )}
-        {onCancel && <Button onClick={discarding(draft, onCancel)}>{cancel ?? c("cancel")}</Button>}
-        {further}
-      </Actions>
     </form>
   );
 }

@@ -138,7 +138,7 @@ function Filters({
   const [t, c, members] = [useText("images", "codes"), useText("common"), useMembers()];
   const { data: report } = useQuery({
     queryKey: ["library", "choices"],
-    queryFn: () => loadReport(),
+    queryFn: loadReport,
     refetchInterval: whileIndexing,
   });
   const { member } = useSession();

@@ -1,14 +1,12 @@
 /** The library report: the labels first, then what the library holds. No record is read. */
-import { keepPreviousData, useQuery } from "@tanstack/react-query";
+import { useQuery } from "@tanstack/react-query";
 import type { ReactElement, ReactNode } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../../api/client";
 import { useFormat, useText } from "../../text";
 import { Empty, Loaded, Note } from "../../ui/feedback";
-import { Select } from "../../ui/fields";
-import { Row, Section } from "../../ui/layout";
+import { Section } from "../../ui/layout";
 import { Member, Status, useMembers, Withheld } from "../../ui/marks";
-import { useFilters } from "../../ui/state";
 import { type Column, Table } from "../../ui/tables";
 import css from "./images.module.css";
 import { galleryPath, loadReport, type Selection, toneOf, whileIndexing } from "./library";
@@ -16,16 +14,12 @@ import { galleryPath, loadReport, type Selection, toneOf, whileIndexing } from "
 type Library = Schemas["LibraryReport"];
 type Count = Schemas["LibraryCount"];
 
-const THRESHOLDS = [5, 10, 20, 50, 100, 500, 1_000];
-
 export function Report(): ReactElement {
   const [t, c] = [useText("images", "codes"), useText("common")];
-  const { few } = useFilters("few").value;
   const query = useQuery({
-    queryKey: ["reference-data", "report", few],
-    queryFn: () => loadReport(few ? Number(few) : undefined),
+    queryKey: ["reference-data", "report"],
+    queryFn: loadReport,
     refetchInterval: whileIndexing,
-    placeholderData: keepPreviousData,
   });
   return (
     <Loaded query={query}>
@@ -89,15 +83,14 @@ function useUnanimous(): Column<{ objects: number; unanimous: number }> {
   };
 }
 
-function Labels({ report: { labels, few, member: own } }: { report: Library }): ReactElement {
+function Labels({ report: { labels, member: own } }: { report: Library }): ReactElement {
   const t = useText("images");
   const c = useText("common");
   const members = useMembers();
-  const filters = useFilters("few");
   const unanimous = useUnanimous();
   const rows = labels
     .map((it) => ({ ...it, theirs: it.partners.reduce((sum, { images }) => sum + images, 0) }))
-    .sort((a, b) => Number(b.gap) - Number(a.gap) || a.own - b.own || b.theirs - a.theirs);
+    .sort((a, b) => a.own - b.own || b.theirs - a.theirs);
   const real = (count: number): ReactElement => <small>{t("realCount", { count })}</small>;
   return (
     <Section title={c("labels")}>
@@ -115,7 +108,6 @@ function Labels({ report: { labels, few, member: own } }: { report: Library }): 
               </>
             ),
           },
-          { title: c("status"), cell: (it) => it.gap && <Status tone="suspended">{t("gap")}</Status> },
           {
             title: t("ownImages"),
             cell: (it) => (
@@ -140,18 +132,7 @@ function Labels({ report: { labels, few, member: own } }: { report: Library }): 
           unanimous,
         ]}
       />
-      <Row>
-        <Select
-          label={t("few")}
-          blank={false}
-          options={[...new Set([...THRESHOLDS, few])]
-            .sort((a, b) => a - b)
-            .map((it) => [`${it}`, t("imageCount", { count: it })])}
-          value={filters.value.few ?? `${few}`}
-          onChange={filters.bind("few").onChange}
-        />
-      </Row>
-      <small>{t("gapsHint")}</small>
+      <small>{t("labelsHint")}</small>
     </Section>
   );
 }

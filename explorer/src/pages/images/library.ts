@@ -29,5 +29,4 @@ export const whileIndexing = ({ state }: { state: { data?: { indexing: boolean }
 export const useLabelTables = (): UseQueryResult<Schemas["LabelTables"]> =>
   useQuery({ queryKey: ["tables", "labels"], queryFn: () => ok(api.GET("/v1/library/labels")) });
 
-export const loadReport = (few?: number): Promise<Schemas["LibraryReport"]> =>
-  ok(api.GET("/v1/library/report", { params: { query: { few } } }));
+export const loadReport = (): Promise<Schemas["LibraryReport"]> => ok(api.GET("/v1/library/report"));

@@ -89,6 +89,7 @@ function Links({ consignment, linked, canLink, canUnlink, pairWith }: Props): Re
     <>
       <SameConsignment
         {...{ consignment, linked }}
+        ifWithdrawn={type === "control-result" && canUnlink ? t("resultWithdrawn") : undefined}
         action={isOfficer && canLink && <Button onClick={() => setOpen({})}>{t(`link.${type}`)}</Button>}
         rowAction={isOfficer && canUnlink ? rowAction : undefined}
       />

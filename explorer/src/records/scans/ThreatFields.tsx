@@ -17,11 +17,13 @@ export function useCodes(list: "irregularity-types" | "concealment-methods"): Op
 interface Props {
   value: string[];
   onChange: (threats: string[]) => void;
+  /** The hint while the cargo is not examined. */
+  notExaminedHint?: string;
   /** Returns the error of the threat at an index. */
   errorAt?: (at: number) => string | undefined;
 }
 
-export function ThreatFields({ value: threats, onChange, errorAt }: Props): ReactElement {
+export function ThreatFields({ value: threats, onChange, notExaminedHint, errorAt }: Props): ReactElement {
   const t = useText("upload", "images", "common");
   const types = useCodes("irregularity-types");
   const states: Options = [
@@ -40,7 +42,7 @@ export function ThreatFields({ value: threats, onChange, errorAt }: Props): Reac
           <div key={at} className={css.threat}>
             <Select
               label={label}
-              hint={threat === NOT_EXAMINED ? t("notExaminedHint") : undefined}
+              hint={threat === NOT_EXAMINED ? notExaminedHint : undefined}
               options={at === 0 ? [...states, ...types] : types}
               blank={threat ? false : undefined}
               error={errorAt?.(at)}

@@ -43,6 +43,7 @@ function Correct({ id }: { id: string }): ReactElement {
 
 export function Details({ scan, isEditable }: { scan: ScanData; isEditable: boolean }): ReactElement {
   const t = useText("scan", "images", "codes", "common");
+  const form = useText("upload");
   const { can } = useSession();
   const agreedObjects = useAgreedObjects(scan);
   const { record, content, review, labels } = scan;
@@ -68,7 +69,7 @@ export function Details({ scan, isEditable }: { scan: ScanData; isEditable: bool
           [t("goods"), !goods && required(undefined)],
           [t("declared"), lines(goods?.declared)],
           [t("found"), lines(goods?.found)],
-          [t("confirmed"), goods?.confirmed && t.code("confirmed", goods.confirmed)],
+          [form("field./goods/confirmed"), goods?.confirmed && form.code("confirmed", goods.confirmed)],
           [t("consignment"), content?.identifiers?.flatMap((it) => it.value ?? []).join(", ")],
           // A reader of control results has the link in a section of its own.
           [t("controlResult"), content?.control_result && !can(...READERS) && t("linked")],

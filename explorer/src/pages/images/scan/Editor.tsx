@@ -12,8 +12,9 @@ import { useConflicts } from "../../../records/scans/saving";
 import { useText } from "../../../text";
 import { announce, ErrorNote, Loaded } from "../../../ui/feedback";
 import { Button } from "../../../ui/fields";
-import { Form, reveal } from "../../../ui/forms";
+import { Form } from "../../../ui/forms";
 import { Section } from "../../../ui/layout";
+import { Outdated } from "../../../ui/Outdated";
 import { useLabelTables } from "../library";
 import { useQueue } from "../queue";
 import { useClasses } from "./classes";
@@ -51,7 +52,7 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
   const { marks } = work;
   const choice = useTableChoice(scan, tables, work);
   const storedClasses = useClasses(scan);
-  const tools = useTools(viewer, marks, choice.labels);
+  const tools = useTools(viewer, marks, choice);
   const queue = useQueue(scan.record, scan.content?.captured, task);
   const contended = useRef(false);
   const conflict = useConflicts(() => (contended.current = true));
@@ -123,7 +124,8 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
   const beneath = decides
     ? answersBeneath({ scan, viewer, work }, storedClasses, (number) => t("objectNo", { number }))
     : [];
-  const shapes = <Drawing {...{ viewer, marks, tools, beneath }} classes={choice.classes} />;
+  const drawn = { ...marks, all: marks.all.map((it) => ({ ...it, label: choice.labelOf(it) })) };
+  const shapes = <Drawing {...{ viewer, tools, beneath }} marks={drawn} classes={choice.classes} />;
   const action = `${decides ? "decide" : "save"}${isEmpty ? "Nothing" : ""}` as const;
   const changesAnswer = !decides && (marks.changed || !hasAnswered(scan, pseudonym));
   const further = queue && (
@@ -134,10 +136,22 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
       <Link href={queue.path}>{t("backToList")}</Link>
     </>
   );
+  const alerts = (
+    <>
+      <Outdated />
+      {advance.error && (
+        <div>
+          <p>{t("noNext")}</p>
+          <ErrorNote error={advance.error} retry={() => advance.mutate()} />
+        </div>
+      )}
+    </>
+  );
   return (
     <div className={css.editor} onKeyDown={press}>
       <Form
         sticky
+        alerts={alerts}
         submit={t(action)}
         onSubmit={() => save().then(onSaved)}
         other={queue && { submit: t(`${action}AndNext`), onSubmit: saveAndNext, ref: nextButton }}
@@ -160,12 +174,6 @@ function Workbench({ scan, viewer, task, onSaved, onClose, tables }: Props & Sch
         </Section>
         <Losses record={scan.record} dropsAdjudication={changesAnswer && Boolean(scan.content?.adjudication)} />
         {queue && <small>{t(isEmpty ? "nextKeysNothing" : "nextKeys")}</small>}
-        {advance.error && (
-          <div ref={reveal}>
-            <p>{t("noNext")}</p>
-            <ErrorNote error={advance.error} retry={() => advance.mutate()} />
-          </div>
-        )}
       </Form>
     </div>
   );

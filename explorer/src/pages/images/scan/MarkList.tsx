@@ -5,10 +5,9 @@ import { readNumber, writeNumber } from "../../../text/numbers";
 import { Empty } from "../../../ui/feedback";
 import { Button, Input, Select } from "../../../ui/fields";
 import { Actions } from "../../../ui/layout";
-import type { Marks } from "./draft";
+import type { Drafted, Marks } from "./draft";
 import { boxAround, cornersText, DECIMAL, parseCorners, polygonThrough, problemOf, type Shape, snap } from "./geometry";
 import { ShowButton } from "./Objects";
-import type { Mark } from "./record";
 import css from "./scan.module.css";
 import type { TableChoice } from "./table";
 import type { Viewer } from "./viewer";
@@ -58,21 +57,29 @@ export function MarkList({ onAdd, ...props }: Props & { onAdd: (shape: Shape) =>
   );
 }
 
-function Row(props: Props & { mark: Mark; at: number; focus: boolean; onRemove: () => void }): ReactElement {
+function Row(props: Props & { mark: Drafted; at: number; focus: boolean; onRemove: () => void }): ReactElement {
   const { viewer, marks, mark, at } = props;
-  const { labels, classes } = props.choice;
+  const { labels, classes, labelled, labelOf, shiftOf } = props.choice;
   const [t, { shape }] = [useText("scan", "common"), mark];
   const view = viewer.views[mark.image];
   const problem = view ? problemOf(shape, view) : "outside";
   const error = problem && t(`problem.${problem}`, { width: view?.width ?? 0, height: view?.height ?? 0 });
   const name = t("shapeNo", { number: at + 1 });
   const language = useLanguage();
+  const shift = shiftOf(mark);
+  const relabel =
+    shift &&
+    t("otherMeaning", {
+      code: mark.label,
+      before: shift.before.description ?? t("undescribed"),
+      now: shift.now.description ?? t("undescribed"),
+    });
   const label = {
     label: t("label"),
     required: true,
     autoFocus: props.focus,
-    value: mark.label,
-    onChange: (label: string) => marks.update(at, { label }, `${at} label`),
+    value: labelOf(mark),
+    onChange: (label: string) => marks.update(at, labelled(label), `${at} label`),
   };
   return (
     <fieldset
@@ -88,6 +95,8 @@ function Row(props: Props & { mark: Mark; at: number; focus: boolean; onRemove: 
       {labels ? (
         <Select
           {...label}
+          ref={(select) => select?.setCustomValidity(relabel ?? "")}
+          error={relabel}
           options={[...new Set([...labels, mark.label])].filter(Boolean).map((it) => [it, classes.fullName(it)])}
         />
       ) : (

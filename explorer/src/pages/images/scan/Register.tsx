@@ -38,7 +38,8 @@ export function Register({ scan, children }: { scan: ScanData; children?: ReactN
       <>
         {t("imageProofUsage")}{" "}
         <code>
-          precinto verify FILE <span className={css.nowrap}>--document IMAGE</span>
+          precinto verify FILE <span className={css.nowrap}>--genesis genesis.cbor</span>{" "}
+          <span className={css.nowrap}>--document IMAGE</span>
         </code>
       </>
     ),

@@ -51,7 +51,7 @@ function Result({ scan: { record, content, review, annotations } }: { scan: Scan
       </Verdict>
     );
   }
-  const { annotation } = factsOf(record);
+  const { annotation, categories } = factsOf(record);
   const agreed =
     annotation === "agreed" &&
     t("partnersAgree", { partners: format.list(record.public.endorsed_by.map(members.name)) });
@@ -66,6 +66,13 @@ function Result({ scan: { record, content, review, annotations } }: { scan: Scan
   const open = objects.filter((it) => !it.settled).length;
   const isSettled = state === "reviewed" || state === "adjudicated";
   const foundNothing = isSettled ? consensus.length === 0 : state === "proposed" && annotations.length === 0;
+  if (isSettled && foundNothing && categories.length > 0) {
+    return (
+      <Verdict tone="suspended" then={agreed}>
+        {t("threatUnseen")}
+      </Verdict>
+    );
+  }
   const measured =
     typeof overlap === "number" &&
     !foundNothing &&

@@ -10,8 +10,19 @@ const MAX_UNDO = 200;
 /** An annotator saves one answer. An adjudicator saves the scan's final shapes. */
 export type Task = "annotate" | "adjudicate";
 
-/** A shape in the editor. `source` is the id of the annotation from which an adjudicator took it. */
-export type Drafted = Mark & { source?: string };
+/** What a code stands for in one table. The node pools two labels if their codes and meanings are equal. */
+export interface Sense {
+  meaning?: string;
+  description?: string;
+}
+
+/** A shape in the editor. */
+export interface Drafted extends Mark {
+  /** The id of the annotation from which an adjudicator took the shape. */
+  source?: string;
+  /** What the label stood for when the user chose it; absent for a label that comes from the stored scan. */
+  sense?: Sense;
+}
 
 export interface Marks {
   all: Drafted[];
@@ -19,7 +30,7 @@ export interface Marks {
   changed: boolean;
   /** Consecutive changes with the same `step`, such as the keystrokes in one field, are undone together. */
   set: (marks: Drafted[], step?: string) => void;
-  update: (at: number, changes: Partial<Mark>, step?: string) => void;
+  update: (at: number, changes: Partial<Drafted>, step?: string) => void;
   remove: (at: number) => void;
   undo?: () => void;
   redo?: () => void;
@@ -84,7 +95,7 @@ function useMarks({ value: all, onChange }: Bound<Drafted[]>, start: Drafted[]):
   const after = future.at(-1);
   return {
     ...{ all, set, selected, select },
-    changed: JSON.stringify(all) !== JSON.stringify(start),
+    changed: JSON.stringify(all.map(markOf)) !== JSON.stringify(start.map(markOf)),
     update: (at, changes, step) =>
       set(
         all.map((it, index) => (index === at ? { ...it, ...changes } : it)),

@@ -4,7 +4,7 @@ import { useSession } from "../../../api/session";
 import { useDraft } from "../../../ui/state";
 import { COMMON } from "../library";
 import { type Classes, classesOf, useClasses } from "./classes";
-import type { Work } from "./draft";
+import type { Drafted, Sense, Work } from "./draft";
 import type { ScanData, Taxonomy } from "./record";
 
 type LabelTable = Schemas["LabelTable"];
@@ -19,6 +19,20 @@ export interface TableChoice {
   /** The codes of the chosen table; absent if the node lacks its file. */
   labels?: string[];
   classes: Classes;
+  /** Returns a code of the chosen table as the label of a shape. */
+  labelled: (code: string) => Label;
+  /** Returns both senses of a label that stands for something else in the chosen table than when it was given. */
+  shiftOf: (label: Label) => { before: Sense; now: Sense } | undefined;
+  /** Returns the label's code, or an empty one while the chosen table gives it another meaning. */
+  labelOf: (label: Label) => string;
+}
+
+export type Label = Pick<Drafted, "label" | "sense">;
+
+function senseIn(table: Pick<LabelTable, "meanings" | "descriptions"> | undefined, code: string): Sense {
+  const entry = (texts: Record<string, string> = {}): string | undefined =>
+    Object.hasOwn(texts, code) ? texts[code] : undefined;
+  return { meaning: entry(table?.meanings), description: entry(table?.descriptions) };
 }
 
 export const nameOf = (it: Taxonomy): string => `${it.table} ${it.version}`;
@@ -42,7 +56,17 @@ export function useTableChoice(scan: ScanData, tables: LabelTable[], work: Work)
   const wanted = current ? work.table.value : usual.value.table;
   const chosen = offered.find((it) => nameOf(it) === wanted) ?? current ?? defaultOf(usable);
   const held = chosen && tables.find((it) => nameOf(it) === nameOf(chosen));
+  const moves = current && chosen && nameOf(current) !== nameOf(chosen);
+  const shiftOf: TableChoice["shiftOf"] = ({ label, sense }) => {
+    const before = sense ?? senseIn(moves ? scan.labels : undefined, label);
+    const now = senseIn(held, label);
+    // The node refuses a code that the table lacks.
+    return before.meaning && now.meaning && before.meaning !== now.meaning ? { before, now } : undefined;
+  };
   return {
+    shiftOf,
+    labelled: (label) => ({ label, sense: held && senseIn(held, label) }),
+    labelOf: (it) => (shiftOf(it) ? "" : it.label),
     offered,
     current,
     chosen: chosen && { table: chosen.table, version: chosen.version },

@@ -2,6 +2,7 @@
 import { type KeyboardEvent as ReactKeyboardEvent, useRef, useState } from "react";
 import type { Marks } from "./draft";
 import { type Point, polygonThrough, problemOf, type Shape } from "./geometry";
+import type { Label, TableChoice } from "./table";
 import type { Viewer } from "./viewer";
 
 export type Tool = "select" | "box" | "polygon";
@@ -28,23 +29,23 @@ export interface Tools {
   actionFor: (event: KeyPress) => (() => void) | undefined;
 }
 
-/** `labels` are the codes that the number keys pick. */
-export function useTools(viewer: Viewer, marks: Marks, labels: string[] | undefined): Tools {
+export function useTools(viewer: Viewer, marks: Marks, { labels, labelled, labelOf }: TableChoice): Tools {
   const [tool, setTool] = useState<Tool>("box");
-  const [picked, setPicked] = useState("");
+  const [picked, setPicked] = useState<Label>({ label: "" });
   const [open, setOpen] = useState({ image: 0, corners: [] as Point[] });
   const digits = useRef({ number: 0, time: 0 });
   // The user may have chosen another table since.
-  const label = labels?.includes(picked) ? picked : "";
+  const label = labels?.includes(picked.label) ? labelOf(picked) : "";
   const corners = open.image === viewer.index ? open.corners : [];
   const setCorners = (corners: Point[]): void => setOpen({ image: viewer.index, corners });
   const { selected, redo } = marks;
+  const selectedMark = selected === undefined ? undefined : marks.all[selected];
   const remove = selected === undefined ? undefined : () => marks.remove(selected);
   const undo = corners.length > 0 ? () => setCorners(corners.slice(0, -1)) : marks.undo;
 
   /** A shape without a label stays selected, so that the next number key labels it. */
   function add(shape: Shape): void {
-    marks.set([...marks.all, { image: viewer.index, label, shape }]);
+    marks.set([...marks.all, { image: viewer.index, ...labelled(label), shape }]);
     marks.select(label ? undefined : marks.all.length);
   }
   function closePolygon(): void {
@@ -59,8 +60,8 @@ export function useTools(viewer: Viewer, marks: Marks, labels: string[] | undefi
     if (tool !== "select") marks.select(undefined);
   }
   function pickLabel(label: string): void {
-    setPicked(label);
-    if (selected !== undefined) marks.update(selected, { label }, `${selected} label`);
+    setPicked(labelled(label));
+    if (selected !== undefined) marks.update(selected, labelled(label), `${selected} label`);
   }
   function typeDigit(digit: number, time: number): void {
     const longer = digits.current.number * 10 + digit;
@@ -81,6 +82,6 @@ export function useTools(viewer: Viewer, marks: Marks, labels: string[] | undefi
   }
   return {
     ...{ tool, pickTool, pickLabel, corners, setCorners, closePolygon, add, remove, undo, redo, actionFor },
-    label: selected === undefined ? label : marks.all[selected]?.label,
+    label: selected === undefined ? label : selectedMark && labelOf(selectedMark),
   };
 }

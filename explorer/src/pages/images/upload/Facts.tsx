@@ -65,7 +65,12 @@ export function Facts({ draft, faults: { errorAt, edit }, batch }: Props): React
         {batch && <Check label={t("fileTimes")} checked={batch.fileTimes} onChange={batch.setFileTimes} />}
       </Section>
       <Section title={t("cargo")}>
-        <ThreatFields value={threats} onChange={setThreats} errorAt={(at) => errorAt(`/goods/irregularities/${at}`)} />
+        <ThreatFields
+          value={threats}
+          onChange={setThreats}
+          notExaminedHint={t("notExaminedHint")}
+          errorAt={(at) => errorAt(`/goods/irregularities/${at}`)}
+        />
         <div className={css.grid}>
           <div className={css.wide}>
             <Input {...bind("/goods/declared/0/description")} optional />
