@@ -85,7 +85,24 @@ fn lift_extensions(host: &mut dyn Host, lifting: &Withholding) -> Result<()> {
             // The operator stays withheld, so no event announces a lifting.
             append(host, &end);
             record(host, own)?;
+        } else if open.withholdings.is_empty() {
+            end_released(host, &end, lifting)?;
         }
+    }
+    Ok(())
+}
+
+/// Ends an extension with its source, if the operator's release takes effect only later. `end` has the time of that release.
+fn end_released(host: &mut dyn Host, end: &Withholding, lifting: &Withholding) -> Result<()> {
+    let before = Open::of(decisions(host, &end.operator, &end.party).rev().skip(1))?;
+    let effective_ms = lifting.effective_ms.max(before.lifted_ms);
+    let is_extension = |it: &Withholding| it.source() == Some(lifting.operator);
+    if effective_ms < end.effective_ms
+        && before.last().is_some()
+        && before.withholdings.iter().all(is_extension)
+    {
+        // The operator is eligible already, so no event announces a lifting.
+        append(host, &Withholding { effective_ms, ..end.clone() });
     }
     Ok(())
 }
@@ -193,8 +210,13 @@ struct Open {
 
 impl Open {
     fn read(host: &dyn Host, operator: &Hash, party: &str) -> Result<Open> {
+        Open::of(decisions(host, operator, party).rev())
+    }
+
+    /// Reads the entries of a log, the newest first.
+    fn of(entries: impl Iterator<Item = Result<RecordedWithholding>>) -> Result<Open> {
         let mut open = Open::default();
-        for entry in decisions(host, operator, party).rev() {
+        for entry in entries {
             let decision = entry?.decision;
             if !decision.is_withheld {
                 open.lifted_ms = decision.effective_ms;

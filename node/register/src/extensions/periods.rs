@@ -50,10 +50,8 @@ impl<'a> Period<'a> {
             let source = start.decision.source().unwrap_or(start.decision.operator);
             let of_source = all.log(&source, &start.decision.party);
             let mut later = Vec::from_iter(&log[at + 1..]);
-            // An extension that another withholding has overlaid gets no lifting of its own.
-            if start.decision.is_automatic()
-                && later.first().is_some_and(|it| it.decision.is_withheld)
-            {
+            // An extension implies nothing beyond the end of its source, whatever the operator's own log says.
+            if start.decision.is_automatic() {
                 let since = of_source.iter().filter(|it| it.recorded_ms >= start.recorded_ms);
                 later.extend(since.filter(|it| !it.decision.is_automatic()));
                 later.sort_by_key(|it| it.recorded_ms);

@@ -198,6 +198,18 @@ fn a_release_holds_against_one_decision_alone() {
 }
 
 #[test]
+fn a_released_extension_spreads_only_until_its_source_ends() {
+    let mut world = world();
+    decide(&mut world, "A", true, 50);
+    declare(&mut world, UY, ["B", "A"], None);
+    declare(&mut world, UY, ["C", "A"], None);
+    extend(&mut world, "A", "B", 50);
+    decide(&mut world, "B", false, 80);
+    decide(&mut world, "A", false, 60);
+    assert_eq!([55, 70, 80].map(|it| withheld(&world, it)), ["A B C", "B", ""]);
+}
+
+#[test]
 fn an_ordinary_lifting_is_no_release() {
     let mut world = world();
     decide(&mut world, "A", true, 50);

@@ -67,7 +67,7 @@ pub enum AeoCommand {
     Revoke(change::Change),
     /// Propose to declare an authorization void from the start; another person must approve (four-eyes approval)
     Annul(change::Change),
-    /// Withhold the benefits of a partner's operator, and of the rest of its firm, at your own border; needs the role supervisor
+    /// Withhold the benefits of a partner's operator, and of the operators that your node knows to be linked with it, at your own border; needs the role supervisor
     #[command(after_help = withholding::DISCLOSURE)]
     Withhold(withholding::Decision),
     /// Lift your member's withholding with its extensions, or release one operator from an extension; needs the role supervisor
