@@ -28,10 +28,17 @@ async fn outline(network: &Network, version: u32) -> Value {
 #[tokio::test]
 async fn a_partner_proves_an_image_and_never_learns_its_file_name() {
     let network = Network::start_voters().await;
+    let labels = file(&network, "labels.csv", "code,name\nnarcotics.brick,Brick\n");
+    let table = "--name cargo-labels --kind labels --label 2026-1 --from 2020-01-01";
+    json(
+        &network,
+        &Vec::from_iter(["table", "publish", &labels].into_iter().chain(table.split(' '))),
+    );
     let id = file_images(&network.client(1), &[b"side".to_vec(), b"top".to_vec()]).await;
     let withheld = vec!["/annotations/*/author".into()];
-    let share = Share { record_type: TYPE.into(), withheld, ..Share::default() };
-    network.pool_shares(vec![share], &[1, 2]).await;
+    let scans = Share { record_type: TYPE.into(), withheld, ..Share::default() };
+    let tables = Share { record_type: "reference-table".into(), ..Share::default() };
+    network.pool_shares(vec![scans, tables], &[1, 2]).await;
 
     let mut scan = json(&network, &["record", "show", TYPE, &id])["record"].take();
     scan["file_name"] = "informant-7.png".into();
@@ -53,6 +60,12 @@ async fn a_partner_proves_an_image_and_never_learns_its_file_name() {
     let copy = json(&network, &show);
     assert!(!copy.to_string().contains("informant"), "{copy}");
     assert_eq!(copy["record"]["answers"], json!([{"review": "proposed"}, {"review": "proposed"}]));
+
+    let described = async || {
+        let report = json(&network, &[&AT_PARTNER[..], &["library", "report"]].concat());
+        (report["labels"][0]["description"] == "Brick").then_some(())
+    };
+    eventually("the partner's node fetches the table of labels", PATIENCE, described).await;
 
     // An agreement is a new version with the same document.
     let agree = ["--account", "annotator", "record", "agree", &id, "--member", "uy-dna"];

@@ -2,11 +2,12 @@
 
 use precinto_client::types::{LibraryCount, LibraryReport};
 
+use super::Received;
 use crate::output::{self, Table, plain};
 
 /// Prints the summary, then the tables behind it.
-pub(super) fn print(report: &LibraryReport) {
-    let LibraryReport { member, scans, images, .. } = report;
+pub(super) fn print(report: &Received<LibraryReport>) {
+    let LibraryReport { member, scans, images, .. } = &**report;
     if *scans == 0 {
         output::line(format_args!("The library of {member} has no scans."));
     } else {
@@ -56,14 +57,16 @@ fn count_table(by: &str, counts: &[LibraryCount]) -> Table {
     table
 }
 
-fn labels(report: &LibraryReport) -> Table {
-    let mut table = Table::new(["LABEL", "OWN", "OWN REAL", "AT PARTNERS"]);
-    for it in &report.labels {
+fn labels(report: &Received<LibraryReport>) -> Table {
+    let mut table = Table::new(["LABEL", "DESCRIPTION", "OWN", "OWN REAL", "AT PARTNERS"]);
+    for (at, it) in report.labels.iter().enumerate() {
+        let description = report.json["labels"][at]["description"].as_str();
         let partners =
             it.partners.iter().map(|it| format!("{} {} ({} real)", it.member, it.images, it.real));
         let partners = partners.collect::<Vec<_>>().join(", ");
         table.row([
             plain(&it.label),
+            plain(description.unwrap_or_default()),
             it.own.to_string(),
             it.own_real.to_string(),
             plain(&partners),

@@ -157,6 +157,16 @@ impl Exchange {
             && !self.is_private(file, true)?)
     }
 
+    /// Returns a partner's record of a table, through which the member may read the table's file now.
+    pub(in crate::node) fn sharing_record(&self, file: &Hash) -> Option<RecordRef> {
+        let record_type = RecordType::ReferenceTable;
+        let entries = self.vault.referring(file).filter_map(|it| self.vault.get(&it.ok()?).ok()?);
+        entries
+            .filter(|it| it.kind == record_type.name() && it.member != self.member)
+            .map(|it| RecordRef { owner: it.member, record_type, id: it.id })
+            .find(|it| self.entry_with(it, *file).is_ok())
+    }
+
     /// Whether a file is here only as part of a partner's record, so that the agreements apply to it.
     pub(in crate::node) fn is_partners_table(&self, file: &Hash) -> Result<bool, NodeError> {
         let is_description = |it: Result<Hash, VaultError>| {

@@ -1,6 +1,7 @@
 //! The X-ray library: the catalogue of the usable scans, which is a projection, and previews.
 
 mod previews;
+mod tables;
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -94,6 +95,7 @@ impl Library {
         let (scans, renders) = (Live::new(exchange.clone()), Arc::new(Semaphore::new(MAX_RENDERS)));
         let library = Arc::new(Library { exchange, scans, renders });
         owner::spawn_task("library", library.clone().follow());
+        owner::spawn_task("labels", tables::follow(library.exchange.clone()));
         owner::spawn_task("thumbnails", library.clone().prepare());
         library
     }

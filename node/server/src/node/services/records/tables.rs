@@ -141,6 +141,11 @@ impl Published {
             source.missing = is_missing();
             let bytes = exchange.stored_bytes(&source.file);
             source.here = bytes.is_some_and(|it| it <= source.checks.max_bytes());
+            if source.here && ![COMMON, &exchange.member].contains(&source.owner.as_str()) {
+                // A partner's file counts only while an agreement shares it.
+                source.here = exchange.sharing_record(&source.file).is_some()
+                    || !exchange.is_partners_table(&source.file)?;
+            }
         }
         let mut known = self.known();
         if known.sources != sources || known.contents.iter().any(Content::is_due) {
@@ -376,7 +381,10 @@ fn sources(ledger: &Notarized, member: &str) -> Result<Vec<Source>, NodeError> {
 }
 
 /// Returns the versions of all members' taxonomies. Those of one table follow each other, the latest first day first.
-fn taxonomies(ledger: &Notarized, member: &str) -> Result<Vec<TableVersion>, NodeError> {
+pub(in crate::node) fn taxonomies(
+    ledger: &Notarized,
+    member: &str,
+) -> Result<Vec<TableVersion>, NodeError> {
     let mut all = Vec::new();
     let mut counts = BTreeMap::<(String, Option<String>), usize>::new();
     for table in ledger.all_tables()? {

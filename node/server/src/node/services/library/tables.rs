@@ -1,0 +1,59 @@
+//! Fetches partners' tables of labels as soon as an agreement shares them, because their descriptions decide which labels pool.
+
+use std::sync::Arc;
+
+use precinto_api::NodeError;
+use precinto_exchange::CHUNK_BYTES;
+use precinto_import::tables::List;
+use precinto_protocol::{agreements::RecordRef, hash::Hash};
+use tokio::time::sleep;
+
+use super::{FOLLOW_EVERY, RETRY_AFTER};
+use crate::node::{
+    owner,
+    services::{exchange::Exchange, ledger_state::Notarized, records::tables::taxonomies},
+};
+
+/// Fetches the missing files for the life of the node.
+pub(super) async fn follow(exchange: Arc<Exchange>) {
+    loop {
+        sleep(FOLLOW_EVERY).await;
+        let wanted = owner::blocking({
+            let exchange = exchange.clone();
+            move || wanted(&exchange)
+        });
+        let mut has_failed = false;
+        for (record, file) in wanted.await.unwrap_or_default() {
+            if let Err(error) = fetch(&exchange, record, file).await {
+                tracing::debug!(%error, %file, "failed to fetch a partner's table of labels");
+                has_failed = true;
+            }
+        }
+        if has_failed {
+            sleep(RETRY_AFTER).await;
+        }
+    }
+}
+
+/// Returns the missing files that the member may read, each with the partner's record that shares it.
+fn wanted(exchange: &Exchange) -> Result<Vec<(RecordRef, Hash)>, NodeError> {
+    let versions = taxonomies(&Notarized::newest(&exchange.ledger)?, &exchange.member)?;
+    let is_missing = |file: &Hash| {
+        let state = exchange.vault.file(file).ok().flatten();
+        state.is_none_or(|it| !it.complete && it.bytes <= List::Labels.max_bytes())
+    };
+    let files = versions.iter().map(|it| it.edition.digest).filter(is_missing);
+    Ok(files.filter_map(|file| Some((exchange.sharing_record(&file)?, file))).collect())
+}
+
+/// Fetches a file, unless its first chunk shows that it is too large for a table of labels.
+async fn fetch(exchange: &Arc<Exchange>, record: RecordRef, file: Hash) -> Result<(), NodeError> {
+    for index in 0..=(List::Labels.max_bytes() / CHUNK_BYTES as u64) as u32 {
+        exchange.chunk(record.clone(), file, index).await?;
+        let state = exchange.vault.file(&file).ok().flatten();
+        if state.is_none_or(|it| it.complete || it.bytes > List::Labels.max_bytes()) {
+            break;
+        }
+    }
+    Ok(())
+}
