@@ -28,8 +28,8 @@ const INDEXED_WITHIN: Duration = Duration::from_secs(60);
 pub enum LibraryCommand {
     /// Count the images by threat, member, scanner, nature, review state and label, and show the annotators' agreement
     Report {
-        /// In JSON, mark a label as a gap if you have fewer images than this and your partners have more than you
-        #[arg(long, hide = true, value_name = "N", default_value_t = 20, value_parser = value_parser!(u32).range(1..=1_000_000))]
+        /// Deprecated: in JSON, mark a label as a gap if you have fewer images than this and your partners have more than you
+        #[arg(long, hide = crate::help::hides_deprecated(), value_name = "N", default_value_t = 20, value_parser = value_parser!(u32).range(1..=1_000_000))]
         few: u32,
     },
     /// List scans, the newest capture first

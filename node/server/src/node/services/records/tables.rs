@@ -107,13 +107,13 @@ struct Known {
 
 impl Published {
     /// Knows no tables yet.
-    pub(super) fn new() -> Published {
+    pub(super) fn new(member: &str) -> Published {
         let checker = Arc::new(Checker::new(Tables::default()));
         Published(Mutex::new(Known {
             sources: Vec::new(),
             contents: Vec::new(),
             checker,
-            labels: Arc::default(),
+            labels: Arc::new(LabelTables::new(member, Vec::new())),
             unknown_schemas: BTreeMap::new(),
         }))
     }
@@ -141,11 +141,6 @@ impl Published {
             source.missing = is_missing();
             let bytes = exchange.stored_bytes(&source.file);
             source.here = bytes.is_some_and(|it| it <= source.checks.max_bytes());
-            if source.here && ![COMMON, &exchange.member].contains(&source.owner.as_str()) {
-                // A partner's file counts only while an agreement shares it.
-                source.here = exchange.sharing_record(&source.file).is_some()
-                    || !exchange.is_partners_table(&source.file)?;
-            }
         }
         let mut known = self.known();
         if known.sources != sources || known.contents.iter().any(Content::is_due) {
