@@ -1,6 +1,10 @@
 //! The methods `withhold`, `extend` and `lift`: a party stops a partner operator's benefits at its own border, or restores them.
+//!
+//! In an operator's log, the last entry that applies decides, so a lifting ends every period before it. A lifting of one
+//! withholding therefore repeats the periods of the others.
 
 use alloc::{collections::BTreeSet, format, vec::Vec};
+use core::cmp::Reverse;
 
 use precinto_contract::{
     Host, Key, Rejection, Result, author, decode_args, decode_stored, encode_result, scan,
@@ -45,8 +49,8 @@ pub(crate) fn change(host: &mut dyn Host, is_withheld: bool, args: &[u8]) -> Res
 
 /// A supervisor may also withhold an operator that an extension covers, so that it stays withheld when the extension ends.
 fn withhold(host: &mut dyn Host, decision: &Withholding, mra: Option<&str>) -> Result<()> {
-    let open = Open::read(host, &decision.operator, &decision.party)?;
-    if let Some(last) = open.last().filter(|it| !it.is_automatic() || decision.is_automatic()) {
+    let open = open(host, &decision.operator, &decision.party)?;
+    if let Some(last) = open.first().filter(|it| !it.is_automatic() || decision.is_automatic()) {
         return Err(already_withheld(last));
     }
     check_partner(host, &decision.party, &decision.operator, mra)?;
@@ -55,56 +59,67 @@ fn withhold(host: &mut dyn Host, decision: &Withholding, mra: Option<&str>) -> R
 
 /// Lifts a supervisor's withholding with its extensions, or releases one operator from an extension.
 fn lift(host: &mut dyn Host, mut decision: Withholding, is_dated: bool) -> Result<()> {
-    let open = Open::read(host, &decision.operator, &decision.party)?;
-    let last = open.last().ok_or_else(|| not_withheld(&decision.party))?;
+    let open = open(host, &decision.operator, &decision.party)?;
+    let last = open.first().ok_or_else(|| not_withheld(&decision.party))?;
     let since = Date::of_ms(last.effective_ms);
     if decision.effective_ms < since.start_ms() {
         let message = format!("the withholding began on {since}, so it cannot end before that day");
         return Err(Rejection::new(code::EFFECTIVE_TIME_OUT_OF_RANGE, message));
     }
     if last.is_automatic() && !is_dated {
-        decision.effective_ms = last.effective_ms.max(open.lifted_ms);
+        decision.effective_ms = last.effective_ms;
     }
+    let mut others = periods_after(host, &decision)?;
+    others.retain(|it| it.source() != source_of(last));
     record(host, &decision)?;
+    repeat(host, others)?;
     lift_extensions(host, &decision)
 }
 
+/// Ends the extensions of a lifted withholding, also those whose release takes effect only later.
 fn lift_extensions(host: &mut dyn Host, lifting: &Withholding) -> Result<()> {
     for (key, _) in scan::all(host, &keys::extensions(&lifting.operator, &lifting.party)) {
         host.remove(&key);
         let Some(operator) = last_tag(&key) else { continue };
-        let open = Open::read(host, &operator, &lifting.party)?;
-        let is_extension = |it: &Withholding| it.source() == Some(lifting.operator);
-        let effective_ms = lifting.effective_ms.max(open.lifted_ms);
-        let end = Withholding { effective_ms, ..lifting.extended_to(operator) };
-        if open.last().is_some_and(is_extension) {
-            record(host, &end)?;
-        } else if let Some(own) = open.decided().filter(|it| effective_ms < it.effective_ms)
-            && open.withholdings.iter().any(is_extension)
-        {
-            // The operator stays withheld, so no event announces a lifting.
-            append(host, &end);
-            record(host, own)?;
-        } else if open.withholdings.is_empty() {
-            end_released(host, &end, lifting)?;
+        let end = lifting.extended_to(operator);
+        let (ended, others): (Vec<_>, Vec<_>) =
+            periods_after(host, &end)?.into_iter().partition(|it| it.source() == lifting.operator);
+        if ended.is_empty() {
+            continue;
         }
+        // An event announces only that an operator's present state changes.
+        match ended.iter().any(Period::is_open) && !others.iter().any(Period::is_open) {
+            true => record(host, &end)?,
+            false => append(host, &end),
+        }
+        repeat(host, others)?;
     }
     Ok(())
 }
 
-/// Ends an extension with its source, if the operator's release takes effect only later. `end` has the time of that release.
-fn end_released(host: &mut dyn Host, end: &Withholding, lifting: &Withholding) -> Result<()> {
-    let before = Open::of(decisions(host, &end.operator, &end.party).rev().skip(1))?;
-    let effective_ms = lifting.effective_ms.max(before.lifted_ms);
-    let is_extension = |it: &Withholding| it.source() == Some(lifting.operator);
-    if effective_ms < end.effective_ms
-        && before.last().is_some()
-        && before.withholdings.iter().all(is_extension)
-    {
-        // The operator is eligible already, so no event announces a lifting.
-        append(host, &Withholding { effective_ms, ..end.clone() });
+/// Appends the periods that a lifting has ended too. Their order keeps each one whole, and the deciding one last.
+fn repeat(host: &mut dyn Host, mut periods: Vec<Period>) -> Result<()> {
+    periods.sort_by_key(|it| (it.end_ms, precedence(&it.start)));
+    let deciding = periods.pop_if(|it| it.is_open());
+    for period in periods {
+        append(host, &period.start);
+        if !period.is_open() {
+            let operator = period.start.operator;
+            let lifting = Withholding {
+                operator: period.source(),
+                is_withheld: false,
+                effective_ms: period.end_ms,
+                ..period.start
+            };
+            append(host, &lifting.extended_to(operator));
+        }
     }
-    Ok(())
+    deciding.map_or(Ok(()), |it| record(host, &it.start))
+}
+
+/// Orders an operator's open withholdings. The greatest decides: a supervisor's own, or else the earliest extension.
+fn precedence(withholding: &Withholding) -> (bool, Reverse<u64>) {
+    (!withholding.is_automatic(), Reverse(withholding.effective_ms))
 }
 
 /// Records that a supervisor's withholding covers a linked operator. The contract cannot see the link: the party's node
@@ -116,11 +131,12 @@ pub(crate) fn extend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let party = &signer.member;
     let by = Person::of(signer);
     check_follows(host, &operator, party, Some(follows))?;
-    let of_source = Open::read(host, &source, party)?;
-    let decided = of_source.decided().ok_or_else(|| not_withheld(party))?;
+    let of_source = open(host, &source, party)?;
+    let decided = of_source.first().filter(|it| !it.is_automatic());
+    let decided = decided.ok_or_else(|| not_withheld(party))?;
     check_partner(host, party, &operator, Some(&mra))?;
-    let open = Open::read(host, &operator, party)?;
-    if let Some(it) = open.withholdings.iter().find(|it| it.effective_ms <= decided.effective_ms) {
+    let open = open(host, &operator, party)?;
+    if let Some(it) = open.iter().find(|it| source_of(it) == source) {
         return Err(already_withheld(it));
     }
     let extensions = keys::extensions(&source, party);
@@ -129,9 +145,14 @@ pub(crate) fn extend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         let message = format!("a withholding extends to at most {MAX_EXTENSIONS} operators");
         return Err(Rejection::new(code::HISTORY_FULL, message));
     }
-    record(host, &Withholding { by, ..decided.extended_to(operator) })?;
-    // The last entry that applies decides, so the operator's own withholding is repeated for its own days.
-    open.decided().map_or(Ok(()), |own| record(host, own))?;
+    let extension = Withholding { by, ..decided.extended_to(operator) };
+    match open.first().filter(|it| precedence(it) >= precedence(&extension)) {
+        Some(deciding) => {
+            append(host, &extension);
+            record(host, deciding)?;
+        }
+        None => record(host, &extension)?,
+    }
     encode_result(&())
 }
 
@@ -199,42 +220,58 @@ pub(crate) fn decisions<'a>(
     })
 }
 
-/// The end of a party's log of an operator, from its last lifting on.
-#[derive(Default)]
-struct Open {
-    /// The withholdings after that lifting, the newest first.
-    withholdings: Vec<Withholding>,
-    /// The effective time of that lifting, or 0. An earlier lifting would shorten the period before it too.
-    lifted_ms: u64,
+/// Returns the withholdings after the last lifting in a party's log of an operator, the newest first.
+fn open(host: &dyn Host, operator: &Hash, party: &str) -> Result<Vec<Withholding>> {
+    let mut open = Vec::new();
+    for entry in decisions(host, operator, party).rev() {
+        let decision = entry?.decision;
+        if !decision.is_withheld {
+            break;
+        }
+        open.push(decision);
+    }
+    Ok(open)
 }
 
-impl Open {
-    fn read(host: &dyn Host, operator: &Hash, party: &str) -> Result<Open> {
-        Open::of(decisions(host, operator, party).rev())
+/// Returns the operator on which a supervisor decided.
+fn source_of(withholding: &Withholding) -> Hash {
+    withholding.source().unwrap_or(withholding.operator)
+}
+
+/// A withholding or an extension in an operator's log.
+struct Period {
+    start: Withholding,
+    /// The effective time of its end; `u64::MAX` while it is open.
+    end_ms: u64,
+}
+
+impl Period {
+    fn source(&self) -> Hash {
+        source_of(&self.start)
     }
 
-    /// Reads the entries of a log, the newest first.
-    fn of(entries: impl Iterator<Item = Result<RecordedWithholding>>) -> Result<Open> {
-        let mut open = Open::default();
-        for entry in entries {
-            let decision = entry?.decision;
-            if !decision.is_withheld {
-                open.lifted_ms = decision.effective_ms;
-                break;
-            }
-            open.withholdings.push(decision);
+    fn is_open(&self) -> bool {
+        self.end_ms == u64::MAX
+    }
+}
+
+/// Returns the periods that a lifting would shorten, each once.
+fn periods_after(host: &dyn Host, lifting: &Withholding) -> Result<Vec<Period>> {
+    let mut periods: Vec<Period> = Vec::new();
+    let mut end_ms = u64::MAX;
+    for entry in decisions(host, &lifting.operator, &lifting.party).rev() {
+        let start = entry?.decision;
+        if !start.is_withheld {
+            end_ms = end_ms.min(start.effective_ms);
+        } else if start.effective_ms < end_ms && periods.iter().all(|it| it.start != start) {
+            periods.push(Period { start, end_ms });
         }
-        Ok(open)
+        if end_ms <= lifting.effective_ms {
+            break;
+        }
     }
-
-    fn last(&self) -> Option<&Withholding> {
-        self.withholdings.first()
-    }
-
-    /// Returns a supervisor's own withholding of the operator.
-    fn decided(&self) -> Option<&Withholding> {
-        self.last().filter(|it| !it.is_automatic())
-    }
+    periods.reverse();
+    Ok(periods)
 }
 
 fn check_follows(host: &dyn Host, operator: &Hash, party: &str, seen: Option<u32>) -> Result<()> {

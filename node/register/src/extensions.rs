@@ -124,7 +124,8 @@ fn arrangement<'a>(register: &'a Register, party: &str, operator: &Hash) -> Opti
     authorizations.find_map(|it| register.arrangement_with(party, &it.member)).map(|it| &*it.id)
 }
 
-/// Returns a call for each operator with an open implied period that its own log does not cover.
+/// Returns a call for each operator with an open implied period that its own log lacks. Another withholding does not
+/// replace that entry, because a backdated lifting of the other would leave a gap.
 fn missing(all: &Withholdings, register: &Register, party: &str) -> Vec<ExtendWithholding> {
     let mut earliest = BTreeMap::new();
     let mut extended = extended(all, party);
@@ -137,7 +138,7 @@ fn missing(all: &Withholdings, register: &Register, party: &str) -> Vec<ExtendWi
         let since_ms = decided.decision.effective_ms;
         let log = all.log(&operator, party).iter().rev();
         let mut open = log.take_while(|it| it.decision.is_withheld);
-        if open.any(|it| it.decision.effective_ms <= since_ms) {
+        if operator == source || open.any(|it| it.decision.source() == Some(source)) {
             continue;
         }
         let operators = extended.entry(source).or_default();

@@ -21,18 +21,20 @@ pub(super) fn is_decided(entry: &RecordedWithholding) -> bool {
     entry.decision.is_withheld && !entry.decision.is_automatic()
 }
 
-/// Returns the recorded time of the supervisor's last withholding in a log by a time. The contract repeats an open withholding
-/// after each automatic entry, and such a repetition is no decision.
+/// Returns the entry that the entry at a position repeats. After a lifting or an extension, the contract repeats the operator's
+/// other withholdings, and such a repetition is no decision.
+fn repeated(log: &[RecordedWithholding], at: usize) -> Option<&RecordedWithholding> {
+    let follows_directly = |at: usize| at > 0 && log[at - 1].recorded_ms == log[at].recorded_ms;
+    let equal = (0..at).filter(|it| follows_directly(at) && log[*it].decision == log[at].decision);
+    let original = equal.clone().rfind(|it| !follows_directly(*it)).or(equal.min());
+    original.map(|it| &log[it])
+}
+
+/// Returns the recorded time of the supervisor's last withholding in a log by a time.
 pub(super) fn decided_ms(log: &[RecordedWithholding], by_ms: u64) -> u64 {
-    let is_repetition = |at: usize| {
-        let earlier = &log[..at];
-        let entry = &log[at];
-        let before = earlier.last().filter(|it| it.recorded_ms == entry.recorded_ms);
-        before.is_some_and(|it| it.decision.is_automatic())
-            && earlier.iter().any(|it| it.decision == entry.decision)
+    let is_decision = |at: &usize| {
+        is_decided(&log[*at]) && log[*at].recorded_ms <= by_ms && repeated(log, *at).is_none()
     };
-    let is_decision =
-        |at: &usize| is_decided(&log[*at]) && log[*at].recorded_ms <= by_ms && !is_repetition(*at);
     (0..log.len()).rfind(is_decision).map_or(0, |at| log[at].recorded_ms)
 }
 
@@ -62,7 +64,7 @@ impl<'a> Period<'a> {
                     liftings.push(entry);
                 }
             }
-            let decided_ms = decided_ms(of_source, start.recorded_ms);
+            let decided_ms = decided_ms(of_source, repeated(log, at).unwrap_or(start).recorded_ms);
             periods.push(Period { start, liftings, source, decided_ms });
         }
         periods

@@ -85,7 +85,10 @@ impl<'a> Search<'a> {
             let mut releases = all.releases(&operator, &start.decision.party);
             if let Some((_, release)) = releases.find(|it| std::ptr::eq(it.0, start)) {
                 search.releases.entry(source).or_default().push(release);
-            } else if register.held_by(&source).all(|it| it.status != AeoStatus::Annulled) {
+            // The repetition of an ended period states no link: its operator may have been released.
+            } else if period.lifted_ms() > start.recorded_ms
+                && register.held_by(&source).all(|it| it.status != AeoStatus::Annulled)
+            {
                 for (from, to) in [(operator, source), (source, operator)] {
                     let link = Link::direct(to, start.recorded_ms);
                     let recorded = Recorded { link, source, until_ms: period.lifted_ms() };

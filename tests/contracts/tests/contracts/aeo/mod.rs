@@ -13,6 +13,7 @@ mod queries;
 mod renewals;
 mod scheduled;
 mod withholding;
+mod withholding_periods;
 
 use aeo::Aeo;
 use minicbor::{

@@ -32,12 +32,11 @@ native_and_wasm![
     an_operator_that_an_alias_joins_with_a_withheld_one_is_marked,
     an_extension_ends_with_its_source_unless_a_supervisor_decided_on_it,
     an_extension_leaves_the_operators_own_periods_alone,
-    a_backdated_lifting_also_ends_an_extension_that_was_released_later,
     a_withholding_with_all_its_extensions_can_be_lifted,
 ];
 
 /// Brazil has authorized operator 1, and has an arrangement with Chile and Uruguay.
-fn arranged(mut ledger: MockLedger) -> MockLedger {
+pub(super) fn arranged(mut ledger: MockLedger) -> MockLedger {
     propose(&mut ledger, "mra", mra_terms(&["br-rfb", "cl-sna", "pe-sunat", "uy-dna"]));
     for member in ["cl-sna", "uy-dna"] {
         accept(&mut ledger, "mra", member);
@@ -47,7 +46,7 @@ fn arranged(mut ledger: MockLedger) -> MockLedger {
     ledger
 }
 
-fn args(tag: u8, effective_ms: Option<u64>) -> ChangeWithholding {
+pub(super) fn args(tag: u8, effective_ms: Option<u64>) -> ChangeWithholding {
     ChangeWithholding {
         operator: operator(tag),
         mra: Some("mra".into()),
@@ -202,7 +201,7 @@ fn an_operator_that_an_alias_joins_with_a_withheld_one_is_marked(ledger: MockLed
     assert_eq!(marked(&mut ledger), [2, 3, 4, 6, 7, 8]);
 }
 
-fn grant(ledger: &mut MockLedger, tag: u8) {
+pub(super) fn grant(ledger: &mut MockLedger, tag: u8) {
     let granted = certify(operator(tag), &format!("BR-{tag}"));
     ledger.call(&officer("br-rfb"), "certify", &granted).expect("granted");
 }
@@ -218,7 +217,7 @@ fn extend(ledger: &mut MockLedger, tag: u8, follows: u32) -> Result<Vec<u8>, Fai
     ledger.call(&[signer("uy-dna", &[Role::Node])], "extend", &args)
 }
 
-fn reason_at(ledger: &MockLedger, tag: u8, effective_ms: u64) -> &'static str {
+pub(super) fn reason_at(ledger: &MockLedger, tag: u8, effective_ms: u64) -> &'static str {
     reason(ledger, "uy-dna", tag, Some(AsOf { effective_ms, recorded_ms: u64::MAX }))
 }
 
@@ -262,26 +261,6 @@ fn an_extension_leaves_the_operators_own_periods_alone(ledger: MockLedger) {
     assert_eq!([7, 5].map(|days| reason_at(&ledger, 2, ago(days))), ["withheld", "due"]);
     let third = [11, 10, 5, 2].map(|days| reason_at(&ledger, 3, ago(days)));
     assert_eq!(third, ["due", "withheld", "due", "withheld"]);
-}
-
-fn a_backdated_lifting_also_ends_an_extension_that_was_released_later(ledger: MockLedger) {
-    let mut ledger = arranged(ledger);
-    (2..=4).for_each(|tag| grant(&mut ledger, tag));
-    ledger.time_ms += 30 * DAY_MS;
-    let now_ms = ledger.time_ms;
-    let ago = |days: u64| now_ms - days * DAY_MS;
-    decide_on(&mut ledger, "withhold", 3, Some(ago(9)));
-    decide_on(&mut ledger, "lift", 3, Some(ago(6)));
-    decide_on(&mut ledger, "withhold", 1, Some(ago(10)));
-    for (tag, follows, released) in [(2, 0, 4), (3, 2, 4), (4, 0, 9)] {
-        extend(&mut ledger, tag, follows).expect("extended");
-        decide_on(&mut ledger, "lift", tag, Some(ago(released)));
-    }
-    decide_on(&mut ledger, "lift", 1, Some(ago(8)));
-    let days = |tag| [10, 9, 7, 5].map(|days| reason_at(&ledger, tag, ago(days)));
-    assert_eq!(days(2), ["withheld", "withheld", "due", "due"]);
-    assert_eq!(days(3), ["withheld", "withheld", "withheld", "due"], "its own period stays");
-    assert_eq!(days(4), ["withheld", "due", "due", "due"]);
 }
 
 fn a_withholding_with_all_its_extensions_can_be_lifted(ledger: MockLedger) {
