@@ -70,20 +70,20 @@ fn lift(host: &mut dyn Host, mut decision: Withholding, is_dated: bool) -> Resul
         decision.effective_ms = last.effective_ms;
     }
     let mut others = periods_after(host, &decision)?;
-    others.retain(|it| it.source() != source_of(last));
+    others.retain(|it| !it.is_of(last));
     record(host, &decision)?;
     repeat(host, others)?;
-    lift_extensions(host, &decision)
+    lift_extensions(host, last, &decision)
 }
 
 /// Ends the extensions of a lifted withholding, also those whose release takes effect only later.
-fn lift_extensions(host: &mut dyn Host, lifting: &Withholding) -> Result<()> {
+fn lift_extensions(host: &mut dyn Host, lifted: &Withholding, lifting: &Withholding) -> Result<()> {
     for (key, _) in scan::all(host, &keys::extensions(&lifting.operator, &lifting.party)) {
         host.remove(&key);
         let Some(operator) = last_tag(&key) else { continue };
         let end = lifting.extended_to(operator);
         let (ended, others): (Vec<_>, Vec<_>) =
-            periods_after(host, &end)?.into_iter().partition(|it| it.source() == lifting.operator);
+            periods_after(host, &end)?.into_iter().partition(|it| it.is_of(lifted));
         if ended.is_empty() {
             continue;
         }
@@ -99,19 +99,18 @@ fn lift_extensions(host: &mut dyn Host, lifting: &Withholding) -> Result<()> {
 
 /// Appends the periods that a lifting has ended too. Their order keeps each one whole, and the deciding one last.
 fn repeat(host: &mut dyn Host, mut periods: Vec<Period>) -> Result<()> {
-    periods.sort_by_key(|it| (it.end_ms, precedence(&it.start)));
+    let end_ms = |it: &Period| it.end.as_ref().map_or(u64::MAX, |it| it.effective_ms);
+    periods.sort_by_key(|it| (end_ms(it), precedence(&it.start)));
     let deciding = periods.pop_if(|it| it.is_open());
-    for period in periods {
-        append(host, &period.start);
-        if !period.is_open() {
-            let operator = period.start.operator;
-            let lifting = Withholding {
-                operator: period.source(),
-                is_withheld: false,
-                effective_ms: period.end_ms,
-                ..period.start
-            };
-            append(host, &lifting.extended_to(operator));
+    for Period { start, end } in periods {
+        append(host, &start);
+        match (end, start.source()) {
+            // A repeated release would also count against the source's later withholdings.
+            (Some(end), Some(source)) => {
+                append(host, &Withholding { operator: source, ..end }.extended_to(start.operator));
+            }
+            (Some(end), None) => append(host, &end),
+            (None, _) => {}
         }
     }
     deciding.map_or(Ok(()), |it| record(host, &it.start))
@@ -241,33 +240,38 @@ fn source_of(withholding: &Withholding) -> Hash {
 /// A withholding or an extension in an operator's log.
 struct Period {
     start: Withholding,
-    /// The effective time of its end; `u64::MAX` while it is open.
-    end_ms: u64,
+    /// The lifting that ends the period.
+    end: Option<Withholding>,
 }
 
 impl Period {
-    fn source(&self) -> Hash {
-        source_of(&self.start)
+    /// Whether the period stems from a decision. A second decision from the same time corrects the first.
+    fn is_of(&self, decision: &Withholding) -> bool {
+        source_of(&self.start) == source_of(decision)
+            && self.start.effective_ms == decision.effective_ms
     }
 
     fn is_open(&self) -> bool {
-        self.end_ms == u64::MAX
+        self.end.is_none()
     }
 }
 
 /// Returns the periods that a lifting would shorten, each once.
 fn periods_after(host: &dyn Host, lifting: &Withholding) -> Result<Vec<Period>> {
     let mut periods: Vec<Period> = Vec::new();
-    let mut end_ms = u64::MAX;
+    let mut end: Option<Withholding> = None;
     for entry in decisions(host, &lifting.operator, &lifting.party).rev() {
-        let start = entry?.decision;
-        if !start.is_withheld {
-            end_ms = end_ms.min(start.effective_ms);
-        } else if start.effective_ms < end_ms && periods.iter().all(|it| it.start != start) {
-            periods.push(Period { start, end_ms });
+        let entry = entry?.decision;
+        if end.as_ref().is_some_and(|it| it.effective_ms <= entry.effective_ms) {
+            continue;
         }
-        if end_ms <= lifting.effective_ms {
-            break;
+        if !entry.is_withheld {
+            if entry.effective_ms <= lifting.effective_ms {
+                break;
+            }
+            end = Some(entry);
+        } else if periods.iter().all(|it| !it.is_of(&entry)) {
+            periods.push(Period { start: entry, end: end.clone() });
         }
     }
     periods.reverse();

@@ -19,6 +19,7 @@ use precinto_protocol::{
     hash::Hash,
 };
 
+pub use self::periods::without_repetitions;
 use self::{
     keys::{Keys, Spellings},
     periods::{Period, decided_ms, end_ms, is_decided},

@@ -43,7 +43,7 @@ pub use checked::{Checked, Match, Part};
 pub use confirmed::OpenName;
 pub use eligibility::{ArrangementChange, Benefits, Rows, View};
 pub use entry::Entry;
-pub use extensions::{Extended, Extensions};
+pub use extensions::{Extended, Extensions, without_repetitions};
 pub use findings::{
     ANNOUNCED_MS, Audience, Concern, Finding, FindingKey, FindingLinks, Findings, Holder, Linked,
     Matching, Measure, Named, Notice, ResultChange, Revision, Shipment,

@@ -25,17 +25,25 @@ pub(super) fn is_decided(entry: &RecordedWithholding) -> bool {
 /// other withholdings, and such a repetition is no decision.
 fn repeated(log: &[RecordedWithholding], at: usize) -> Option<&RecordedWithholding> {
     let follows_directly = |at: usize| at > 0 && log[at - 1].recorded_ms == log[at].recorded_ms;
-    let equal = (0..at).filter(|it| follows_directly(at) && log[*it].decision == log[at].decision);
+    if !follows_directly(at) {
+        return None;
+    }
+    let equal = (0..at).filter(|it| log[*it].decision == log[at].decision);
     let original = equal.clone().rfind(|it| !follows_directly(*it)).or(equal.min());
     original.map(|it| &log[it])
 }
 
+/// Returns the entries of a party's log of an operator, without those that the contract only repeats.
+pub fn without_repetitions(
+    log: &[RecordedWithholding],
+) -> impl DoubleEndedIterator<Item = &RecordedWithholding> {
+    (0..log.len()).filter(|at| repeated(log, *at).is_none()).map(|at| &log[at])
+}
+
 /// Returns the recorded time of the supervisor's last withholding in a log by a time.
 pub(super) fn decided_ms(log: &[RecordedWithholding], by_ms: u64) -> u64 {
-    let is_decision = |at: &usize| {
-        is_decided(&log[*at]) && log[*at].recorded_ms <= by_ms && repeated(log, *at).is_none()
-    };
-    (0..log.len()).rfind(is_decision).map_or(0, |at| log[at].recorded_ms)
+    let mut decisions = without_repetitions(log).filter(|it| is_decided(it));
+    decisions.rfind(|it| it.recorded_ms <= by_ms).map_or(0, |it| it.recorded_ms)
 }
 
 /// Returns the effective time at which the liftings among some entries end a period.
@@ -54,7 +62,8 @@ impl<'a> Period<'a> {
             let mut later = Vec::from_iter(&log[at + 1..]);
             // An extension implies nothing beyond the end of its source, whatever the operator's own log says.
             if start.decision.is_automatic() {
-                let since = of_source.iter().filter(|it| it.recorded_ms >= start.recorded_ms);
+                let decisions = without_repetitions(of_source);
+                let since = decisions.filter(|it| it.recorded_ms >= start.recorded_ms);
                 later.extend(since.filter(|it| !it.decision.is_automatic()));
                 later.sort_by_key(|it| it.recorded_ms);
             }

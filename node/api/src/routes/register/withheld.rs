@@ -14,7 +14,7 @@ use precinto_protocol::{
     hash::Hash,
     proof::Removals,
 };
-use precinto_register::Register;
+use precinto_register::{Register, without_repetitions};
 use precinto_wire::withholdings::{WithholdingAnswer, WithholdingRow, WithholdingsAnswer};
 use serde::Deserialize;
 use serde_json::json;
@@ -112,7 +112,7 @@ impl Case {
         let (earlier, last) = self.log.split_at(self.log.len() - 1);
         WithholdingRow {
             last: answer(&last[0]),
-            earlier: earlier.iter().map(answer).collect(),
+            earlier: without_repetitions(earlier).map(answer).collect(),
             authorizations: self.authorizations.iter().map(|it| rows.withheld(it)).collect(),
             source: self.source.as_ref().map(|it| rows.withheld(it)),
             uncovered: Vec::new(),

@@ -70,9 +70,12 @@ impl Firm {
     fn lift(&mut self, tag: u8, day: u64) {
         let open = self.periods.iter().filter(|it| it.operator == tag && it.days.end == OPEN);
         let deciding = open.min_by_key(|it| (it.source != tag, it.days.start));
-        let source = deciding.filter(|it| it.days.start <= day).map(|it| it.source);
-        assert_eq!(self.decide("lift", tag, day), source.is_some());
-        for period in self.periods.iter_mut().filter(|it| Some(it.source) == source) {
+        let lifted =
+            deciding.filter(|it| it.days.start <= day).map(|it| (it.source, it.days.start));
+        assert_eq!(self.decide("lift", tag, day), lifted.is_some());
+        for period in
+            self.periods.iter_mut().filter(|it| Some((it.source, it.days.start)) == lifted)
+        {
             if period.source == tag || period.operator == tag {
                 period.days.end = period.days.end.min(day);
             }
