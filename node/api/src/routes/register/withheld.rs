@@ -109,10 +109,15 @@ impl Case {
     }
 
     pub(super) fn row(&self, rows: &Rows) -> WithholdingRow {
-        let (earlier, last) = self.log.split_at(self.log.len() - 1);
+        let last = &self.log[self.log.len() - 1];
+        let mut earlier = Vec::from_iter(without_repetitions(&self.log));
+        // The last entry may be a repetition, and then replaces its original.
+        if let Some(at) = earlier.iter().rposition(|it| it.decision == last.decision) {
+            earlier.remove(at);
+        }
         WithholdingRow {
-            last: answer(&last[0]),
-            earlier: without_repetitions(earlier).map(answer).collect(),
+            last: answer(last),
+            earlier: earlier.into_iter().map(answer).collect(),
             authorizations: self.authorizations.iter().map(|it| rows.withheld(it)).collect(),
             source: self.source.as_ref().map(|it| rows.withheld(it)),
             uncovered: Vec::new(),
