@@ -1,7 +1,9 @@
-//! Admission: runs the checks of execution before a transaction is ordered, so that the sender gets an error early.
+//! Admission: runs the checks of execution before a transaction is ordered, so that the sender gets
+//! an error early.
 //!
-//! Admission guarantees nothing, because the state may change before the transaction is executed. It only keeps
-//! transactions out of blocks if they would leave no outcome in the ledger.
+//! Admission guarantees nothing, because the state may change before the transaction is executed.
+//! It only keeps a transaction out of blocks if the transaction would be void, expired, a
+//! duplicate, or rejected before the contract call.
 
 use precinto_protocol::{
     hash::Hash,
@@ -18,22 +20,22 @@ use crate::{
     view::{StateView, ViewError},
 };
 
-/// Why a transaction is not admitted.
+/// The reason why a transaction is not admitted.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AdmissionError {
     /// Not a canonical transaction.
     #[error(transparent)]
     Malformed(#[from] TransactionError),
-    /// Would be void in a block.
+    /// The transaction would be void in a block.
     #[error("{}", codes::void_reason(*.0))]
     Void(VoidReason),
-    /// Its time is over.
+    /// The transaction has expired.
     #[error("the transaction has expired")]
     Expired,
-    /// It was executed before: its status is the answer.
+    /// The transaction was already executed. The sender should query its status.
     #[error("transaction {0} has already been executed")]
     Duplicate(TransactionId),
-    /// Would be rejected in a block, with this code.
+    /// The transaction would be rejected in a block, with this code.
     #[error("{}", codes::explain(.0))]
     Rejected(&'static str),
     /// The node cannot read its state.
@@ -42,7 +44,7 @@ pub enum AdmissionError {
 }
 
 impl AdmissionError {
-    /// Stable kebab-case code.
+    /// Returns the stable kebab-case error code.
     pub fn code(&self) -> &'static str {
         match self {
             AdmissionError::Malformed(error) if too_large(error) => "statement-too-large",
@@ -55,7 +57,7 @@ impl AdmissionError {
         }
     }
 
-    /// What the sender can do about it.
+    /// Returns a remedy that the sender can apply.
     pub fn hint(&self) -> &'static str {
         match self {
             AdmissionError::Malformed(error) if too_large(error) => {
@@ -75,8 +77,8 @@ fn too_large(error: &TransactionError) -> bool {
     matches!(error, TransactionError::Statement(StatementError::TooLarge))
 }
 
-/// Admits transactions against one state. What it reads of the registry it reads once, so one
-/// serves all transactions of a request.
+/// Admits transactions against one state. Registry reads are cached, so use one instance for all
+/// transactions of a request.
 pub struct Admission<'a> {
     state: &'a dyn StateView,
     keys: &'a KeyCache,
@@ -84,8 +86,9 @@ pub struct Admission<'a> {
 }
 
 impl<'a> Admission<'a> {
-    /// Admission to a channel, by its genesis hash. `time_ms` is the time the next block would
-    /// have: the later of one millisecond after the last block and the node's clock.
+    /// Creates an admission check for the channel with genesis hash `channel`. `time_ms` is the
+    /// time that the next block would have: the later of the node's clock and one millisecond after
+    /// the last block's time.
     ///
     /// # Errors
     /// If the state cannot be read.
@@ -99,7 +102,7 @@ impl<'a> Admission<'a> {
         Ok(Admission { state, keys, judge: Judge::new(terms, keys) })
     }
 
-    /// The member of an identity, whatever its state.
+    /// Returns the member that an identity belongs to, even if the identity is revoked or expired.
     ///
     /// # Errors
     /// If the state cannot be read.
@@ -127,7 +130,7 @@ impl<'a> Admission<'a> {
     }
 }
 
-/// The transaction that passed, with what the checks found out.
+/// Returns the admitted item with the results of its checks, or converts the verdict into an error.
 pub(crate) fn admitted<'a>(
     verdict: Verdict<'a>,
     item: &Prechecked,
@@ -139,7 +142,7 @@ pub(crate) fn admitted<'a>(
         Verdict::Rejected(refused) => AdmissionError::Rejected(refused.code),
         Verdict::Call(admitted) => return Ok(admitted),
     };
-    // What is wrong with the form is known more exactly.
+    // For a malformed item, the decoding error is more precise than the verdict.
     match &item.content {
         Err(malformed) => Err(malformed.clone().into()),
         Ok(_) => Err(refusal),

@@ -33,15 +33,15 @@ use crate::{
     view::{StateView, ViewError},
 };
 
-/// Replay entries that one block removes at most: bounds the work of the first block after a pause.
-/// Four times what a block can add, so removal always catches up. An entry that stays a while
-/// longer changes nothing: its transaction is found expired before it is found a duplicate.
+/// Maximum number of replay entries that one block removes. It bounds the work of the first block
+/// after a pause, and is four times the number that a block can add, so pruning always catches up.
+/// Late removal is harmless, because the expiry check runs before the duplicate check.
 const MAX_PRUNED: usize = 4 * MAX_BLOCK_ITEMS;
 
 /// Digest of an empty list of endorsements, which most transactions have.
 static NO_ENDORSEMENTS: LazyLock<Hash> = LazyLock::new(|| endorsements_digest(&[]));
 
-/// Where a block stands.
+/// A block's channel, epoch, height and ledger time.
 #[derive(Clone, Copy)]
 pub(crate) struct BlockAt {
     pub(crate) origin: Origin,
@@ -49,7 +49,7 @@ pub(crate) struct BlockAt {
     pub(crate) time_ms: u64,
 }
 
-/// What execution needs beside the state.
+/// The resources that execution needs in addition to the state.
 #[derive(Clone, Copy)]
 pub(crate) struct Tools<'a> {
     pub(crate) runtime: &'a Runtime,
@@ -58,7 +58,7 @@ pub(crate) struct Tools<'a> {
     pub(crate) substitutes: &'a BTreeMap<String, Hash>,
 }
 
-/// A block in execution.
+/// The working state of a block while it is executed.
 pub(crate) struct BlockRun<'a> {
     at: BlockAt,
     tools: Tools<'a>,
@@ -67,7 +67,7 @@ pub(crate) struct BlockRun<'a> {
     written: Written,
 }
 
-/// What a block's execution writes beside the state.
+/// A block's output other than state changes.
 pub(crate) struct Written {
     pub(crate) log: LogWriter,
     pub(crate) outcomes: Vec<(TransactionId, OutcomeRecord)>,
@@ -75,7 +75,7 @@ pub(crate) struct Written {
     pub(crate) events: Vec<EmittedEvent>,
 }
 
-/// How an executed transaction ended.
+/// The result of an executed transaction.
 struct End {
     outcome: Outcome,
     /// Digest of the endorsements that were checked.
@@ -126,7 +126,8 @@ impl<'a> BlockRun<'a> {
         })
     }
 
-    /// Writes the Raft group in force, if it changed since the last block: contracts read it.
+    /// Writes the current Raft membership to the state if it changed since the last block, so that
+    /// contracts can read it.
     pub(crate) fn note_membership(&mut self, membership: &Membership) -> Result<(), ViewError> {
         let (key, value) = (RegistryKey::membership(), cbor::encode(membership));
         if self.state.get(&key)?.as_ref() != Some(&value) {
@@ -135,7 +136,7 @@ impl<'a> BlockRun<'a> {
         Ok(())
     }
 
-    /// Removes replay entries whose time is over; `trie` is the state before the block.
+    /// Removes expired replay entries. `trie` is the state before the block.
     pub(crate) fn prune(&mut self, trie: &Trie) {
         for key in over(trie, self.at.time_ms) {
             self.state.remove(key);
@@ -147,7 +148,7 @@ impl<'a> BlockRun<'a> {
         self.judge.terms.protocol
     }
 
-    /// Executes the statement of a recovery block, and returns the new Raft group.
+    /// Executes the statement of a recovery block, and returns the new Raft membership.
     pub(crate) fn recover(&mut self, statement: &RootStatement) -> Result<Membership, Fatal> {
         let before = Registry::new(&self.state).configuration()?;
         let after = statement.effect(&before, self.at.time_ms, &verify_signature);
@@ -190,7 +191,8 @@ impl<'a> BlockRun<'a> {
         Ok(())
     }
 
-    /// Calls the contract; its changes stay only if it succeeds.
+    /// Calls the contract, or applies a root statement. A call's changes are kept only if it
+    /// succeeds.
     fn call(&mut self, index: u32, admitted: &Admitted<'_>) -> Result<End, Fatal> {
         let transaction = &admitted.item.transaction;
         if let Some(statement) = &admitted.root {
@@ -249,7 +251,7 @@ impl<'a> BlockRun<'a> {
         self.state.absorb(changes);
     }
 
-    /// Leaves of an executed transaction, its replay entry, its record and its events.
+    /// Records an executed transaction: its log leaves, replay entry, outcome record and events.
     fn conclude(&mut self, index: u32, item: &Checked, author: Signer, end: End) {
         let statement = &item.transaction.statement;
         if end.outcome == Outcome::Committed {
@@ -290,8 +292,8 @@ impl<'a> BlockRun<'a> {
         self.written.events.extend(emitted.map(|event| EmittedEvent { transaction, index, event }));
     }
 
-    /// Writes what every block writes. Returns the block's changes, the rest of what it wrote, and
-    /// the signer set in force after it.
+    /// Performs the writes that end every block. Returns the block's state changes, its other
+    /// output, and the signer set in force after the block.
     pub(crate) fn close(mut self) -> Result<(Changes, Written, SignerSet), Fatal> {
         self.state.set(SystemKey::time(), cbor::encode(&self.at.time_ms));
         self.expect_code()?;
@@ -299,7 +301,8 @@ impl<'a> BlockRun<'a> {
         Ok((self.state.into_changes(), self.written, signer_set))
     }
 
-    /// Fails unless the modules that the block activates are here. A node thus never stores a state that it cannot open.
+    /// Fails if a module that the block activates is missing on this node, so that a node never
+    /// stores a state that it cannot open. An on-demand runtime skips this check.
     fn expect_code(&self) -> Result<(), Fatal> {
         let contracts = RegistryKey::contracts();
         let changed = self
@@ -317,8 +320,8 @@ impl<'a> BlockRun<'a> {
         Ok(())
     }
 
-    /// The signer set in force. If the registry asks for another one, that is written beside it, to be
-    /// sealed.
+    /// Returns the signer set in force. If the registry requires a different set, stores that set
+    /// as the next signer set, which then awaits its seal.
     fn signer_set(&mut self) -> Result<SignerSet, ViewError> {
         let (key, next) = (RegistryKey::signer_set(), RegistryKey::next_signer_set());
         let registry = Registry::new(&self.state);
@@ -355,7 +358,8 @@ impl<'a> BlockRun<'a> {
     }
 }
 
-/// The replay entries to be removed at a time, oldest first.
+/// Returns the keys of at most `MAX_PRUNED` replay entries that expired before `time_ms`, oldest
+/// first.
 fn over(trie: &Trie, time_ms: u64) -> Vec<StateKey> {
     let replays = SystemKey::replays();
     let time_ms = time_ms + if mutated("forget-replay-early") { 1_000 } else { 0 };

@@ -5,7 +5,7 @@ use precinto_protocol::{
     outcome::{VoidReason, code},
 };
 
-/// What a rejection by execution itself means.
+/// Explains a rejection code that comes from execution itself, not from a contract.
 pub(crate) fn explain(rejection: &str) -> &'static str {
     match rejection {
         code::IDENTITY_REVOKED => "the author's identity is revoked",
@@ -23,7 +23,7 @@ pub(crate) fn explain(rejection: &str) -> &'static str {
     }
 }
 
-/// What to do about a rejection by execution itself.
+/// Returns the remedy for a rejection code that comes from execution itself.
 pub(crate) fn rejection_hint(rejection: &str) -> &'static str {
     match rejection {
         code::IDENTITY_REVOKED => "sign with another identity; your administrator can enrol one",
@@ -39,7 +39,7 @@ pub(crate) fn rejection_hint(rejection: &str) -> &'static str {
     }
 }
 
-/// What an item that leaves nothing behind did wrong.
+/// Explains why an item is void.
 pub(crate) fn void_reason(reason: VoidReason) -> &'static str {
     match reason {
         VoidReason::Malformed => "not a canonical transaction",
@@ -51,7 +51,7 @@ pub(crate) fn void_reason(reason: VoidReason) -> &'static str {
     }
 }
 
-/// What to do about it.
+/// Returns the remedy for a void item.
 pub(crate) fn void_hint(reason: VoidReason) -> &'static str {
     match reason {
         VoidReason::Malformed => "encode the transaction as specified in docs/assurance/FORMATS.md",

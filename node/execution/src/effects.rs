@@ -13,54 +13,54 @@ use precinto_protocol::{
 
 use crate::overlay::{Change, Changes, RecordLogAppend};
 
-/// What became of a block's item.
+/// The result of processing one item of a block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ItemFate {
     /// Committed or rejected: see its [`OutcomeRecord`].
     Executed(TransactionId),
-    /// Nothing is left of it, its id is not consumed.
+    /// The item is void: it leaves nothing in the ledger, and its id is not consumed.
     Void(VoidReason),
-    /// Its time was over. Final.
+    /// The transaction has expired. This result is final.
     Expired(TransactionId),
-    /// It had been executed before.
+    /// The transaction was already executed.
     Duplicate(TransactionId),
 }
 
-/// A complete node of the log, to make proofs from.
+/// The root of a complete subtree of the log, used to build proofs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct LogNode {
     /// Height above the leaves.
     pub level: u8,
     /// Position within the level.
     pub index: u64,
-    /// Its hash; for level 0 the leaf hash.
+    /// The node's hash. At level 0, this is the leaf hash.
     pub hash: Hash,
 }
 
-/// An event with the transaction that emitted it. Its place in the block is its place in
+/// An event with the transaction that emitted it. The event's index in the block is its index in
 /// [`BlockEffects::events`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EmittedEvent {
     /// The transaction.
     pub transaction: TransactionId,
-    /// Index of its item in the block.
+    /// Index of the transaction's item in the block.
     pub index: u32,
     /// The event.
     pub event: Event,
 }
 
-/// Changes of the state. Keys of `plain` are written before record logs grow: a key may be removed
-/// here and begin as a record log there.
+/// State changes for the store. The store must apply `plain` before `record_logs`, because one
+/// block may remove a plain key and start a record log under the same key.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct StateWrites {
-    /// Plain keys: set, or removed (`None`; they may be absent).
+    /// New values of plain keys. `None` removes the key, which may already be absent.
     pub plain: BTreeMap<StateKey, Option<Vec<u8>>>,
     /// Record logs that grew.
     pub record_logs: BTreeMap<StateKey, RecordLogAppend>,
 }
 
 impl StateWrites {
-    /// `changes` of the state that `before` commits to.
+    /// Converts `changes` into store writes. `before` is the state tree before the changes.
     pub(crate) fn new(changes: Changes, before: &Trie) -> StateWrites {
         let mut writes = StateWrites::default();
         for (key, change) in changes {
@@ -80,23 +80,23 @@ impl StateWrites {
     }
 }
 
-/// What a channel starts with.
+/// The initial state of a channel, with its root.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GenesisEffects {
-    /// The first state.
+    /// The writes that create the initial state.
     pub writes: StateWrites,
-    /// Its root.
+    /// Root of the initial state tree.
     pub state_root: Hash,
 }
 
-/// What one block changes. To be kept in one atomic write.
+/// The effects of one block. The store must persist them in one atomic write.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BlockEffects {
     /// The block's height, from 1.
     pub height: u64,
-    /// Its ledger time, milliseconds since 1970.
+    /// The block's ledger time, as Unix time in milliseconds.
     pub time_ms: u64,
-    /// Hash of its content: what the next block names as its previous.
+    /// Hash of the block's content. The next block refers to it as `previous`.
     pub content: Hash,
     /// Changes of the state.
     pub writes: StateWrites,
@@ -106,23 +106,23 @@ pub struct BlockEffects {
     pub first_leaf: u64,
     /// The log's new leaves.
     pub leaves: Vec<Vec<u8>>,
-    /// The log's nodes that these complete.
+    /// The log nodes that the new leaves complete.
     pub log_nodes: Vec<LogNode>,
-    /// The log after the block.
+    /// The log's frontier after the block.
     pub log: Frontier,
     /// Root of the log after the block.
     pub log_root: Hash,
     /// Outcomes of the executed transactions, in order.
     pub outcomes: Vec<(TransactionId, OutcomeRecord)>,
-    /// What became of each item, in order.
+    /// The result of each item, in order.
     pub fates: Vec<ItemFate>,
     /// Events of the committed transactions, in order.
     pub events: Vec<EmittedEvent>,
 }
 
 impl BlockEffects {
-    /// The items for which the leader is to blame. If there are any, the signed block is evidence
-    /// against it.
+    /// Returns the index and reason of each void item for which the leader is to blame. If there
+    /// are any, the signed block is evidence against the leader.
     pub fn blamed(&self) -> impl Iterator<Item = (usize, VoidReason)> + '_ {
         self.fates.iter().enumerate().filter_map(|(index, fate)| match fate {
             ItemFate::Void(reason) if reason.blames_leader() => Some((index, *reason)),
@@ -131,7 +131,7 @@ impl BlockEffects {
     }
 }
 
-/// The log's growth by one block.
+/// Collects the leaves and nodes that one block appends to the log.
 pub(crate) struct LogWriter {
     pub(crate) frontier: Frontier,
     pub(crate) first_leaf: u64,

@@ -4,7 +4,8 @@ use precinto_protocol::{hash::Hash, limits::NEWEST_VERSION};
 
 use crate::view::ViewError;
 
-/// Why a node cannot go on: never an outcome. What failed has changed nothing.
+/// An error that stops the node. It is never a transaction's outcome, and the failed operation has
+/// changed nothing.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Fatal {
     /// The state could not be read.
@@ -13,7 +14,7 @@ pub enum Fatal {
     /// The contract runtime failed.
     #[error("contract runtime: {0}")]
     Runtime(String),
-    /// The code of an active contract is not here. It is to be fetched before the node goes on.
+    /// The code of an active contract is missing. The node must fetch it before it continues.
     #[error("code {0} of an active contract is missing on this node")]
     MissingCode(Hash),
     /// The block does not continue this ledger, although it was committed.
@@ -28,15 +29,15 @@ pub enum Fatal {
     /// A recovery block's statement does not fit the ledger.
     #[error("the recovery does not fit the ledger: {0}")]
     Recovery(String),
-    /// The genesis is unsound, in words.
+    /// The genesis is invalid. Each string describes one problem.
     #[error("invalid genesis: {}", .0.join("; "))]
     Genesis(Vec<String>),
     /// The persisted state does not have the root that was persisted with it.
     #[error("the persisted state has root {found}, not {expected}")]
     RootMismatch {
-        /// What was persisted.
+        /// The persisted root.
         expected: Hash,
-        /// What the state gives.
+        /// The root computed from the persisted state.
         found: Hash,
     },
     /// The persisted keys are not in strictly ascending order.

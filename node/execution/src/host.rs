@@ -1,4 +1,5 @@
-//! The host of one contract call: the contract's own state on an overlay, the call's context, and its events.
+//! The host of one contract call: the contract's own state on an overlay, the call's context, and
+//! its events.
 
 use precinto_protocol::{
     call::CallContext,
@@ -15,8 +16,8 @@ use crate::{
     view::{StateView, ViewError},
 };
 
-/// What a contract sees during one call. The keys it passes are placed under its own id, so it
-/// reaches nothing else.
+/// The host interface for one contract call. Every key that the contract passes is prefixed with
+/// the contract's id, so the contract cannot access other keys.
 pub(crate) struct CallHost<'a> {
     context: CallContext,
     contract: &'a str,
@@ -33,7 +34,7 @@ impl<'a> CallHost<'a> {
         CallHost { context, contract, overlay: Overlay::new(state), events: Vec::new() }
     }
 
-    /// What the call changed and emitted.
+    /// Returns the call's state changes and events.
     pub(crate) fn into_effects(self) -> (Changes, Vec<Event>) {
         (self.overlay.into_changes(), self.events)
     }
@@ -43,7 +44,7 @@ impl<'a> CallHost<'a> {
             .map_err(|_| HostError::Refused(Refusal::KeyInvalid))
     }
 
-    /// The key of an entry, which has at least one component.
+    /// Returns the full key of an entry. `suffix` must have at least one component.
     fn key(&self, suffix: &[u8]) -> Result<StateKey, HostError> {
         if suffix.is_empty() {
             return Err(Refusal::KeyInvalid.into());
@@ -51,7 +52,7 @@ impl<'a> CallHost<'a> {
         self.prefix(suffix)
     }
 
-    /// The key of an entry to be written, which holds nothing of another kind.
+    /// Returns the full key of an entry to write. Fails if the key holds an entry of another kind.
     fn key_for(&self, suffix: &[u8], kind: EntryKind) -> Result<StateKey, HostError> {
         let key = self.key(suffix)?;
         match self.overlay.kind(&key).map_err(fatal)? {
@@ -60,8 +61,8 @@ impl<'a> CallHost<'a> {
         }
     }
 
-    /// Refuses a plain key where a record log was meant. Asked only where nothing was found, so that
-    /// what is there costs one look-up.
+    /// Fails if `key` holds a plain value where the contract expects a record log. Called only
+    /// after a read found nothing, so that a successful read costs one lookup.
     fn check_no_plain(&self, key: &StateKey) -> Result<(), HostError> {
         match self.overlay.get(key).map_err(fatal)? {
             Some(_) => Err(Refusal::KindMismatch.into()),

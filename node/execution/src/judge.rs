@@ -1,5 +1,5 @@
-//! [`Judge`] validates each item of a block before any contract runs. The order of the checks is part of the protocol:
-//! the first check that fails decides the result.
+//! [`Judge`] validates each item of a block before any contract runs. The order of the checks is
+//! part of the protocol: the first check that fails decides the result.
 //!
 //! | # | check, at the block's time | if it fails | id consumed |
 //! |---|---|---|---|
@@ -19,18 +19,19 @@
 //! | 14 | endorsements: identities in force, valid signatures, exactly what the policy asks for | void `endorsements-do-not-meet-policy` | no |
 //! | 15 | the contract's call succeeds | rejected, with the contract's or the runtime's code | yes |
 //!
-//! Between checks 10 and 11, execution accepts a valid root statement without a policy (`root.rs`). Under protocol
-//! version 1, an invalid root statement continues with check 11, as in releases without root statements. Later versions
-//! reject it with its own code. While a recovery awaits its signatures, every other call is rejected with
-//! `recovery-pending`.
+//! Between checks 10 and 11, execution accepts a valid root statement without a policy (`root.rs`).
+//! Under protocol version 1, an invalid root statement continues with check 11, as in releases
+//! without root statements. Later versions reject it with its own code. While a recovery awaits its
+//! signatures, every other call is rejected with `recovery-pending`.
 //!
 //! Reasons for this order:
-//! * Before check 4 passes, nothing proves that the author created the item, so the author's transaction id must not be
-//!   consumed. A statement copied under another key has a different id. The author's statement with a forged signature,
-//!   or with the wrong key, fails check 4.
-//! * Endorsements are outside the signed statement, so any relay can remove or add some. A failure of check 14 is
-//!   therefore void too, and the earlier checks depend only on the statement: tampering with endorsements cannot select
-//!   the outcome. An outcome leaf names only verified endorsements, which are those of items that passed check 14.
+//! * Before check 4 passes, nothing proves that the author created the item, so the author's
+//!   transaction id must not be consumed. A statement copied under another key has a different id.
+//!   The author's statement with a forged signature, or with the wrong key, fails check 4.
+//! * Endorsements are outside the signed statement, so any relay can remove or add some. A failure
+//!   of check 14 is therefore void too, and the earlier checks depend only on the statement:
+//!   tampering with endorsements cannot select the outcome. An outcome leaf names only verified
+//!   endorsements, which are those of items that passed check 14.
 //! * Check 5 precedes check 7, so the replay entries of expired transactions can be deleted.
 
 use std::{collections::BTreeMap, sync::Arc};
@@ -55,7 +56,8 @@ use crate::{
     view::{StateView, ViewError},
 };
 
-/// When and under which parameters items are judged: those in force before the block.
+/// The channel, time and parameters for validating items. The parameters are those in force before
+/// the block.
 pub(crate) struct Terms {
     pub(crate) channel: Hash,
     pub(crate) time_ms: u64,
@@ -86,21 +88,21 @@ impl Terms {
     }
 }
 
-/// What becomes of an item.
+/// The result of validating an item.
 pub(crate) enum Verdict<'a> {
-    /// Nothing is left of it.
+    /// The item is void and leaves nothing in the ledger.
     Void(VoidReason),
-    /// Its time is over: nothing is left of it.
+    /// The transaction has expired and leaves nothing in the ledger.
     Expired(TransactionId),
-    /// Executed before: nothing is left of it.
+    /// The transaction was already executed. This copy leaves nothing in the ledger.
     Duplicate(TransactionId),
-    /// Refused before any call.
+    /// The transaction is rejected before the contract is called.
     Rejected(Refused<'a>),
-    /// The contract is to be called.
+    /// The checks passed, so execution calls the contract or applies the root statement.
     Call(Admitted<'a>),
 }
 
-/// An item that is rejected by a check of the table.
+/// An item that a check in the module's table rejected.
 pub(crate) struct Refused<'a> {
     pub(crate) item: &'a Checked,
     pub(crate) author: Signer,
@@ -113,14 +115,14 @@ pub(crate) struct Admitted<'a> {
     /// Author first, then endorsers by key id.
     pub(crate) signers: Vec<Signer>,
     pub(crate) contract: Arc<ContractEntry>,
-    /// What the method asks for.
+    /// The endorsement policy of the called method.
     pub(crate) policy: Arc<Policy>,
     /// The root statement that execution applies in place of a call.
     pub(crate) root: Option<Box<VerifiedStatement>>,
 }
 
-/// Judges items one after the other against a state, and remembers what it read of the registry
-/// until [`Judge::forget`].
+/// Validates items one by one against a state. Caches registry reads until [`Judge::forget`] is
+/// called.
 pub(crate) struct Judge<'k> {
     pub(crate) terms: Terms,
     keys: &'k KeyCache,
@@ -141,14 +143,14 @@ impl<'k> Judge<'k> {
         }
     }
 
-    /// To be called when the registry changed.
+    /// Clears the cached registry reads. Must be called whenever the registry changes.
     pub(crate) fn forget(&mut self) {
         self.identities.clear();
         self.contracts.clear();
         self.policies.clear();
     }
 
-    /// Checks 1 to 14 of the table.
+    /// Runs checks 1 to 14 of the module's table.
     pub(crate) fn judge<'a>(
         &mut self,
         item: &'a Prechecked,
@@ -162,7 +164,8 @@ impl<'k> Judge<'k> {
         })
     }
 
-    /// The same of a transaction that may still lack endorsements: those it has must be valid.
+    /// Runs the checks of `judge` on a transaction that may still lack endorsements. The
+    /// endorsements that are present must be valid.
     pub(crate) fn judge_so_far<'a>(
         &mut self,
         item: &'a Prechecked,
@@ -195,7 +198,7 @@ impl<'k> Judge<'k> {
         self.judge_author(item, &identity, state)
     }
 
-    /// Checks 8 to 14, without what the policy asks for.
+    /// Runs checks 8 to 14, except the check that the signers satisfy the policy.
     fn judge_author<'a>(
         &mut self,
         item: &'a Checked,
@@ -252,7 +255,7 @@ impl<'k> Judge<'k> {
         })
     }
 
-    /// Author and endorsers; `None` if an endorsement is not valid.
+    /// Returns the author and the endorsers, or `None` if an endorsement is invalid.
     fn signers(
         &mut self,
         item: &Checked,
@@ -309,7 +312,7 @@ impl<'k> Judge<'k> {
         Ok(contract)
     }
 
-    /// Parses a policy. One that does not parse gives nobody a right.
+    /// Parses and caches a policy. A policy that does not parse permits no calls.
     fn policy(&mut self, text: &str) -> Option<Arc<Policy>> {
         if let Some(known) = self.policies.get(text) {
             return known.clone();
@@ -320,7 +323,7 @@ impl<'k> Judge<'k> {
     }
 }
 
-/// Whether an identity may sign at a time; if not, why.
+/// Checks that an identity may sign at `time_ms`. The error is the rejection code.
 fn in_force(identity: &Identity, time_ms: u64) -> Result<(), &'static str> {
     if identity.status != IdentityStatus::Active && !mutated("ignore-revocation") {
         return Err(code::IDENTITY_REVOKED);
@@ -331,7 +334,7 @@ fn in_force(identity: &Identity, time_ms: u64) -> Result<(), &'static str> {
     Ok(())
 }
 
-/// Who signs with an identity, in its own roles.
+/// Returns the signer for an identity, with the identity's own roles and no pseudonym.
 pub(crate) fn signer(key_id: KeyId, identity: &Identity) -> Signer {
     Signer {
         key_id,

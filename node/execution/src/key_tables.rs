@@ -2,7 +2,7 @@
 //!
 //! With the multiples of the base point B and of the key A in tables, `[s]B - [k]A` takes about 70
 //! point additions and no doubling. The time depends on the inputs, all of which are public. The
-//! verdict is always that of [`PublicKey::verify`], so nodes agree whichever tables they have.
+//! result always equals that of [`PublicKey::verify`], so nodes agree whichever tables they have.
 
 use std::{
     collections::BTreeMap,
@@ -19,8 +19,9 @@ use sha2::{Digest, Sha512};
 /// Number of keys with a table. At 379 kB each, they take 7.9 MB together with [`BASE`].
 const MAX_TABLES: usize = 19;
 
-/// Number of verifications after which the tables are reassigned. A table costs as much as ten plain
-/// verifications, and a period builds at most [`MAX_TABLES`]: keys in rotation add 5 % at worst.
+/// Number of verifications after which the tables are reassigned. Building a table costs as much as
+/// ten plain verifications, and a period builds at most [`MAX_TABLES`] tables, so constantly
+/// changing keys add at most 5 % to the cost.
 const PERIOD: usize = 4096;
 
 /// Number of verifications within one period that qualifies a key for a table.
@@ -82,7 +83,7 @@ impl KeyTable {
         KeyTable { key, negated: Multiples::of(-point) }
     }
 
-    /// Applies the strict rule. Parsing the key has already refused a weak A.
+    /// Verifies with the strict Ed25519 rules. Parsing the key has already rejected a weak A.
     fn verify(&self, message: &[u8], signature: &Signature) -> bool {
         let (r, s) = signature.split_at(32);
         let s = s.try_into().expect("a signature has two halves of 32 bytes");
@@ -105,7 +106,7 @@ type Slot = Arc<OnceLock<KeyTable>>;
 pub(crate) struct KeyTables(Mutex<Usage>);
 
 impl KeyTables {
-    /// Returns the verdict of [`PublicKey::verify`], by the key's table if the key has one.
+    /// Returns the same result as [`PublicKey::verify`], using the key's table if it has one.
     pub(crate) fn verify(&self, key: &PublicKey, message: &[u8], signature: &Signature) -> bool {
         let slot = self.0.lock().unwrap_or_else(PoisonError::into_inner).count(key.to_bytes());
         match slot {
@@ -139,7 +140,8 @@ impl Usage {
         self.slots.get(&key).cloned()
     }
 
-    /// Starts a period, with slots for the most used keys of the last. Nothing else frees a slot.
+    /// Starts a new period, with slots for the most used keys of the previous period. Only this
+    /// function frees slots.
     fn reassign(&mut self) {
         let Usage { uses, mut slots, .. } = mem::take(self);
         let mut ranked: Vec<_> = uses.into_iter().filter(|(_, uses)| *uses >= MIN_USES).collect();
@@ -173,7 +175,7 @@ mod tests {
         [r, s.to_bytes()].concat().try_into().unwrap()
     }
 
-    /// Returns the verdict, after checking that both verifiers give it.
+    /// Returns whether the signature is valid, after asserting that both verifiers agree.
     fn verdict(table: &KeyTable, key: &PublicKey, message: &[u8], signature: &Signature) -> bool {
         let expected = key.verify(message, signature);
         assert_eq!(table.verify(message, signature), expected, "{key:?} {message:?} {signature:?}");

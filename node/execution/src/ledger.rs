@@ -37,21 +37,22 @@ pub struct Tip {
     pub origin: Origin,
     /// Height, 0 before the first block.
     pub height: u64,
-    /// Ledger time, milliseconds since 1970; before the first block, when genesis was made.
+    /// Ledger time, as Unix time in milliseconds. Before the first block, the creation time of the
+    /// genesis.
     pub time_ms: u64,
     /// Content hash, [`Hash::ZERO`] before the first block.
     pub content: Hash,
 }
 
-/// What a store kept of a ledger. The entries come in ascending order of their keys.
+/// The persisted data of a ledger, as read from a store. Entries are in ascending key order.
 pub struct Persisted<P, L> {
     /// The newest executed block.
     pub tip: Tip,
-    /// Root of the state tree after it.
+    /// Root of the state tree after that block.
     pub state_root: Hash,
-    /// The log after it.
+    /// The log's frontier after that block.
     pub log: Frontier,
-    /// The Raft group, as of the newest executed entry.
+    /// The Raft membership, as of the newest executed entry.
     pub membership: Membership,
     /// All plain keys with their values.
     pub plain: P,
@@ -59,9 +60,9 @@ pub struct Persisted<P, L> {
     pub record_logs: L,
 }
 
-/// Executes blocks: keeps the state tree and the log's frontier, and reads values through a
-/// [`StateView`]. A block that fails ([`Fatal`]) leaves it as it was. A clone goes its own way and
-/// shares the tree's nodes.
+/// The block executor. It holds the state tree and the log's frontier, and reads values through a
+/// [`StateView`]. A block that fails ([`Fatal`]) leaves the ledger unchanged. A clone advances
+/// independently, but shares the tree's nodes.
 #[derive(Clone)]
 pub struct Ledger {
     runtime: Arc<Runtime>,
@@ -69,12 +70,13 @@ pub struct Ledger {
     tip: Tip,
     trie: Trie,
     log: Frontier,
-    /// The Raft group in force. What changed since the newest block is written with the next one.
+    /// The current Raft membership. The next block writes any change since the newest block to the
+    /// state.
     membership: Membership,
 }
 
 impl Ledger {
-    /// The ledger of a channel before its first block.
+    /// Creates the ledger of a channel before its first block.
     ///
     /// # Errors
     /// [`Fatal::Genesis`], [`Fatal::MissingCode`] and [`Fatal::Runtime`].
@@ -107,11 +109,12 @@ impl Ledger {
         Ok((Ledger { runtime, keys, tip, trie, log: Frontier::new(), membership }, effects))
     }
 
-    /// The ledger as it was when `persisted` was written; `view` reads the same state.
+    /// Restores the ledger from `persisted`. `view` must read the same state.
     ///
     /// # Errors
-    /// [`Fatal::RootMismatch`] if the state is not what was executed, and all but
-    /// [`Fatal::Genesis`] and [`Fatal::Discontinuous`].
+    /// [`Fatal::RootMismatch`] if the stored state differs from the executed state. Any other
+    /// variant is also possible, except [`Fatal::Genesis`], [`Fatal::Discontinuous`] and
+    /// `Fatal::Recovery`.
     pub fn restore<P, L>(
         persisted: Persisted<P, L>,
         view: &dyn StateView,
@@ -142,23 +145,23 @@ impl Ledger {
         &self.tip
     }
 
-    /// The log.
+    /// Returns the log's frontier.
     pub fn log(&self) -> &Frontier {
         &self.log
     }
 
-    /// The state tree, to prove from. Cloning it keeps this version.
+    /// Returns the state tree, for building proofs. A clone of the tree retains this version.
     pub fn trie(&self) -> &Trie {
         &self.trie
     }
 
-    /// The Raft group in force.
+    /// Returns the current Raft membership.
     pub fn membership(&self) -> &Membership {
         &self.membership
     }
 
-    /// Executes a change of the Raft group: it takes effect if the registry asks for it, which all
-    /// nodes decide alike. Returns whether it did.
+    /// Applies a Raft membership change if the registry requires it and a voter remains. All nodes
+    /// reach the same decision. Returns whether the change took effect.
     ///
     /// # Errors
     /// [`Fatal::View`].
@@ -175,10 +178,10 @@ impl Ledger {
         Ok(asked)
     }
 
-    /// Executes the next block. `view` reads the state as it was after the last one.
+    /// Executes the next block. `view` must read the state after the last block.
     ///
     /// # Errors
-    /// See [`Fatal`]. The ledger is then as before.
+    /// See [`Fatal`]. The ledger is unchanged after an error.
     pub fn execute(
         &mut self,
         prepared: &PreparedBlock,
@@ -187,8 +190,8 @@ impl Ledger {
         self.execute_with(prepared, view, &BTreeMap::new())
     }
 
-    /// Executes the next block with other modules in place of the active ones, given by contract name: a dry run, for
-    /// which the caller uses a clone.
+    /// Executes the next block with the modules in `substitutes`, keyed by contract name, in place
+    /// of the active ones. This is for a dry run, so call it on a clone of the ledger.
     ///
     /// # Errors
     /// As [`Ledger::execute`].
@@ -233,7 +236,8 @@ impl Ledger {
         Ok(effects)
     }
 
-    /// Returns the statement of a recovery block, which must name exactly the end of this ledger.
+    /// Returns the statement of a recovery block, or `None` for any other block. The statement must
+    /// name exactly the end of this ledger.
     fn recovery(&self, prepared: &PreparedBlock) -> Result<Option<RootStatement>, Fatal> {
         if !prepared.block.header.is_recovery() {
             return Ok(None);
@@ -256,8 +260,8 @@ impl Ledger {
             .ok_or(Fatal::Discontinuous("it is not a recovery of the ledger's last block"))
     }
 
-    /// Checks that a block continues this ledger. Consensus has checked it before: a block that
-    /// does not is a fault of this node, or of everyone's.
+    /// Checks that a block continues this ledger, and returns its position. Consensus has already
+    /// checked this, so a failure means that this node is faulty, or that all nodes are.
     fn place(&self, prepared: &PreparedBlock) -> Result<BlockAt, Fatal> {
         let (header, content) = (&prepared.block.header, &prepared.content);
         if header.origin != self.tip.origin && !header.is_recovery() {
@@ -272,7 +276,7 @@ impl Ledger {
         Ok(BlockAt { origin: header.origin, height: self.tip.height + 1, time_ms: content.time_ms })
     }
 
-    /// Appends the block leaf and gathers what changed.
+    /// Appends the block leaf and collects the block's effects.
     fn effects(
         &self,
         prepared: &PreparedBlock,
@@ -327,7 +331,7 @@ fn supported(version: u32) -> Result<u32, Fatal> {
     if version <= NEWEST_VERSION { Ok(version) } else { Err(Fatal::UnsupportedProtocol(version)) }
 }
 
-/// The first state: the genesis' entries and execution's own.
+/// Returns the initial state: the genesis entries, and the ledger time that execution maintains.
 fn genesis_changes(genesis: &Genesis) -> Changes {
     let mut entries = genesis.entries();
     entries.insert(SystemKey::time(), cbor::encode(&genesis.created_ms));

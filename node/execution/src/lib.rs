@@ -1,4 +1,5 @@
-//! Deterministic execution: computes outcomes, events, writes and root hashes from a block and a state.
+//! Deterministic execution: computes outcomes, events, writes and root hashes from a block and a
+//! state.
 //!
 //! # Mental model
 //! ```text
@@ -6,28 +7,31 @@
 //!              (any thread)            (state)            (contract)
 //! Block + items --Ledger::execute--> BlockEffects --store, one atomic write--> next StateView
 //! ```
-//! An *item* is one encoded transaction in a block, which may be invalid. The table in `judge.rs` lists the checks of
-//! an item, their order, and the result of each failure.
+//! An *item* is one encoded transaction in a block, which may be invalid. The table in `judge.rs`
+//! lists the checks of an item, their order, and the result of each failure.
 //!
-//! A [`Ledger`] holds the data that carries over between blocks: the state tree, the log's frontier and the tip. Values
-//! are read through [`StateView`], a trait that storage implements, and each value is checked against the state tree.
-//! Writes collect in overlays: one for the block, and one above it for each call, which is dropped if the call fails.
+//! A [`Ledger`] holds the data that carries over between blocks: the state tree, the log's frontier
+//! and the tip. Values are read through [`StateView`], a trait that storage implements, and each
+//! value is checked against the state tree. Writes collect in overlays: one for the block, and one
+//! above it for each call, which is dropped if the call fails.
 //!
-//! [`Admission`] runs the same checks before ordering. [`Simulation`] also runs the call, for endorsers. [`Queries`]
-//! calls read-only methods, and [`Registry`] reads members, nodes, identities, contracts and parameters.
+//! [`Admission`] runs the same checks before ordering. [`Simulation`] also runs the call, for
+//! endorsers. [`Queries`] calls read-only methods, and [`Registry`] reads members, nodes,
+//! identities, contracts and parameters.
 //!
 //! # Invariants
-//! * **Effects depend only on the block and the state tree.** They are the same on every node, with or without
-//!   prechecks, and after a restart. The state root covers all inputs.
-//! * **A failed call leaves an outcome and no writes.** A void, expired or duplicate item leaves nothing.
-//! * **Only the author's own signature consumes a transaction id**, and at most once: the id's replay entry is retained
-//!   at least until ledger time passes the transaction's expiry.
+//! * **Effects depend only on the block and the state tree.** They are the same on every node, with
+//!   or without prechecks, and after a restart. The state root covers all inputs.
+//! * **A failed call leaves an outcome and no writes.** A void, expired or duplicate item leaves
+//!   nothing.
+//! * **Only the author's own signature consumes a transaction id**, and at most once: the id's
+//!   replay entry is retained at least until ledger time passes the transaction's expiry.
 //! * **A contract writes only under its own id.**
 //! * **[`Fatal`] is never an outcome.** It stops the node and leaves the ledger unchanged.
 //!
 //! # What this crate must never depend on
-//! Clocks, randomness, floats, threads, async, files, hash maps, and any workspace crate except `precinto-protocol` and
-//! `precinto-vm`.
+//! Clocks, randomness, floats, threads, async, files, hash maps, and any workspace crate except
+//! `precinto-protocol` and `precinto-vm`.
 #![deny(clippy::float_arithmetic)]
 #![forbid(unsafe_code)]
 

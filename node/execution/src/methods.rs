@@ -1,4 +1,5 @@
-//! The check that a module has the methods of its manifest. A module exports one entry point, so only a call can show that.
+//! Checks that a module implements the methods of its manifest. A module exports only one entry
+//! point, so the check must call each method.
 
 use precinto_protocol::{
     call::{CallContext, ContractInput, Signer},
@@ -21,9 +22,12 @@ use crate::{
 };
 
 impl Runtime {
-    /// Returns the methods of an installation that its module does not answer. Each is called once without arguments, on
-    /// an empty state. A method is missing if the module rejects it with `unknown-method`. A trap
-    /// counts only if every call ends so, because a single method may trap on bad arguments.
+    /// Returns the methods of an installation that its module does not implement. Each method is
+    /// called once without arguments, on an empty state. A method is missing if the module rejects
+    /// it with `unknown-method`.
+    ///
+    /// A trap alone does not mark a method as missing, because a method may trap on bad arguments.
+    /// However, if no call succeeds or is rejected with another code, all methods count as missing.
     ///
     /// # Errors
     /// The module is not stored, or fails admission.

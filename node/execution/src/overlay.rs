@@ -16,11 +16,11 @@ pub struct RecordLogAppend {
     pub first: u64,
     /// The new entries, encoded [`precinto_protocol::state::RecordLogEntry`]s.
     pub entries: Vec<Vec<u8>>,
-    /// The frontier after them.
+    /// The record log's frontier after the new entries.
     pub frontier: Frontier,
 }
 
-/// What becomes of one key.
+/// The change to one key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Change {
     /// A plain key is set or removed.
@@ -38,7 +38,7 @@ impl Change {
         }
     }
 
-    /// What the key holds after the change.
+    /// Returns the kind of entry that the key holds after the change.
     fn kind(&self) -> Option<EntryKind> {
         match self {
             Change::Plain(value) => value.as_ref().map(|_| EntryKind::Plain),
@@ -50,7 +50,8 @@ impl Change {
 /// Changes by key.
 pub(crate) type Changes = BTreeMap<StateKey, Change>;
 
-/// Returns the state tree's entry for each change. A run of equal values, such as a block's replay entries, is hashed once.
+/// Returns the state tree's entry for each change. A run of equal values, such as a block's replay
+/// entries, is hashed once.
 pub(crate) fn entries(changes: &Changes) -> impl Iterator<Item = (&StateKey, Option<Entry>)> {
     let mut last: Option<(&Change, Option<Entry>)> = None;
     changes.iter().map(move |(key, change)| {
@@ -63,7 +64,7 @@ pub(crate) fn entries(changes: &Changes) -> impl Iterator<Item = (&StateKey, Opt
     })
 }
 
-/// A state with changes on top; reads see them.
+/// A base state with uncommitted changes on top. Reads include the changes.
 pub(crate) struct Overlay<'a> {
     base: &'a dyn StateView,
     changes: Changes,
@@ -105,7 +106,7 @@ impl<'a> Overlay<'a> {
         Ok(append.frontier.size())
     }
 
-    /// Takes over what a call changed on top of this overlay.
+    /// Merges the changes of a call that ran on top of this overlay.
     pub(crate) fn absorb(&mut self, changes: Changes) {
         for (key, change) in changes {
             match (self.changes.get_mut(&key), change) {
@@ -120,7 +121,8 @@ impl<'a> Overlay<'a> {
         }
     }
 
-    /// The changes of keys that begin with `prefix` and lie in `after..=until`, on top of `page`.
+    /// Returns `page` with this overlay's changes applied, for the keys that begin with `prefix`,
+    /// are greater than `after`, and are at most `until`.
     fn merged(
         &self,
         page: Vec<(StateKey, Vec<u8>)>,
@@ -166,7 +168,8 @@ impl StateView for Overlay<'_> {
         let mut after = after.cloned();
         while items.len() < limit {
             let page = self.base.scan(prefix, after.as_ref(), limit)?;
-            // A full page says nothing of what lies beyond its last key.
+            // The base may have more keys after a full page, so merge only up to the page's last
+            // key.
             let until = (page.len() == limit).then(|| page[limit - 1].0.clone());
             items.extend(self.merged(page, prefix, (after.as_ref(), until.as_ref())));
             match until {
@@ -248,7 +251,8 @@ mod tests {
     }
 
     proptest! {
-        /// Two overlays over a map read as the map with all changes made.
+        /// Reading two overlays over a map gives the same result as applying all changes to the
+        /// map.
         #[test]
         fn an_overlay_reads_as_if_its_changes_were_made(
             base in prop::collection::btree_map(key(), any::<[u8; 1]>().prop_map(Vec::from), 0..12),

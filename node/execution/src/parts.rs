@@ -9,11 +9,12 @@ use precinto_protocol::{
 
 use crate::{Fatal, view::ViewError};
 
-/// A part ends with this many keys, or with the value that reaches [`PART_BYTES`].
+/// Maximum number of keys in a part. A part ends earlier, after the value that brings its total
+/// value size to [`PART_BYTES`] or more.
 const PART_KEYS: usize = 4096;
 const PART_BYTES: usize = 2 * 1024 * 1024;
 
-/// What a store has under a key.
+/// The stored content of a key.
 enum Stored {
     Plain(Vec<u8>),
     RecordLog(Frontier),
@@ -53,7 +54,8 @@ pub fn one_by_one(parts: &mut dyn Iterator<Item = TreePart>) -> Vec<BuiltPart> {
 
 type Loaded<T> = Result<(StateKey, T), ViewError>;
 
-/// Returns the tree of the plain values and the record logs, each of which come in ascending order.
+/// Builds the state tree from the plain values and the record logs. Each iterator must be in
+/// ascending key order.
 pub(crate) fn tree(
     plain: impl Iterator<Item = Loaded<Vec<u8>>>,
     logs: impl Iterator<Item = Loaded<Frontier>>,
@@ -91,7 +93,7 @@ fn cut(mut entries: impl Iterator<Item = (StateKey, Stored)>) -> impl Iterator<I
     })
 }
 
-/// Two ascending sequences as one; an error comes as soon as it is met.
+/// Merges two ascending sequences. An error is yielded as soon as either sequence reaches it.
 fn merged(
     plain: impl Iterator<Item = Loaded<Stored>>,
     logs: impl Iterator<Item = Loaded<Stored>>,

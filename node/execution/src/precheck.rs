@@ -1,8 +1,10 @@
-//! Decoding and signature checks. They need no state, so a thread pool runs them ahead of the apply thread.
+//! Decoding and signature checks. They need no state, so a thread pool runs them ahead of the apply
+//! thread.
 //!
-//! A key id is the hash of its key, so the validity of a signature *under a key id* does not depend on the state.
-//! Whether that key may sign is checked later, against the state. A node therefore verifies each signature once, at
-//! endorsement or admission, and reuses the result when the signature appears in a block.
+//! A key id is the hash of its key, so the validity of a signature *under a key id* does not depend
+//! on the state. Whether that key may sign is checked later, against the state. A node therefore
+//! verifies each signature once, at endorsement or admission, and reuses the result when the
+//! signature appears in a block.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -22,16 +24,16 @@ use precinto_protocol::{
 
 use crate::key_tables::KeyTables;
 
-/// Parsed keys kept: at about 250 bytes each, four megabytes; more identities than sign at a time
-/// in any network.
+/// Maximum number of cached parsed keys. At about 250 bytes each, they take 4 MB. The limit exceeds
+/// the number of identities that sign at the same time in any network.
 pub const MAX_CACHED_KEYS: usize = 16_384;
 
-/// Minimum number of valid signatures remembered: one for each item that may wait for a block at one
-/// node. At 32 bytes each, twice as many take some six megabytes.
+/// Minimum number of recent valid signatures that the cache retains: one for each item that may be
+/// pending at one node. The cache holds up to twice as many 32-byte digests, in about 6 MB.
 const MIN_KNOWN_SIGNATURES: usize = 65_536;
 
-/// Parsed public keys by id, tables for the most used keys, and the signatures that were found valid.
-/// Parsing decompresses a curve point, which costs a fifth of a signature check.
+/// A cache of parsed public keys by id, precomputed tables for the most used keys, and verified
+/// signatures. Parsing a key decompresses a curve point, which costs a fifth of a signature check.
 #[derive(Default)]
 pub struct KeyCache {
     keys: RwLock<BTreeMap<KeyId, PublicKey>>,
@@ -65,13 +67,13 @@ impl KeyCache {
         KeyCache::default()
     }
 
-    /// The key with this id, if it is here.
+    /// Returns the key with this id, if it is cached.
     pub fn get(&self, id: &KeyId) -> Option<PublicKey> {
         self.keys.read().unwrap_or_else(PoisonError::into_inner).get(id).copied()
     }
 
-    /// The key with this id, whose bytes are known. `None` if they are no sound Ed25519 key or
-    /// have another id.
+    /// Returns the cached key with this id, or else parses `bytes` and caches the key. Returns
+    /// `None` if the parsed bytes are not a valid Ed25519 key or have a different id.
     pub fn resolve(&self, id: &KeyId, bytes: &[u8; 32]) -> Option<PublicKey> {
         if let Some(key) = self.get(id) {
             return Some(key);
@@ -79,15 +81,15 @@ impl KeyCache {
         let key = PublicKey::from_bytes(bytes).ok().filter(|key| key.key_id() == *id)?;
         let mut keys = self.keys.write().unwrap_or_else(PoisonError::into_inner);
         if keys.len() >= MAX_CACHED_KEYS {
-            // Those in use come back at once.
+            // Keys that are still in use are cached again at their next use.
             keys.clear();
         }
         keys.insert(*id, key);
         Some(key)
     }
 
-    /// Returns the verdict of [`PublicKey::verify`], faster for a frequently used key or for a valid
-    /// signature that was checked recently.
+    /// Returns the same result as [`PublicKey::verify`], but faster for a frequently used key or
+    /// for a valid signature that was checked recently.
     pub fn verify(&self, key: &PublicKey, message: &[u8], signature: &Signature) -> bool {
         let digest = message_digest(key, message, signature);
         self.check_once(digest, || Some(self.tables.verify(key, message, signature))) == Some(true)
@@ -100,8 +102,8 @@ impl KeyCache {
         signature
     }
 
-    /// Whether the author signed the statement with this id. `None` if the signature is not known and
-    /// `key` does not return the author's key.
+    /// Returns whether the author signed the statement with this id. Returns `None` if the
+    /// signature is not cached and `key` does not return the author's key.
     fn verify_author(
         &self,
         statement: &Statement,
@@ -118,7 +120,8 @@ impl KeyCache {
         })
     }
 
-    /// Runs `check` unless the signature with this digest is known, and remembers a valid signature.
+    /// Runs `check` unless the signature with this digest is cached as valid. Caches a valid
+    /// signature.
     fn check_once(&self, digest: Hash, check: impl FnOnce() -> Option<bool>) -> Option<bool> {
         let known = || self.known.lock().unwrap_or_else(PoisonError::into_inner);
         if known().contains(&digest) {
@@ -136,19 +139,21 @@ fn message_digest(key: &PublicKey, message: &[u8], signature: &Signature) -> Has
     sha256(&[b"m", &key.to_bytes(), signature, message])
 }
 
-/// A block's item, decoded and with its signatures checked as far as their keys were known.
+/// A decoded block item, with the results of the signature checks that the key cache allowed.
 pub struct Prechecked {
     pub(crate) content: Result<Checked, TransactionError>,
 }
 
 impl Prechecked {
-    /// Returns the transaction and its id, or `None` if the item is malformed. Its signatures may be invalid.
+    /// Returns the transaction and its id, or `None` if the item is malformed. The transaction's
+    /// signatures may be invalid.
     pub fn transaction(&self) -> Option<(&TransactionId, &Transaction)> {
         self.content.as_ref().ok().map(|checked| (&checked.id, &checked.transaction))
     }
 }
 
-/// A transaction and what is known about its signatures: `None` where the key was not cached.
+/// A transaction and the results of its signature checks. A result is `None` if the key was not
+/// cached.
 pub(crate) struct Checked {
     pub(crate) id: TransactionId,
     pub(crate) transaction: Transaction,
@@ -156,9 +161,9 @@ pub(crate) struct Checked {
     endorsers: Vec<Option<bool>>,
 }
 
-/// Decodes an item and checks the signatures whose keys are in `keys`, except those known to be
-/// valid. The same for every state, so it may run on any thread at any time before the block is
-/// executed.
+/// Decodes an item and verifies the signatures whose keys are in `keys`, except those already
+/// cached as valid. The result does not depend on the state, so this function may run on any thread
+/// at any time before the block is executed.
 pub fn precheck(item: &[u8], keys: &KeyCache) -> Prechecked {
     let content = Transaction::decode(item)
         .map(|transaction| Checked::new(transaction.id(), transaction, keys));
@@ -167,8 +172,8 @@ pub fn precheck(item: &[u8], keys: &KeyCache) -> Prechecked {
 
 /// Does the work of [`precheck`] for a caller that has already decoded `item`.
 ///
-/// `transaction` must come from [`Transaction::decode`] of `item`, and `id` from [`Transaction::id`],
-/// never from a peer or a client: valid signatures are remembered by id.
+/// `transaction` must come from [`Transaction::decode`] of `item`, and `id` from
+/// [`Transaction::id`], never from a peer or a client, because valid signatures are cached by id.
 pub fn precheck_decoded(
     item: &[u8],
     transaction: Transaction,
@@ -193,7 +198,8 @@ impl Checked {
         Checked { id, transaction, author, endorsers }
     }
 
-    /// Whether the author signed, given the public key that the state has under its key id.
+    /// Returns whether the author's signature is valid. `public_key` is the key that the state
+    /// stores under the author's key id.
     pub(crate) fn is_signed(&self, public_key: &[u8; 32], keys: &KeyCache) -> bool {
         let statement = &self.transaction.statement;
         self.author.unwrap_or_else(|| {
@@ -202,7 +208,8 @@ impl Checked {
         })
     }
 
-    /// Whether endorser `index` signed, given the public key that the state has under its key id.
+    /// Returns whether the signature of endorser `index` is valid. `public_key` is the key that the
+    /// state stores under that endorser's key id.
     pub(crate) fn is_endorsed(&self, index: usize, public_key: &[u8; 32], keys: &KeyCache) -> bool {
         self.endorsers[index].unwrap_or_else(|| {
             let endorsement = &self.transaction.endorsements[index];
@@ -229,11 +236,11 @@ impl PreparedBlock {
         PreparedBlock::prechecked_by(block, each)
     }
 
-    /// Has the block's items prechecked by `check`, which may use several threads: it answers for
-    /// each of them with [`precheck`], in their order.
+    /// Prechecks the block's items with `check`, which may use several threads. `check` must return
+    /// the result of [`precheck`] for each item, in the order of the items.
     ///
     /// # Panics
-    /// If it does not answer for all of them.
+    /// If `check` does not return exactly one result for each item.
     pub fn prechecked_by(
         block: Block,
         check: impl FnOnce(&[ByteVec]) -> Vec<Prechecked>,
@@ -281,12 +288,12 @@ mod tests {
         assert_eq!(author(&good, &keys), None, "nothing is known without the key");
         keys.resolve(&key.key_id(), &key.public().to_bytes());
         assert_eq!(author(&good, &keys), Some(true));
-        // Now without the key: only what was found good is known.
+        // Without the key, only a signature that was already verified has a result.
         keys.keys.write().unwrap().clear();
         assert_eq!(author(&good, &keys), Some(true));
         assert_eq!(author(&item(&key, 2), &keys), None);
         let mut forged = good.clone();
-        // The statement's signature stands before the empty array of endorsements.
+        // The statement's signature is directly before the empty array of endorsements.
         let last = forged.len() - 2;
         forged[last] ^= 1;
         assert_eq!(author(&forged, &keys), None);
@@ -339,7 +346,8 @@ mod tests {
         assert!(!known.contains(&digest(0)));
     }
 
-    /// Otherwise a wrong entry of the registry would decide what a precheck finds.
+    /// If a key were cached under another id, a wrong registry entry could decide the result of a
+    /// precheck.
     #[test]
     fn a_key_is_kept_only_under_its_own_id() {
         let [mine, other] = [1, 2].map(|seed| SigningKey::from_seed(&[seed; 32]).public());

@@ -17,7 +17,7 @@ use crate::{
     view::{StateView, ViewError},
 };
 
-/// Which contract method is asked.
+/// A call of a read-only contract method.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Query {
     /// Name of the contract.
@@ -28,27 +28,27 @@ pub struct Query {
     pub args: Vec<u8>,
 }
 
-/// Where the state that a query reads stands.
+/// The height and ledger time of the state that a query reads.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct QueryAt {
     /// Height of the state.
     pub height: u64,
-    /// Ledger time of the state, milliseconds since 1970.
+    /// Ledger time of the state, as Unix time in milliseconds.
     pub time_ms: u64,
 }
 
-/// Why a query has no answer.
+/// The reason why a query has no result.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum QueryError {
     /// No contract of this name is active.
     #[error("no contract {0:?} is active")]
     UnknownContract(String),
-    /// The contract refused.
+    /// The contract rejected the query.
     #[error("{message}")]
     Rejected {
-        /// The contract's code.
+        /// The contract's error code.
         code: String,
-        /// For people.
+        /// Human-readable description.
         message: String,
     },
     /// The call failed: it trapped, ran out of fuel, or tried to write.
@@ -56,7 +56,7 @@ pub enum QueryError {
     Failed {
         /// The failure's stable code.
         code: String,
-        /// For people.
+        /// Human-readable description.
         message: String,
     },
     /// The node cannot read its state or run contracts.
@@ -81,7 +81,7 @@ impl From<Failure> for QueryError {
     }
 }
 
-/// Answers queries, from any number of threads.
+/// Runs queries, from any number of threads.
 #[derive(Clone)]
 pub struct Queries {
     channel: Hash,
@@ -89,12 +89,13 @@ pub struct Queries {
 }
 
 impl Queries {
-    /// For a channel, by its genesis hash.
+    /// Creates a query runner for the channel with genesis hash `channel`.
     pub fn new(channel: Hash, runtime: Arc<Runtime>) -> Queries {
         Queries { channel, runtime }
     }
 
-    /// The encoded answer of a query to `state`, which stands at `at`.
+    /// Runs a query against `state` and returns the encoded result. `at` is the height and time of
+    /// `state`.
     ///
     /// # Errors
     /// See [`QueryError`].

@@ -15,18 +15,18 @@ use precinto_protocol::{
 
 use crate::view::{StateView, ViewError};
 
-/// Entries read from the store at once when a whole kind is listed.
+/// Number of entries in each store read when all entries under a prefix are listed.
 const PAGE: usize = 256;
 
 /// The registry at one height.
 ///
-/// An entry that is not the encoding of what its key names counts as absent: nobody gets a right
-/// from it, and no vote can stop a network by writing one.
+/// An entry that does not decode as the type for its key counts as absent. Such an entry grants no
+/// rights, and a vote cannot halt the network by writing one.
 #[derive(Clone, Copy)]
 pub struct Registry<'a>(&'a dyn StateView);
 
 impl<'a> Registry<'a> {
-    /// The registry in a state.
+    /// Creates a reader for the registry in `state`.
     pub fn new(state: &'a dyn StateView) -> Registry<'a> {
         Registry(state)
     }
@@ -34,7 +34,7 @@ impl<'a> Registry<'a> {
     /// A member by id.
     ///
     /// # Errors
-    /// [`ViewError`], as of all these functions.
+    /// [`ViewError`], as for every read method of this type.
     pub fn member(&self, id: &str) -> Result<Option<Member>, ViewError> {
         self.named(RegistryKey::member(id))
     }
@@ -93,7 +93,7 @@ impl<'a> Registry<'a> {
         self.entry(&SystemKey::recovery())
     }
 
-    /// Returns everything that members decide on.
+    /// Returns the configuration: all settings that the members decide.
     pub fn configuration(&self) -> Result<Configuration, ViewError> {
         Configuration::read(|prefix| {
             let named =
@@ -124,7 +124,7 @@ impl<'a> Registry<'a> {
         Ok(pending.into_iter().flatten().map(|(id, _)| id).collect())
     }
 
-    /// At most `limit` identities whose key ids are greater than `after`, by key id.
+    /// Returns at most `limit` identities whose key ids are greater than `after`, in key id order.
     pub fn identities(
         &self,
         after: Option<&KeyId>,
@@ -156,7 +156,7 @@ impl<'a> Registry<'a> {
     /// The signer set in force.
     ///
     /// # Errors
-    /// [`ViewError`], also if there is none: every ledger has one.
+    /// [`ViewError`], also if the signer set is absent, because every ledger must have one.
     pub fn signer_set(&self) -> Result<SignerSet, ViewError> {
         let key = RegistryKey::signer_set();
         self.entry(&key)?.ok_or(ViewError::Corrupt(key))
@@ -167,7 +167,7 @@ impl<'a> Registry<'a> {
         self.entry(&RegistryKey::next_signer_set())
     }
 
-    /// Returns the members that are no signers yet, because none of their nodes has run.
+    /// Returns the members that are not signers yet, because none of their nodes has run.
     pub fn awaited_members(&self) -> Result<Vec<MemberId>, ViewError> {
         if self.protocol()? < REPAIRABLE_VERSION {
             return Ok(Vec::new());
@@ -175,7 +175,7 @@ impl<'a> Registry<'a> {
         Ok(self.entry(&RegistryKey::awaited_members())?.unwrap_or_default())
     }
 
-    /// An entry whose name may be too long to be a key, and then is not there.
+    /// Reads an entry by name. A name that is too long for a key counts as absent.
     fn named<T>(&self, key: Result<StateKey, StateKeyError>) -> Result<Option<T>, ViewError>
     where
         T: for<'b> Decode<'b, ()> + Encode<()>,

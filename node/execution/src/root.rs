@@ -1,4 +1,5 @@
-//! Root statements. Execution verifies and applies them itself, because they serve when the governance contract cannot.
+//! Root statements. Execution verifies and applies them itself, because they must work when the
+//! governance contract does not.
 
 use precinto_protocol::{
     cbor,
@@ -22,10 +23,10 @@ use crate::{
     view::{StateView, ViewError},
 };
 
-/// A signed statement that fits the state.
+/// A signed root statement that was verified against the state.
 pub struct VerifiedStatement {
     signed: SignedStatement,
-    /// The writes to the configuration; a recovery block has made its own already.
+    /// The writes to the configuration. Empty for a recovery, whose block has already applied them.
     writes: Vec<(StateKey, Option<Vec<u8>>)>,
 }
 
@@ -34,11 +35,11 @@ pub(crate) fn is_root_call(call: &Call) -> bool {
     call.contract == CONTRACT && call.method == ROOT_STATEMENT
 }
 
-/// Checks an encoded [`SignedStatement`] as a block of `channel` at ledger time `time_ms` would. `admin_of` is the
-/// member of the author, if the author is an admin.
+/// Checks an encoded [`SignedStatement`] as a block of `channel` at ledger time `time_ms` would.
+/// `admin_of` is the member of the author, if the author is an admin.
 ///
 /// # Errors
-/// The outer error is a failure to read the state; the inner one refuses the statement.
+/// The outer error is a failure to read the state. The inner error rejects the statement.
 pub fn verify_root_statement(
     args: &[u8],
     admin_of: Option<&str>,
@@ -92,13 +93,15 @@ pub fn verify_root_statement(
         signed.verify(&configuration, &verify_signature)?;
         Ok(VerifiedStatement { signed, writes })
     };
-    // A binary that executes only version 2 cannot decode a repair, and all nodes must reject an invalid one alike.
+    // A binary that executes only version 2 cannot decode a repair, and all nodes must reject an
+    // invalid repair with the same code.
     let is_early = is_repair && configuration.protocol < REPAIRABLE_VERSION;
     Ok(verify().map_err(|objection| if is_early { unfit(&objection.message) } else { objection }))
 }
 
 impl VerifiedStatement {
-    /// Applies the statement, and returns its events. `entry` is the template of the record log entries.
+    /// Applies the statement, and returns its events. `entry` is the template of the record log
+    /// entries.
     pub(crate) fn apply(
         &self,
         state: &mut Overlay<'_>,
@@ -127,8 +130,9 @@ impl VerifiedStatement {
     }
 }
 
-/// Writes what a recovery block changes: the nodes, their identities and the epoch. `entry` is the template of the record
-/// log entries. Returns `false` if a successor's identity key is already enrolled.
+/// Writes the changes of a recovery block: the nodes, their identities and the epoch. `entry` is
+/// the template of the record log entries. Returns `false` if a successor's identity key is already
+/// enrolled.
 pub(crate) fn recover(
     state: &mut Overlay<'_>,
     statement: &RootStatement,
@@ -138,7 +142,7 @@ pub(crate) fn recover(
     write(state, before.writes(after));
     state.set(SystemKey::epoch(), cbor::encode(&(statement.checkpoint.epoch + 1)));
     state.set(SystemKey::recovery(), cbor::encode(&statement.digest()));
-    // The statement names every node, so all of them sign.
+    // The statement names every node, so all nodes become signers and no member is awaited.
     if !Registry::new(state).awaited_members()?.is_empty() {
         state.remove(RegistryKey::awaited_members());
     }

@@ -12,16 +12,17 @@ use precinto_vm::{CallResult, Entry, Failure, LoadError, Module, ModuleCache};
 
 use crate::{Fatal, host::CallHost, overlay::Changes, view::StateView};
 
-/// Where contract code is kept: every version ever active, by hash.
+/// A store of contract code. It holds every version that was ever active, by hash.
 pub trait CodeSource: Send + Sync {
-    /// The WASM module with this SHA-256, if it is here.
+    /// Returns the WASM module with this SHA-256 hash, or `None` if it is not stored.
     ///
     /// # Errors
-    /// If the store failed, in words.
+    /// A text that describes the failure of the store.
     fn code(&self, hash: &Hash) -> Result<Option<Vec<u8>>, String>;
 }
 
-/// Compiled modules and where code comes from. Calls may come from several threads.
+/// The cache of compiled modules and the source of their code. Several threads may call contracts
+/// concurrently.
 pub struct Runtime {
     modules: ModuleCache,
     code: Box<dyn CodeSource>,
@@ -29,7 +30,7 @@ pub struct Runtime {
     ahead: bool,
 }
 
-/// A contract's method to be called.
+/// The inputs of one call of a contract method.
 pub(crate) struct ContractCall<'a> {
     pub(crate) contract: &'a ContractEntry,
     pub(crate) context: CallContext,
@@ -37,40 +38,43 @@ pub(crate) struct ContractCall<'a> {
     pub(crate) fuel: u64,
 }
 
-/// A call that came to an end.
+/// The result of a finished call.
 pub(crate) struct Called {
     pub(crate) output: Result<Vec<u8>, Failure>,
     pub(crate) fuel_used: u64,
-    /// To be dropped with the events if the output is a failure.
+    /// The call's state changes. If `output` is a failure, the caller must drop them and the
+    /// events.
     pub(crate) changes: Changes,
     pub(crate) events: Vec<Event>,
 }
 
 impl Runtime {
-    /// A runtime that compiles into `modules` what `code` holds. Every contract of a ledger is ready when the
-    /// ledger is: no call waits for one.
+    /// Creates a runtime that compiles code from `code` into `modules` ahead of use. A ledger's
+    /// contracts are all compiled by the time the ledger is ready, so no call waits for
+    /// compilation.
     pub fn new(modules: ModuleCache, code: Box<dyn CodeSource>) -> Runtime {
         Runtime { modules, code, ahead: true }
     }
 
-    /// One that compiles a contract when it is first called: for who goes through a history, which calls few of
-    /// them perhaps.
+    /// Creates a runtime that compiles each contract at its first call. This suits a replay of
+    /// history, which may call only a few of the contracts.
     pub fn on_demand(modules: ModuleCache, code: Box<dyn CodeSource>) -> Runtime {
         Runtime { modules, code, ahead: false }
     }
 
-    /// Admits and compiles a module that is not active yet.
+    /// Validates and compiles a module that is not active yet.
     ///
     /// # Errors
-    /// The module breaks a rule of admission or a limit of the compiler.
+    /// The module violates an admission rule or exceeds a compiler limit.
     pub fn admit(&self, module: &[u8]) -> Result<(), LoadError> {
         self.modules.load(module).map(drop)
     }
 
-    /// Tells of a contract that may be called from now on.
+    /// Prepares a contract that may be called from now on: compiles it, unless this runtime
+    /// compiles on demand.
     ///
     /// # Errors
-    /// Those of [`Runtime::module`], if it is compiled ahead.
+    /// The errors of [`Runtime::module`], if this runtime compiles ahead of use.
     pub(crate) fn expect(&self, code_hash: &Hash) -> Result<(), Fatal> {
         if self.ahead {
             self.module(code_hash)?;
@@ -78,10 +82,11 @@ impl Runtime {
         Ok(())
     }
 
-    /// The compiled module with this code hash.
+    /// Returns the compiled module with this code hash, and compiles it if it is not cached.
     ///
     /// # Errors
-    /// [`Fatal::MissingCode`], and [`Fatal::Runtime`] if the code is no contract.
+    /// [`Fatal::MissingCode`], or [`Fatal::Runtime`] if the store fails or the code is not a valid
+    /// contract.
     fn module(&self, hash: &Hash) -> Result<Arc<Module>, Fatal> {
         if let Some(module) = self.modules.get(hash) {
             return Ok(module);

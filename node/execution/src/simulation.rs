@@ -1,7 +1,8 @@
-//! Simulation: computes what a transaction would do in the next block, before it has all its endorsements.
+//! Simulation: computes what a transaction would do in the next block, before it has all its
+//! endorsements.
 //!
-//! An endorser signs only a transaction whose simulation succeeded. Like admission, a simulation guarantees nothing,
-//! because the state may change before the transaction is executed.
+//! An endorser signs only a transaction whose simulation succeeded. Like admission, a simulation
+//! guarantees nothing, because the state may change before the transaction is executed.
 
 use precinto_protocol::{
     call::{CallContext, ContractInput, Signer},
@@ -29,17 +30,17 @@ pub struct Proposal {
     pub transaction: Transaction,
     /// Author first, then the endorsers so far by key id.
     pub signers: Vec<Signer>,
-    /// What its method asks for.
+    /// The endorsement policy of the called method.
     pub policy: Policy,
 }
 
-/// Why a transaction would not commit.
+/// The reason why a transaction would not commit.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SimulationError {
-    /// It would not come to the call.
+    /// A check before the contract call fails.
     #[error(transparent)]
     Refused(#[from] AdmissionError),
-    /// The call fails.
+    /// The contract call fails.
     #[error(transparent)]
     Rejected(#[from] Failure),
     /// The node cannot read its state or run contracts.
@@ -48,7 +49,7 @@ pub enum SimulationError {
 }
 
 impl SimulationError {
-    /// Stable kebab-case code.
+    /// Returns the stable kebab-case error code.
     pub fn code(&self) -> &str {
         match self {
             SimulationError::Refused(refused) => refused.code(),
@@ -64,11 +65,10 @@ impl From<ViewError> for SimulationError {
     }
 }
 
-/// Simulates transactions one by one, each against the same state. What it reads of the registry
-/// it reads once.
+/// Simulates transactions one by one, each against the same state. Registry reads are cached.
 pub struct Simulation<'a> {
     channel: Hash,
-    /// Where the next block would stand.
+    /// The height and ledger time that the next block would have.
     at: QueryAt,
     state: &'a dyn StateView,
     keys: &'a KeyCache,
@@ -77,8 +77,9 @@ pub struct Simulation<'a> {
 }
 
 impl<'a> Simulation<'a> {
-    /// On a channel, by its genesis hash. `at` is where the next block would stand: the height
-    /// after the last one, and the later of one millisecond after its time and the node's clock.
+    /// Creates a simulation for the channel with genesis hash `channel`. `at` describes the next
+    /// block: its height is the last block's plus one, and its time is the later of the node's
+    /// clock and one millisecond after the last block's time.
     ///
     /// # Errors
     /// If the state cannot be read.
@@ -93,8 +94,8 @@ impl<'a> Simulation<'a> {
         Ok(Simulation { channel, at, state, keys, runtime, judge: Judge::new(terms, keys) })
     }
 
-    /// Checks an encoded transaction as admission does, but for the endorsements it still lacks,
-    /// and makes its call with the signers so far.
+    /// Checks an encoded transaction as admission does, except that endorsements may be missing.
+    /// Then calls the contract with the signers so far.
     ///
     /// # Errors
     /// See [`SimulationError`].
@@ -125,7 +126,7 @@ impl<'a> Simulation<'a> {
         Ok(Proposal { transaction: item.transaction.clone(), signers, policy })
     }
 
-    /// Makes the checks of [`Simulation::run`], without the call.
+    /// Runs the checks of [`Simulation::run`], without calling the contract.
     ///
     /// # Errors
     /// See [`SimulationError`].
@@ -136,7 +137,7 @@ impl<'a> Simulation<'a> {
         Ok(Proposal { transaction: item.transaction.clone(), signers, policy: (*policy).clone() })
     }
 
-    /// Who would sign with this key, if it may.
+    /// Returns the signer for this key, or `None` if the key may not sign in the next block.
     ///
     /// # Errors
     /// If the state cannot be read.

@@ -5,28 +5,28 @@ use precinto_protocol::{
     state::{Entry, EntryKind, StateKey, Trie},
 };
 
-/// Why the state could not be read. Never a property of a transaction: whoever meets it stops.
+/// A failure to read the state. It is never a transaction's outcome: the caller must stop.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ViewError {
     /// The store failed.
     #[error("failed to read the state: {0}")]
     Io(String),
-    /// What the store holds is not what the state tree commits to.
+    /// The stored data differs from the data that the state tree commits to.
     #[error("the stored value of key {0:?} does not match the state tree")]
     Corrupt(StateKey),
 }
 
-/// The state at one height, as a store keeps it. Plain keys and record logs are apart: a key is
+/// Read access to the stored state at one height. A key holds either a plain value or a record log,
 /// never both.
 pub trait StateView {
-    /// The value of a plain key.
+    /// Returns the value of a plain key.
     ///
     /// # Errors
-    /// [`ViewError`], as of all these functions.
+    /// [`ViewError`], as for every method of this trait.
     fn get(&self, key: &StateKey) -> Result<Option<Vec<u8>>, ViewError>;
 
-    /// At most `limit` plain keys that begin with `prefix` and are greater than `after`, with
-    /// their values, in key order. Fewer than `limit` only if there are no more.
+    /// Returns at most `limit` plain keys that begin with `prefix` and are greater than `after`,
+    /// with their values, in key order. Returns fewer than `limit` only if there are no more.
     fn scan(
         &self,
         prefix: &StateKey,
@@ -34,13 +34,13 @@ pub trait StateView {
         limit: usize,
     ) -> Result<Vec<(StateKey, Vec<u8>)>, ViewError>;
 
-    /// The frontier over a record log's entries; its size is their number.
+    /// Returns the frontier of a record log. The frontier's size is the number of entries.
     fn record_log(&self, key: &StateKey) -> Result<Option<Frontier>, ViewError>;
 
-    /// An encoded entry of a record log, by index from 0.
+    /// Returns the encoded entry of a record log at the zero-based `index`.
     fn record_log_entry(&self, key: &StateKey, index: u64) -> Result<Option<Vec<u8>>, ViewError>;
 
-    /// What a key holds, if anything.
+    /// Returns the kind of entry that a key holds, or `None` if the key is absent.
     fn kind(&self, key: &StateKey) -> Result<Option<EntryKind>, ViewError> {
         if self.get(key)?.is_some() {
             return Ok(Some(EntryKind::Plain));
@@ -49,10 +49,12 @@ pub trait StateView {
     }
 }
 
-/// A store read through the state tree: what is absent costs no read, and a value or frontier
-/// that the tree does not commit to is never used. (Not checked: single entries of record logs,
-/// which would need their log's inner nodes, and that a scan leaves nothing out. A store that
-/// lies there leads to another root than the other nodes'.)
+/// A view that checks reads from a store against the state tree. An absent key costs no store read,
+/// and a value or frontier that the tree does not commit to is never used.
+///
+/// Two things are not checked: single record log entries, which would need the log's inner nodes,
+/// and the completeness of a scan. A store that returns wrong data there leads to a root that
+/// differs from the other nodes' root.
 pub(crate) struct CheckedView<'a> {
     pub(crate) trie: &'a Trie,
     pub(crate) view: &'a dyn StateView,
@@ -63,7 +65,8 @@ impl CheckedView<'_> {
         self.trie.get(key).filter(|entry| entry.kind == kind)
     }
 
-    /// `found` if it is what the tree commits to.
+    /// Returns `found` if it matches the tree's entry `committed`, and `ViewError::Corrupt`
+    /// otherwise.
     fn checked<T>(
         key: &StateKey,
         committed: Entry,
