@@ -6,7 +6,7 @@ use precinto_protocol::limits::MAX_BLOCK_ITEMS;
 
 use crate::settings::{BATCH_BYTES, MAX_QUEUED_BYTES, MAX_QUEUED_TRANSACTIONS};
 
-/// First in, first out; bounded in count and bytes.
+/// A FIFO queue of transactions, bounded in count and in bytes.
 #[derive(Default)]
 pub(crate) struct Queue {
     transactions: VecDeque<Vec<u8>>,
@@ -14,7 +14,7 @@ pub(crate) struct Queue {
 }
 
 impl Queue {
-    /// Gives the transaction back if the queue is full.
+    /// Appends a transaction, or returns it as the error if the queue is full.
     pub(crate) fn push(&mut self, transaction: Vec<u8>) -> Result<(), Vec<u8>> {
         if self.transactions.len() == MAX_QUEUED_TRANSACTIONS
             || self.bytes + transaction.len() > MAX_QUEUED_BYTES
@@ -38,13 +38,13 @@ impl Queue {
         self.bytes
     }
 
-    /// Whether waiting longer would not make the next batch larger.
+    /// Returns whether the queue holds a full batch, so that waiting would not make it larger.
     pub(crate) fn fills_a_batch(&self) -> bool {
         self.bytes >= BATCH_BYTES || self.transactions.len() >= MAX_BLOCK_ITEMS
     }
 
-    /// The oldest transactions that make a batch: within [`BATCH_BYTES`] unless a single one is
-    /// larger, at most [`MAX_BLOCK_ITEMS`].
+    /// Removes and returns the oldest transactions as one batch. A batch has at most
+    /// [`MAX_BLOCK_ITEMS`] transactions, and at most [`BATCH_BYTES`] unless a single one is larger.
     pub(crate) fn cut(&mut self) -> Vec<Vec<u8>> {
         let mut batch = Vec::new();
         let mut bytes = 0;
@@ -59,7 +59,7 @@ impl Queue {
         batch
     }
 
-    /// Everything, oldest first.
+    /// Removes and returns all transactions, oldest first.
     pub(crate) fn drain(&mut self) -> impl Iterator<Item = Vec<u8>> + '_ {
         self.bytes = 0;
         self.transactions.drain(..)

@@ -1,4 +1,5 @@
-//! Tracks the chain of blocks alongside the Raft log, and checks that a new block is a valid successor.
+//! Tracks the chain of blocks alongside the Raft log, and checks that a new block is a valid
+//! successor.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -13,21 +14,21 @@ use raft::eraftpb::Entry;
 
 use crate::{log::SnapshotMark, mutated::mutated};
 
-/// How far a ledger has executed the log.
+/// The position in the Raft log up to which a ledger has executed entries.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Applied {
-    /// Raft index executed last; 0 before the first.
+    /// The index of the last executed entry, or 0 if there is none.
     pub index: u64,
     /// Term of the entry at that index; 0 at index 0.
     pub term: u64,
-    /// Content hash of the last block at or before it, [`Hash::ZERO`] if there is none.
+    /// Content hash of the last block at or before that index, or [`Hash::ZERO`] if there is none.
     pub content: Hash,
-    /// That block's time in milliseconds since 1970; the genesis time if there is none.
+    /// That block's Unix time in milliseconds, or the genesis time if there is no block.
     pub time_ms: u64,
 }
 
 impl Applied {
-    /// The applied entry.
+    /// Returns the index and term of the applied entry.
     pub fn mark(&self) -> SnapshotMark {
         SnapshotMark { index: self.index, term: self.term }
     }
@@ -37,33 +38,33 @@ impl Applied {
     }
 }
 
-/// Why a block was not appended.
+/// The reason why a block was not appended.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum BlockRefusal {
-    /// It does not decode, or its signature is wrong.
+    /// The block cannot be decoded, or its signature is invalid.
     #[error(transparent)]
     Invalid(#[from] BlockError),
-    /// Signed for another ledger, term or index than where it stands.
+    /// The block was signed for a different ledger, term or index than those of its entry.
     #[error("signed for a different ledger, term or log index")]
     WrongPlace,
-    /// It does not name the block before it.
+    /// The block does not link to the previous block.
     #[error("does not link to the previous block")]
     BrokenChain,
-    /// Its time is not above that of the block before.
+    /// The block's time is not later than the previous block's time.
     #[error("time is not later than the previous block's time")]
     TimeNotIncreasing,
-    /// Its time is too far above this node's clock: one of the two clocks is wrong.
+    /// The block's time is too far ahead of this node's clock, so one of the two clocks is wrong.
     #[error("time is {ahead_ms} ms ahead of this node's clock")]
     ClockAhead {
-        /// Milliseconds above this node's clock.
+        /// Milliseconds by which the block is ahead of this node's clock.
         ahead_ms: u64,
     },
-    /// Not signed by the key of a voter.
+    /// The block's signing key does not belong to any node in this replica's registry.
     #[error("signed by {0}, which is not a voter's key")]
     UnknownLeader(KeyId),
 }
 
-/// What the next block must follow.
+/// A block's content hash and time, against which the next block is checked.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Link {
     pub(crate) content: Hash,
@@ -76,11 +77,12 @@ impl Link {
     }
 }
 
-/// The last block at or before each index of the log above the applied one.
+/// Maps each log index above the applied index to the last block at or before it.
 pub(crate) struct Chain {
     base_index: u64,
     base: Link,
-    /// For index `base_index + 1 + i`: the last block up to there, and whether it is that entry.
+    /// Element `i` is for index `base_index + 1 + i`. It holds the last block at or before that
+    /// index, and whether the entry at that index is itself a block.
     links: VecDeque<(Link, bool)>,
 }
 
@@ -93,12 +95,13 @@ impl Chain {
         self.base_index + self.links.len() as u64
     }
 
-    /// The last block in the log.
+    /// Returns the last block in the log.
     pub(crate) fn last(&self) -> Link {
         self.links.back().map_or(self.base, |(link, _)| *link)
     }
 
-    /// The last block at or before `index`, which must lie between the applied and the last index.
+    /// Returns the last block at or before `index`, which must be between the applied index and the
+    /// last index.
     pub(crate) fn at(&self, index: u64) -> Link {
         match index - self.base_index {
             0 => self.base,
@@ -106,14 +109,14 @@ impl Chain {
         }
     }
 
-    /// Appends the entry at `index` (`None`: no block), dropping what was there and after.
+    /// Sets the entry at `index`, and drops all later entries. `None` is an entry without a block.
     pub(crate) fn set(&mut self, index: u64, block: Option<Link>) {
         assert!(self.base_index < index && index <= self.last_index() + 1, "the chain has no hole");
         self.links.truncate((index - self.base_index - 1) as usize);
         self.links.push_back((block.unwrap_or(self.last()), block.is_some()));
     }
 
-    /// Everything up to `applied` has been executed.
+    /// Drops the entries up to `applied`, which have been executed.
     pub(crate) fn forget(&mut self, applied: &Applied) {
         assert!(
             self.at(applied.index) == applied.link(),
@@ -125,19 +128,20 @@ impl Chain {
         self.base = applied.link();
     }
 
-    /// Number of blocks above `index`.
+    /// Returns the number of blocks above `index`.
     pub(crate) fn blocks_above(&self, index: u64) -> usize {
         let skip = index.saturating_sub(self.base_index) as usize;
         self.links.iter().skip(skip).filter(|(_, is_block)| *is_block).count()
     }
 }
 
-/// What a replica knows when it verifies a block.
+/// The replica state that is needed to verify a block.
 pub(crate) struct Verifier<'a> {
     pub(crate) origin: Origin,
     pub(crate) keys: &'a BTreeMap<KeyId, PublicKey>,
     pub(crate) now_ms: u64,
-    /// Up to here a quorum is taken to have accepted the blocks, so this node's clock has no say.
+    /// A quorum is assumed to have accepted the blocks up to this index, so their times are not
+    /// compared with this node's clock.
     pub(crate) accepted: u64,
 }
 

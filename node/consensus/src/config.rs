@@ -13,37 +13,38 @@ use raft::ReadOnlyOption;
 
 use crate::{log::LogError, settings, timing::Timing};
 
-/// What a replica is started with.
+/// The configuration that a replica starts with.
 #[derive(Debug)]
 pub struct Config {
-    /// This node.
+    /// This node's id.
     pub node: NodeId,
-    /// The group, as of the last entry executed.
+    /// The Raft group's membership as of the last applied entry.
     pub membership: Membership,
-    /// The registry's nodes; later changes come as [`crate::Input::Members`].
+    /// The nodes in the registry. Later changes arrive as [`crate::Input::Members`].
     pub nodes: Vec<Node>,
-    /// Nodes that are said to be registered by now; later ones come as [`crate::Input::Contacts`].
+    /// Nodes that peers report as registered. Later changes arrive as [`crate::Input::Contacts`].
     pub contacts: BTreeSet<NodeId>,
     /// This node's key, to sign the blocks it proposes.
     pub signing_key: SigningKey,
-    /// Channel and epoch, in every block's header.
+    /// The channel and epoch, which appear in every block's header.
     pub origin: Origin,
-    /// Fresh randomness at every start: it spreads elections, and tells this run's reads from those
-    /// of an earlier one.
+    /// A random value that must be new at every start. It randomizes election timeouts, and
+    /// distinguishes this run's reads from those of an earlier run.
     pub seed: u64,
-    /// What is kept below the synced ledger height; the default unless there is a reason.
+    /// The amount of log to retain below the synced ledger height. The default suits most uses.
     pub margin: Margin,
     /// Heartbeat interval and election timeout.
     pub timing: Timing,
 }
 
-/// What a log keeps below the synced ledger height for followers that were away: entries, and bytes of
-/// their payloads, at most.
+/// Limits on the entries that the log retains below the synced ledger height, for followers that
+/// were offline.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Margin {
-    /// Entries.
+    /// Maximum number of entries.
     pub entries: u64,
-    /// Bytes. Entries from before the start count as nothing: their sizes are not known.
+    /// Maximum payload bytes. Entries appended before the replica started count as 0 bytes, because
+    /// their sizes are unknown.
     pub bytes: u64,
 }
 
@@ -53,7 +54,7 @@ impl Default for Margin {
     }
 }
 
-/// Why a replica did not start.
+/// The reason why a replica did not start.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     /// The log lacks entries that were executed or committed.
@@ -62,9 +63,9 @@ pub enum StartError {
          rejoin as a new node"
     )]
     LogLost {
-        /// End of the log.
+        /// The last index of the log.
         last_index: u64,
-        /// Index known to be committed.
+        /// The index that is known to be committed.
         known: u64,
     },
     /// The log and the ledger do not belong together.
@@ -75,9 +76,9 @@ pub enum StartError {
     LogReplaced {
         /// The applied index.
         index: u64,
-        /// Its term in the ledger.
+        /// The term of that entry according to the ledger.
         applied_term: u64,
-        /// Its term in the log.
+        /// The term of that entry according to the log.
         log_term: u64,
     },
     /// The entries between the ledger and the log have been compacted.
@@ -88,15 +89,15 @@ pub enum StartError {
     LedgerLost {
         /// The applied index.
         applied: u64,
-        /// Start of the log.
+        /// The first index of the log.
         first_index: u64,
     },
-    /// An entry of the log is not a block.
+    /// A log entry cannot be decoded as a block.
     #[error("entry {index} of the raft log is damaged: {error}")]
     Damaged {
-        /// Its index.
+        /// The entry's index.
         index: u64,
-        /// What is wrong with it.
+        /// The decoding error.
         error: BlockError,
     },
     /// The group has no voter or a node in two roles, or this node is not registered.
@@ -151,8 +152,8 @@ impl Config {
     }
 }
 
-/// Ticks without a leader after which `node` campaigns in `term`: a pure function, so that a run
-/// can be repeated.
+/// Returns the number of ticks without a leader after which `node` campaigns in `term`. The
+/// function is pure, so that a run can be reproduced.
 pub(crate) fn election_timeout(timing: Timing, seed: u64, node: NodeId, term: u64) -> usize {
     let drawn = mix(seed ^ mix(node ^ mix(term)));
     timing.election_ticks() + (drawn % timing.election_ticks() as u64) as usize

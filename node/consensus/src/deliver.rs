@@ -14,16 +14,16 @@ use crate::{
     settings::{APPLY_WINDOW_BYTES, ENTRY_OVERHEAD_BYTES},
 };
 
-/// What was handed out and not yet applied.
+/// Tracks the entries that were delivered to the apply thread and are not yet applied.
 pub(crate) struct Delivery {
-    /// Last index handed out.
+    /// The last index delivered.
     handed: u64,
-    /// Last index that may be: committed, and persisted here.
+    /// The last index that may be delivered: it is committed, and persisted on this node.
     committed: u64,
-    /// Index and size of what is handed out.
+    /// The index and size of each entry in flight.
     window: VecDeque<(u64, usize)>,
     bytes: usize,
-    /// Changes of the group handed out, by index.
+    /// The membership changes in flight, by index.
     changes: BTreeMap<u64, MembershipChange>,
 }
 
@@ -38,12 +38,13 @@ impl Delivery {
         }
     }
 
-    /// The change handed out at `index`.
+    /// Returns the membership change that was delivered at `index`.
     pub(crate) fn change(&self, index: u64) -> Option<MembershipChange> {
         self.changes.get(&index).copied()
     }
 
-    /// One entry always fits an empty window.
+    /// Adds an entry to the window, or returns false if it does not fit. An empty window accepts an
+    /// entry of any size.
     fn hand(&mut self, entry: &Entry) -> bool {
         let size = entry.data.len() + ENTRY_OVERHEAD_BYTES;
         if self.bytes > 0 && self.bytes + size > APPLY_WINDOW_BYTES {
@@ -67,8 +68,8 @@ impl Delivery {
 }
 
 impl<L: LogStore> Replica<L> {
-    /// Hands out what raft reports as committed, as far as the window allows; the rest is read from
-    /// the log later.
+    /// Delivers the entries that raft-rs reports as committed, as far as the window allows. The
+    /// rest are read from the log later.
     pub(crate) fn deliver(&mut self, entries: Vec<Entry>) {
         for entry in entries {
             let next = self.delivery.handed + 1;
@@ -79,7 +80,7 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// Hands out what did not fit the window before.
+    /// Delivers committed entries that did not fit the window earlier.
     pub(crate) fn deliver_rest(&mut self) {
         while self.delivery.handed < self.delivery.committed {
             let room = APPLY_WINDOW_BYTES.saturating_sub(self.delivery.bytes) as u64;
@@ -108,7 +109,8 @@ impl<L: LogStore> Replica<L> {
         fits
     }
 
-    /// What is still executed while a snapshot replaces the ledger no longer counts.
+    /// Returns whether `applied` advances the applied index. Progress that is reported while a
+    /// snapshot replaces the ledger is ignored.
     pub(crate) fn counts(&self, applied: &Applied) -> bool {
         !self.snapshots.is_installing() && applied.index > self.applied.index
     }

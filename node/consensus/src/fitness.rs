@@ -1,23 +1,26 @@
-//! [`Fitness`]: the work that a node can currently do, as reported by the replica's owner. A node with a wrong clock,
-//! or one that has halted execution, must not lead. A node with a full disk must not accept entries either.
+//! [`Fitness`]: the work that a node can currently do, as reported by the replica's owner. A node
+//! with a wrong clock, or one that has halted execution, must not lead. A node with a full disk
+//! must not accept entries either.
 //!
-//! Such nodes still vote and reply to heartbeats, so that they do not make an election or a read fail. If a majority of
-//! the disks are full, reads continue only under the current leader, because a new leader must commit an entry first.
+//! Such nodes still vote and reply to heartbeats, so that they do not make an election or a read
+//! fail. If a majority of the disks are full, reads continue only under the current leader, because
+//! a new leader must commit an entry first.
 
 use raft::StateRole;
 
 use crate::{log::LogStore, mutated::mutated, replica::Replica, status::RaftRole};
 
-/// What a node is fit for, from least to most.
+/// The work that a node can do, ordered from least to most.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub enum Fitness {
-    /// Takes no entries: its disk is full. What it has, it serves.
+    /// The disk is full. The node accepts no entries, but serves the data that it has.
     Serve,
-    /// Follows and votes, but does not lead: its clock is wrong.
+    /// The clock is wrong. The node follows and votes, but does not lead.
     Follow,
-    /// The same with a right clock: it no longer executes what it orders.
+    /// Execution has halted, but the clock is correct. The node follows and votes, but does not
+    /// lead.
     Halted,
-    /// Everything.
+    /// The node can do all work, including leading.
     #[default]
     Lead,
 }
@@ -32,8 +35,8 @@ impl<L: LogStore> Replica<L> {
         self.fitness == Fitness::Lead
     }
 
-    /// Whether this voter may stand for election. While a snapshot is being installed it must not:
-    /// raft would read entries that the snapshot has replaced.
+    /// Returns whether this voter may start an election. It must not while a snapshot is being
+    /// installed, because raft-rs would read entries that the snapshot has replaced.
     pub(crate) fn may_campaign(&self) -> bool {
         let installs = self.snapshots.is_installing() && !mutated("campaign-while-installing");
         self.may_lead() && !installs && !self.log_lost
@@ -43,7 +46,8 @@ impl<L: LogStore> Replica<L> {
         self.fitness > Fitness::Serve
     }
 
-    /// A leader that no other voter can follow stays one, and proposes nothing.
+    /// Transfers leadership if this node is unfit to lead. If no other voter can take over, the
+    /// node remains the leader and proposes no blocks.
     fn hand_over_if_unfit(&mut self) {
         let leads = self.raw.raft.state == StateRole::Leader;
         if leads && !self.may_lead() {
@@ -51,20 +55,21 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// Runs at every tick. Raft gives up on a successor after an election timeout.
+    /// Retries an unfit leader's transfer once per election timeout, because raft-rs abandons a
+    /// transfer after that time. Called at every tick.
     pub(crate) fn keep_handing_over(&mut self) {
         if self.ticks.is_multiple_of(self.timing.election_ticks() as u64) {
             self.hand_over_if_unfit();
         }
     }
 
-    /// The longest time-out that raft accepts.
+    /// Returns the longest election timeout that raft-rs accepts, in ticks.
     pub(crate) fn unfit_election_timeout(&self) -> usize {
         2 * self.timing.election_ticks() - 1
     }
 
-    /// Whether the election clock stands still. For a voter that must not campaign, it stops after
-    /// the leader's lease has ended, and one tick before the voter's own campaign.
+    /// Returns whether the election clock is stopped. For a voter that must not campaign, the clock
+    /// stops after the leader's lease has ended, one tick before the voter would campaign.
     pub(crate) fn stands_still(&self) -> bool {
         let follows = matches!(self.role(), RaftRole::Follower | RaftRole::Candidate);
         let standstill = self.unfit_election_timeout() - 1;

@@ -22,7 +22,7 @@ use crate::{
     wire::{self, MessageRefusal},
 };
 
-/// New entries of an append and the blocks they hold.
+/// The index of each new entry in an append, with the link of its block if it holds one.
 type NewLinks = Vec<(u64, Option<Link>)>;
 
 impl<L: LogStore> Replica<L> {
@@ -58,16 +58,16 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// Stops taking part in Raft. A replica that has forgotten acknowledged entries could help to elect a leader that lacks
-    /// them.
+    /// Stops taking part in Raft. A replica that has lost acknowledged entries could help to elect
+    /// a leader that is missing them.
     fn fall_silent(&mut self) {
         self.log_lost = true;
         let term = self.raw.raft.term;
         self.raw.raft.become_follower(term, raft::INVALID_ID);
     }
 
-    /// What this node, as it is now, takes as if it were lost on the way: the leader tries again, or
-    /// asks another voter to take over.
+    /// Returns whether this node must drop the message because it is currently unfit to handle it.
+    /// The leader sees a lost message: it retries, or transfers leadership to another voter.
     fn is_unfit_for(&self, kind: MessageType, message: &Message) -> bool {
         match kind {
             MessageType::MsgAppend => !self.takes_entries() && !message.entries.is_empty(),
@@ -83,14 +83,14 @@ impl<L: LogStore> Replica<L> {
     }
 
     pub(crate) fn step(&mut self, message: Message) {
-        // The errors left are a response from a peer that is not tracked, and a dropped proposal:
-        // neither gets here.
+        // raft-rs can still fail on a response from an untracked peer, or on a dropped proposal.
+        // Neither kind of message reaches this point.
         let stepped = self.raw.step(message);
         debug_assert!(stepped.is_ok(), "an admitted message was refused: {stepped:?}");
     }
 
-    /// What an honest peer does not send to a replica in this state, or what would break raft's
-    /// own invariants.
+    /// Refuses a message that an honest peer would not send to a replica in this state, or that
+    /// would break the invariants of raft-rs.
     fn admit(&self, kind: MessageType, message: &Message) -> Result<(), MessageRefusal> {
         let raft = &self.raw.raft;
         let last_index = raft.raft_log.last_index();
@@ -145,8 +145,10 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// A node that joins, or was away, does not know yet who came into the group meanwhile: it
-    /// listens to every node that is, or is said to be, registered. Only an answer is for the group alone.
+    /// Returns whether `peer` may send this type of message. A node that is joining, or was
+    /// offline, does not yet know the newest members. It therefore accepts requests from every
+    /// active registered node, and from nodes that are reported as registered. Replies must come
+    /// from group members.
     fn may_send(&self, kind: MessageType, peer: NodeId) -> bool {
         let is_answer = matches!(
             kind,
@@ -160,8 +162,8 @@ impl<L: LogStore> Replica<L> {
         self.raw.raft.prs().get(peer).is_some() || (!is_answer && registered())
     }
 
-    /// Whether a peer may be a leader, or become one. A registered learner may not, unless it is said to be
-    /// a voter by now: this node may not have executed the promotion yet.
+    /// Returns whether a peer may be or become the leader. A registered learner may not, unless
+    /// peers report that it is now a voter: this node may not have executed the promotion yet.
     fn can_lead(&self, peer: NodeId) -> bool {
         let learns = |node: &Node| node.role == NodeRole::Learner;
         self.membership.voters.contains(&peer)
@@ -169,7 +171,8 @@ impl<L: LogStore> Replica<L> {
             || !self.nodes.get(&peer).is_some_and(learns)
     }
 
-    /// Whether an append or snapshot builds on, or holds, another entry than the one committed here.
+    /// Returns whether an append or snapshot follows, or contains, an entry that conflicts with one
+    /// that this node has committed.
     fn contradicts_committed(&self, message: &Message) -> bool {
         let log = &self.raw.raft.raft_log;
         let differs = |index, term| {
@@ -181,7 +184,8 @@ impl<L: LogStore> Replica<L> {
             || message.entries.iter().any(|entry| differs(entry.index, entry.term))
     }
 
-    /// Only a leader knows; and no peer may fill its memory with reads.
+    /// Handles a forwarded read. Only the leader can confirm it. The number of pending reads is
+    /// limited, so that no peer can exhaust the leader's memory.
     fn receive_read(&mut self, message: Message) {
         let raft = &self.raw.raft;
         if raft.state == StateRole::Leader
@@ -192,14 +196,14 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// Verifies every new block before raft sees it; one bad block drops the whole message.
+    /// Verifies every new block before raft-rs sees it. One invalid block drops the whole message.
     fn receive_append(&mut self, mut message: Message) {
         match self.verify_append(&mut message) {
             Err(alarm) => self.refuse(alarm),
             Ok(links) => {
                 let last = message.entries.last().map(|entry| (entry.index, entry.term));
                 self.step(message);
-                // raft appends all or, where it turned the message down, nothing.
+                // raft-rs appends either all entries or, if it rejected the message, none.
                 if last.is_some_and(|(index, term)| self.raw.raft.raft_log.match_term(index, term))
                 {
                     for (index, block) in links {
@@ -210,9 +214,12 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// The entries of an append that are not in the log yet, verified; none where raft will answer
-    /// without appending. The message is cut before a block of a leader who is not known: its
-    /// registration may be in the blocks before, which have to be executed first.
+    /// Verifies and returns the entries of an append that are not yet in the log. Returns none if
+    /// raft-rs will reply without appending.
+    ///
+    /// If a block with an unknown signer follows other new entries, the message is truncated before
+    /// that block. The signer's registration may be in the earlier blocks, which must be executed
+    /// first.
     fn verify_append(&self, message: &mut Message) -> Result<NewLinks, Alarm> {
         let raft = &self.raw.raft;
         let log = &raft.raft_log;
@@ -222,8 +229,9 @@ impl<L: LogStore> Replica<L> {
         if !appends {
             return Ok(Vec::new());
         }
-        // That a quorum accepted the new blocks is the leader's word. Only a node whose own clock is
-        // known to be wrong takes it: to any other, an honest quorum's blocks are not far ahead.
+        // The commit index in the message is only the leader's claim that a quorum accepted the
+        // blocks. A node trusts it only if its own clock is known to be wrong. For any other node,
+        // the blocks of an honest quorum are never far ahead of its clock.
         let told = if self.fitness == Fitness::Follow { message.commit } else { 0 };
         let verifier = Verifier {
             origin: self.origin,
@@ -257,8 +265,8 @@ impl<L: LogStore> Replica<L> {
         Ok(links)
     }
 
-    /// Checks that `known` entries, which are in the log by their terms, have the log's blocks. Raft takes one
-    /// entry of a term for another.
+    /// Checks that the `known` entries, whose index and term match the log, also contain the same
+    /// blocks as the log. raft-rs assumes that entries with the same index and term are identical.
     fn check_known(
         &self,
         verifier: &Verifier<'_>,
@@ -280,7 +288,7 @@ impl<L: LogStore> Replica<L> {
             (Some(own), Some(other)) => {
                 Err(Alarm::TwoBlocks { from, blocks: Box::new([own, other]) })
             }
-            // The log has no block there.
+            // The local entry at this index holds no block.
             _ => Ok(()),
         }
     }

@@ -17,61 +17,66 @@ use crate::{
     wire::MessageRefusal,
 };
 
-/// Everything that can happen to a replica.
+/// An event that the owner passes to a replica.
 #[derive(Clone, Debug)]
 pub enum Input {
     /// [`crate::settings::TICK_MS`] have passed.
     Tick,
-    /// Bulk data moved since the last tick; fed before [`Input::Tick`]. It only delays time-outs.
+    /// The bulk data traffic since the last tick. Feed it before [`Input::Tick`]. Its only effect
+    /// is to delay timeouts.
     Traffic(Traffic),
     /// Bytes from an authenticated peer.
     Message {
         /// The peer, as the transport authenticated it.
         from: NodeId,
-        /// An encoded message of [`Output::messages`].
+        /// An encoded message from the peer's [`Output::messages`].
         bytes: Vec<u8>,
     },
-    /// A transaction to order; its meaning is not known here. Refused ones come back in
-    /// [`Output::returned`]. An accepted one may still never be ordered (lost leadership): submit it
-    /// again, execution drops duplicates.
+    /// An opaque transaction to order. Refused transactions are returned in [`Output::returned`].
+    /// An accepted transaction may still be lost if leadership changes. Submit it again in that
+    /// case: execution drops duplicates.
     Submit(Vec<u8>),
-    /// A linearizable read; answered in [`Output::reads`] under this number.
+    /// A linearizable read. Its result appears in [`Output::reads`] with this number.
     Read(u64),
-    /// This write task, and all before it, is on disk.
+    /// The write task with this number, and all earlier tasks, are on disk.
     Persisted(u64),
     /// Committed entries up to this one have been executed.
     Applied(Applied),
-    /// A committed entry with a change has been executed; this is the group from there on.
+    /// A committed entry with a membership change has been executed.
     Changed {
-        /// As with [`Input::Applied`].
+        /// The applied position, as in [`Input::Applied`].
         applied: Applied,
-        /// The former group, if the registry did not ask for the change.
+        /// The membership from this entry on. It is unchanged if the registry did not require the
+        /// change.
         membership: Membership,
     },
-    /// The registry's nodes, replacing the former ones. Comes before the block that changed them is
-    /// reported as applied.
+    /// The new list of nodes in the registry. Feed it before reporting the block that changed the
+    /// list as applied.
     Members(Vec<Node>),
-    /// Nodes that peers say are registered, replacing those named before. A node that was away, or
-    /// joins, listens to them; what they send must be signed by nodes of its own registry. A
-    /// registered learner among them is said to be a voter by now.
+    /// The new set of nodes that peers report as registered. A node that is joining, or was
+    /// offline, accepts messages from them, but their blocks must be signed by nodes in its own
+    /// registry. If its registry lists one of them as a learner, peers report that the learner is
+    /// now a voter.
     Contacts(BTreeSet<NodeId>),
-    /// The active protocol version, which this node's blocks name from now on; 1 until then.
+    /// The active protocol version, which this node writes into its blocks from now on. The initial
+    /// version is 1.
     Protocol(u32),
-    /// What this node is fit for from now on.
+    /// This node's new fitness.
     Fitness(Fitness),
-    /// Hand leadership to the most advanced voter, if this is the leader (before a shutdown).
+    /// Transfers leadership to the voter with the longest log, if this node is the leader. Used
+    /// before a shutdown.
     TransferLeadership,
     /// Messages to this peer are being lost.
     Unreachable(NodeId),
     /// The ledger is durable up to this index: the log may be compacted below it.
     Synced(u64),
-    /// A snapshot of the ledger that followers can be offered.
+    /// A snapshot of the ledger is ready to be offered to followers.
     SnapshotReady(SnapshotSource),
     /// A follower has fetched the snapshot it was offered, or failed to.
     SnapshotDelivered {
         /// The follower.
         node: NodeId,
-        /// Whether it has all of it.
+        /// Whether the follower has the whole snapshot.
         complete: bool,
     },
     /// The offered snapshot was downloaded, verified and made durable beside the ledger.
@@ -80,7 +85,8 @@ pub enum Input {
     SnapshotFailed(u64),
 }
 
-/// The peers with which bulk data was exchanged, on any lane and whether or not a message is complete.
+/// The peers with which bulk data was exchanged, on any lane and whether or not a message is
+/// complete.
 #[derive(Clone, Default, PartialEq, Eq, Debug)]
 pub struct Traffic {
     /// Peers from which bulk data arrived.
@@ -89,18 +95,18 @@ pub struct Traffic {
     pub sent: BTreeSet<NodeId>,
 }
 
-/// What the owner has to do, in any order unless said otherwise.
+/// The work that the owner must do. The order is free unless a field specifies one.
 #[derive(Default, Debug)]
 pub struct Output {
-    /// To be sent at once, in order per peer; losing one is harmless.
+    /// Messages to send immediately, in order for each peer. Losing a message is harmless.
     pub messages: Vec<(NodeId, Vec<u8>)>,
-    /// For the log writer, in order.
+    /// Tasks for the log writer, in order.
     pub writes: Vec<WriteTask>,
-    /// For the apply thread, in order.
+    /// Committed entries for the apply thread, in order.
     pub committed: Vec<Committed>,
-    /// Answers to reads.
+    /// The results of reads.
     pub reads: Vec<ReadOutcome>,
-    /// Transactions not taken into the log.
+    /// Transactions that were not appended to the log.
     pub returned: Vec<Returned>,
     /// Set when role, term or leader changed.
     pub leadership: Option<Leadership>,
@@ -109,12 +115,12 @@ pub struct Output {
     pub snapshot_offer: Option<SnapshotOffer>,
     /// The staged snapshot of this index is not needed any more: delete it.
     pub snapshot_discarded: Option<u64>,
-    /// These followers need a snapshot: prepare one and feed [`Input::SnapshotReady`]. Repeated
-    /// while the need lasts.
+    /// Followers that need a snapshot. Prepare one and feed [`Input::SnapshotReady`]. The request
+    /// is repeated until it is satisfied.
     pub snapshot_wanted: BTreeSet<NodeId>,
     /// Drop the log up to and including this entry, keeping the mark. Best effort.
     pub compact: Option<SnapshotMark>,
-    /// What an operator should know.
+    /// Events to report to the operator.
     pub alarms: Vec<Alarm>,
 }
 
@@ -125,20 +131,21 @@ pub struct Committed {
     pub index: u64,
     /// Raft term.
     pub term: u64,
-    /// The encoded block; empty for the entry a new leader appends, which only moves the applied
-    /// index, and for a change.
+    /// The encoded block. Empty for a membership change, and for a new leader's empty entry, which
+    /// only advances the applied index.
     pub block: Vec<u8>,
-    /// A change of the group, which takes effect if the registry asks for it.
+    /// A membership change, which takes effect only if the registry requires it.
     pub change: Option<MembershipChange>,
 }
 
-/// Answer to one [`Input::Read`].
+/// The result of one [`Input::Read`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ReadOutcome {
-    /// The number given with the read.
+    /// The number that was passed with the read.
     pub read: u64,
-    /// Whether the ledger as applied now reflects every transaction that was committed when the read
-    /// was asked. If not: no leader, or one that cannot tell yet; ask again.
+    /// Whether the applied ledger now reflects every transaction that was committed when the read
+    /// was requested. If false, retry: for example, no leader is known, or the leader cannot
+    /// confirm the read yet.
     pub ready: bool,
 }
 
@@ -147,27 +154,27 @@ pub struct ReadOutcome {
 pub struct Returned {
     /// The transaction.
     pub transaction: Vec<u8>,
-    /// Why.
+    /// The reason for returning it.
     pub reason: ReturnReason,
 }
 
-/// Why a transaction was returned.
+/// The reason why a transaction was returned.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ReturnReason {
-    /// This node does not lead (any more): forward it to the leader, if one is known.
+    /// This node is not the leader. Forward the transaction to the leader, if one is known.
     NotLeader(Option<NodeId>),
     /// The queue is full.
     Busy,
-    /// Larger than [`crate::settings::MAX_TRANSACTION_BYTES`].
+    /// The transaction is larger than [`crate::settings::MAX_TRANSACTION_BYTES`].
     TooLarge,
 }
 
-/// Who leads, as this node sees it.
+/// This node's view of the current leadership.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Leadership {
-    /// What this node is.
+    /// This node's role.
     pub role: RaftRole,
-    /// Its term.
+    /// This node's term.
     pub term: u64,
     /// The leader of that term, if known.
     pub leader: Option<NodeId>,
@@ -178,9 +185,9 @@ pub struct Leadership {
 pub struct SnapshotSource {
     /// The last entry the snapshot contains.
     pub mark: SnapshotMark,
-    /// The group as of that entry.
+    /// The membership as of that entry.
     pub membership: Membership,
-    /// What followers need to fetch and verify it; opaque here.
+    /// The data that followers need to fetch and verify the snapshot. It is opaque to this crate.
     pub manifest: Vec<u8>,
 }
 
@@ -191,42 +198,44 @@ pub struct SnapshotOffer {
     pub from: NodeId,
     /// The last entry the snapshot contains.
     pub mark: SnapshotMark,
-    /// The group as of that entry; the manifest must say the same.
+    /// The membership as of that entry. The manifest must contain the same membership.
     pub membership: Membership,
-    /// The leader's manifest: a claim until verified.
+    /// The leader's manifest, which is untrusted until verified.
     pub manifest: Vec<u8>,
 }
 
-/// Something an operator should know. The replica continues, except after [`MessageRefusal::LogLost`].
+/// An event to report to the operator. The replica continues, except after
+/// [`MessageRefusal::LogLost`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Alarm {
     /// A message was dropped.
     Message {
         /// The authenticated sender.
         from: NodeId,
-        /// Why.
+        /// The reason for dropping the message.
         reason: MessageRefusal,
     },
-    /// A block was not appended, with all that came in its message.
+    /// A block was refused, and the whole message that carried it was dropped.
     Block {
         /// The authenticated sender.
         from: NodeId,
         /// The entry's raft index.
         index: u64,
-        /// Why.
+        /// The reason for refusing the block.
         reason: BlockRefusal,
     },
-    /// There are two blocks for one place in the log. If one leader signed both, that is evidence against it.
-    /// The second was not appended, with all that came in its message.
+    /// Two different blocks exist for one log position. If the same leader signed both, they prove
+    /// equivocation. The message that carried the second block was dropped entirely.
     TwoBlocks {
         /// The authenticated sender.
         from: NodeId,
-        /// The one in this log, and the other.
+        /// The header of the block in this node's log, then the header of the received block.
         blocks: Box<[SignedHeader; 2]>,
     },
-    /// This leader's blocks were not accepted by a quorum that answers heartbeats: it steps down.
+    /// This leader stepped down because its entries were not committed, or not persisted locally,
+    /// although a quorum replies to heartbeats.
     Stalled {
-        /// Entries that wait for a commit.
+        /// The number of entries that are not yet both committed and persisted locally.
         uncommitted: u64,
     },
 }

@@ -27,25 +27,27 @@ use crate::{
     },
 };
 
-/// A leader whose entries are not committed although a quorum answers it.
+/// State for detecting a stalled leader, whose entries are not committed although a quorum replies.
 #[derive(Default)]
 pub(crate) struct Stall {
-    /// What was committed, and written here, when that changed last; and for how many ticks.
+    /// The highest index that is both committed and persisted locally. `ticks` counts the ticks for
+    /// which it has not advanced.
     done: u64,
     ticks: u64,
-    /// Further ticks since then that did not count because a link was slow.
+    /// Additional ticks without progress that were not counted because a link was slow.
     excused: u64,
-    /// Ticks left without a campaign of its own.
+    /// Remaining ticks during which this node does not campaign.
     abstain: u64,
-    /// The tick at which each node answered last.
+    /// The tick of each node's last reply.
     answered: BTreeMap<NodeId, u64>,
-    /// Nodes whose last answer to a heartbeat said that their disk is full.
+    /// Nodes whose last heartbeat response reported a full disk.
     full: BTreeSet<NodeId>,
 }
 
 impl<L: LogStore> Replica<L> {
-    /// Proposes as many blocks as the adaptive rule allows. A partial batch is held back while it would only wait
-    /// for the apply thread or for a full link, so that a loaded leader makes few large entries.
+    /// Proposes as many blocks as the adaptive batching rule allows. A partial batch is held back
+    /// while it would only wait for the apply thread or for a saturated link, so that a leader
+    /// under load creates few, large entries.
     pub(crate) fn propose(&mut self) {
         while self.may_propose() {
             let transactions = self.queue.cut();
@@ -74,7 +76,7 @@ impl<L: LogStore> Replica<L> {
         } else if in_flight == 0 {
             !is_executing || self.last_block_is_older_than(MAX_FILL_MS)
         } else {
-            // Only the round trip delays the blocks in flight, and the next one need not wait for it.
+            // The blocks in flight wait only for the round trip, so the next can be pipelined.
             let gap_ms = PIPELINE_GAP_MS + PIPELINE_GAP_PER_BLOCK_MS * in_flight as u64;
             !is_executing
                 && raft.uncommitted_size() < BATCH_BYTES
@@ -106,10 +108,12 @@ impl<L: LogStore> Replica<L> {
         self.chain.set(place.raft_index, Some(link));
     }
 
-    /// Hands leadership to the voter with the longest log among those that answer. A failed
-    /// transfer is given up by raft after an election timeout; the next attempt takes the next
-    /// voter, because the first may be unfit to lead as well. Where a majority has no room this node
-    /// goes on: a successor could commit nothing, and answer no read before it has.
+    /// Transfers leadership to the active voter with the longest log.
+    ///
+    /// raft-rs abandons a failed transfer after an election timeout. The next attempt picks the
+    /// next voter, because the first may also be unfit to lead. Unless a majority replies and has
+    /// free disk space, this node remains the leader: a successor could commit nothing, and so
+    /// could serve no reads.
     pub(crate) fn transfer_leadership(&mut self) {
         if !self.a_majority_has_room() {
             return;
@@ -123,7 +127,8 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// Whether raft gets this tick: not where it would only bring this node's own campaign nearer.
+    /// Returns whether to pass this tick to raft-rs. A tick is withheld if it would only advance
+    /// this node towards an election that it should not start.
     pub(crate) fn may_tick(&mut self) -> bool {
         let raft = &self.raw.raft;
         if raft.leader_id != INVALID_ID || raft.state != StateRole::Follower {
@@ -133,7 +138,7 @@ impl<L: LogStore> Replica<L> {
         self.stall.abstain == 0 && !self.stands_still() && !self.awaits_leader()
     }
 
-    /// Notes that a node answers a heartbeat or an append, and whether it has room.
+    /// Records a reply to a heartbeat or an append, and whether the sender's disk is full.
     pub(crate) fn note_answer(&mut self, answer: &Message) {
         self.stall.answered.insert(answer.from, self.ticks);
         if answer.msg_type() == MessageType::MsgHeartbeatResponse {
@@ -144,7 +149,8 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// Whether entries could be committed: more than half of the voters answer, and have room.
+    /// Returns whether entries could be committed: a majority of the voters has replied recently
+    /// and has free disk space.
     fn a_majority_has_room(&self) -> bool {
         let lately = |told: &u64| self.ticks - told <= self.timing.answer_ticks();
         let has_room = |node: &&NodeId| match **node == self.node {
@@ -157,12 +163,17 @@ impl<L: LogStore> Replica<L> {
         2 * voters.iter().filter(has_room).count() > voters.len()
     }
 
-    /// Steps down where nothing was committed, or nothing written here, for six election timeouts.
-    /// Check-quorum does not see this: the followers answer heartbeats, but refuse the blocks (this
-    /// node's clock is wrong), or commit them while this node's disk hangs, which then executes
-    /// nothing. Without it such a leader would stay for ever. Where a majority has no room it stays: another
-    /// one could commit nothing either, and could answer no read before it has. Time in which entries are in
-    /// transit over a slow link to a voter does not count, up to [`SLOW_LINK_TICKS`].
+    /// Steps down if no pending entry was committed, or none was persisted locally, for six
+    /// election timeouts.
+    ///
+    /// Check-quorum misses both cases, because the followers still reply to heartbeats. They may
+    /// refuse the blocks because this node's clock is wrong. Or they commit the blocks while this
+    /// node's disk hangs, so that it executes nothing. Such a leader would otherwise never step
+    /// down.
+    ///
+    /// The leader stays unless a majority has free disk space, because a successor could commit
+    /// nothing either, and so could serve no reads. Time during which entries are in transit over a
+    /// slow link to a voter is not counted, up to [`SLOW_LINK_TICKS`].
     pub(crate) fn check_stall(&mut self) {
         let in_transit = self.raw.raft.prs().iter().any(|(node, progress)| {
             progress.matched <= self.raw.raft.raft_log.committed

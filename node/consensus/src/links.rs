@@ -25,7 +25,7 @@ use crate::{io::Traffic, log::LogStore, replica::Replica, settings::SLOW_LINK_TI
 /// as a keep-alive. Raft and earlier releases ignore that field in both.
 const SLOW: u64 = 1;
 
-/// Bytes of entries from which a repeated probe is worth withholding.
+/// Minimum bytes of entries in a probe for its repetitions to be suppressed.
 const LARGE_PROBE_BYTES: usize = 16 * 1024;
 
 /// The links to the leader or to the followers, by peer.
@@ -34,13 +34,13 @@ pub(crate) type Links = BTreeMap<NodeId, PeerLink>;
 /// The state of the link to one peer. Times are ticks.
 #[derive(Default)]
 pub(crate) struct PeerLink {
-    /// Arrival of the peer's last replication message.
+    /// The tick at which the peer's last replication message arrived.
     heard: u64,
-    /// End of the time for which the link is slow by this node's observation.
+    /// The tick until which the link counts as slow, based on this node's observation.
     observed_until: u64,
-    /// End of the time for which the link is slow by the peer's report.
+    /// The tick until which the link counts as slow, based on the peer's report.
     reported_until: u64,
-    /// End of the time for which traffic with other peers explains this peer's silence.
+    /// The tick until which traffic with other peers explains this peer's silence.
     shared_until: u64,
     /// Term and preceding index of the last large probe, and when it was sent.
     probe: Option<((u64, u64), u64)>,
@@ -101,7 +101,7 @@ impl<L: LogStore> Replica<L> {
                     link.reported_until = self.ticks + self.timing.grace_ticks();
                 }
             }
-            // A candidate neither leads nor follows, whatever else it sends.
+            // A candidate is neither a leader nor a follower, even if it still sends bulk data.
             MessageType::MsgRequestPreVote | MessageType::MsgRequestVote => {
                 self.links.remove(&message.from);
             }
@@ -109,8 +109,8 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// Whether a response only shows that the follower is alive. Raft takes every heartbeat
-    /// response as a reason to send more entries, beyond the limit of appends in flight.
+    /// Returns whether a response is only a keep-alive, which raft-rs must not see. raft-rs sends
+    /// more entries after every heartbeat response, even beyond the limit of appends in flight.
     pub(crate) fn is_only_sign_of_life(&self, response: &Message) -> bool {
         let raft = &self.raw.raft;
         let is_full = raft.prs().get(response.from).is_some_and(|progress| progress.ins.full());
@@ -121,7 +121,7 @@ impl<L: LogStore> Replica<L> {
             && (response.reject_hint == SLOW || is_full)
     }
 
-    /// Whether this node follows a leader whose silence the link explains.
+    /// Returns whether this node follows a leader whose silence is explained by a slow link.
     pub(crate) fn awaits_leader(&self) -> bool {
         let raft = &self.raw.raft;
         raft.state == StateRole::Follower
@@ -142,10 +142,12 @@ impl<L: LogStore> Replica<L> {
         }
         let (leader, term) = (raft.leader_id, raft.term);
         let Some(link) = self.links.get(&leader) else { return };
-        // `note_traffic` ran before this tick was counted, so the first keep-alive is due one tick later.
+        // `note_traffic` ran before this tick was counted, so the first keep-alive is due one tick
+        // later.
         let silent = now - link.heard;
         let is_due = silent > 1 && (silent - 1).is_multiple_of(self.timing.overdue_ticks());
-        // The leader's own report is no reason: each node would keep the other's report alive.
+        // Ignore the leader's report here. Otherwise the two nodes would keep renewing each other's
+        // reports.
         let is_observed = now < link.observed_until.max(link.shared_until);
         if is_due && is_observed && self.awaits_leader() && self.term_is_on_disk() {
             self.send(vec![Message {

@@ -1,8 +1,9 @@
 //! Changes of the Raft group's membership: their log entries, and how the leader proposes them.
 //!
-//! [`crate::Input::Members`] reports the membership that the registry requires. The leader proposes one change towards
-//! that membership at a time. When the entry is executed, every node decides in the same way whether the change takes
-//! effect ([`crate::Input::Changed`]). The entry holds one change in the encoding of raft-rs.
+//! [`crate::Input::Members`] reports the membership that the registry requires. The leader proposes
+//! one change towards that membership at a time. When the entry is executed, every node decides in
+//! the same way whether the change takes effect ([`crate::Input::Changed`]). The entry holds one
+//! change in the encoding of raft-rs.
 
 use precinto_protocol::{
     identity::NodeId,
@@ -19,11 +20,12 @@ use crate::{
     settings::PROMOTE_WITHIN_ENTRIES,
 };
 
-/// First byte of every block: a CBOR array of three. No [`ConfChange`] begins with it, because
-/// that would be a field 16 in a message of four.
+/// The first byte of every block, which starts a CBOR array of three items. No [`ConfChange`]
+/// begins with it: in protobuf it means a field number of at least 16, and the message has four
+/// fields.
 const BLOCK_BYTE: u8 = 0x83;
 
-/// What kind of entry has this payload.
+/// Returns the raft-rs entry type for this payload.
 pub(crate) fn entry_type(payload: &[u8]) -> EntryType {
     match payload.first() {
         None | Some(&BLOCK_BYTE) => EntryType::EntryNormal,
@@ -36,7 +38,7 @@ pub(crate) fn is_block(payload: &[u8]) -> bool {
     payload.first() == Some(&BLOCK_BYTE)
 }
 
-/// The change an entry holds, if it is one this replica would propose.
+/// Returns the membership change in an entry, if it is of a form that this replica would propose.
 pub(crate) fn change_in(entry: &Entry) -> Option<MembershipChange> {
     let decoded = ConfChange::decode(&entry.data[..]).ok()?;
     let node = decoded.node_id;
@@ -45,7 +47,7 @@ pub(crate) fn change_in(entry: &Entry) -> Option<MembershipChange> {
         ConfChangeType::AddNode => MembershipChange::Promote(node),
         ConfChangeType::RemoveNode => MembershipChange::Remove(node),
     };
-    // One encoding only: nothing can be hidden in an entry.
+    // Accept only the canonical encoding, so that an entry cannot carry hidden data.
     let canonical = node != raft::INVALID_ID && to_raft(change).encode_to_vec() == entry.data;
     canonical.then_some(change)
 }
@@ -67,8 +69,8 @@ pub(crate) fn conf_state(membership: &Membership) -> ConfState {
     }
 }
 
-/// The membership of a snapshot; `None` if it is none: no voters, a node in two roles, a change
-/// under way.
+/// Returns the membership of a snapshot, or `None` if it is invalid: for example, it has no voters,
+/// a node with two roles, or a change in progress (joint consensus).
 pub(crate) fn membership_of(state: &ConfState) -> Option<Membership> {
     let membership = Membership {
         voters: state.voters.iter().copied().collect(),
@@ -82,11 +84,12 @@ pub(crate) fn membership_of(state: &ConfState) -> Option<Membership> {
 }
 
 impl<L: LogStore> Replica<L> {
-    /// Proposes the next step towards what the registry wants, if this node leads and none is
-    /// under way. A leader that was retired or demoted hands over: another one makes that change.
+    /// Proposes the next change towards the membership that the registry requires, if this node is
+    /// the leader and no change is pending. A leader that was retired or demoted transfers
+    /// leadership instead, and its successor proposes that change.
     pub(crate) fn propose_change(&mut self) {
         let raft = &self.raw.raft;
-        // Only who committed in its own term knows which changes are decided.
+        // A leader knows which changes are committed only after it has committed in its own term.
         let ready = raft.state == StateRole::Leader
             && raft.lead_transferee.is_none()
             && raft.commit_to_current_term()
@@ -122,7 +125,7 @@ impl<L: LogStore> Replica<L> {
         })
     }
 
-    /// Whether a learner would carry its part of the quorum at once.
+    /// Returns whether a learner has caught up enough to contribute to the quorum immediately.
     fn has_caught_up(&self, node: NodeId) -> bool {
         let raft = &self.raw.raft;
         raft.prs().get(node).is_some_and(|progress| {
@@ -132,7 +135,7 @@ impl<L: LogStore> Replica<L> {
         })
     }
 
-    /// An entry with a change was executed: `membership` is in force from there on.
+    /// Handles an executed membership change. `membership` is in effect from that entry on.
     pub(crate) fn changed(&mut self, applied: Applied, membership: Membership) {
         if !self.counts(&applied) {
             return;
@@ -142,7 +145,7 @@ impl<L: LogStore> Replica<L> {
         if membership != *self.membership {
             let raft = &mut self.raw.raft;
             if !membership.voters.contains(&self.node) && raft.state == StateRole::Leader {
-                // raft cannot lead a group in which it does not vote.
+                // raft-rs does not support a leader that is not a voter.
                 let term = raft.term;
                 raft.become_follower(term, raft::INVALID_ID);
             }

@@ -14,8 +14,8 @@ use crate::{
     wire::READ_CONTEXT_BYTES,
 };
 
-/// Context of a round: unique over nodes and their restarts, because the leader answers a context it
-/// already knows with the index it read before.
+/// Builds the context that identifies a read round. It must be unique across nodes and restarts,
+/// because the leader answers a known context with the index that it recorded earlier.
 fn context(node: NodeId, seed: u64, round: u64) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(READ_CONTEXT_BYTES);
     for part in [node, seed, round] {
@@ -24,19 +24,20 @@ fn context(node: NodeId, seed: u64, round: u64) -> Vec<u8> {
     bytes
 }
 
-/// Whether `node` made this context.
+/// Returns whether `node` created this context.
 pub(crate) fn is_context_of(context: &[u8], node: NodeId) -> bool {
     context.starts_with(&node.to_be_bytes())
 }
 
-/// Runs of one peer whose last round is remembered. A message cannot outlive so many restarts of its sender.
+/// Number of runs (process starts) per peer whose last round is remembered. A message cannot stay
+/// in transit across this many restarts of its sender.
 const REMEMBERED_RUNS: usize = 16;
 
 /// The last read round that each peer has forwarded, by the seed of the peer's run.
 ///
-/// raft-rs counts any heartbeat response with a context for the pending read of that context, and then releases all reads
-/// queued before it. A duplicated request would let an old response confirm a newer read (etcd-io/etcd#20418), so a leader
-/// accepts each context once.
+/// raft-rs counts any heartbeat response with a context for the pending read of that context, and
+/// then releases all reads queued before it. A duplicated request would let an old response confirm
+/// a newer read (etcd-io/etcd#20418), so a leader accepts each context once.
 #[derive(Default)]
 pub(crate) struct ForwardedRounds(BTreeMap<NodeId, VecDeque<([u8; 8], u64)>>);
 
@@ -60,7 +61,7 @@ struct Round {
     since_tick: u64,
 }
 
-/// Reads on their way: queued, asked in a round, waiting for execution.
+/// Pending reads. Each is queued, then sent in a round, and then waits for its index to be applied.
 pub(crate) struct Reads {
     node: NodeId,
     seed: u64,
@@ -84,7 +85,7 @@ impl Reads {
         }
     }
 
-    /// False if there are too many.
+    /// Queues a read. Returns false if too many reads are pending.
     pub(crate) fn push(&mut self, read: u64) -> bool {
         let room = self.count < MAX_READS;
         if room {
@@ -105,8 +106,8 @@ impl Reads {
         Some(context)
     }
 
-    /// The leader of the time confirmed that everything up to `index` covers this round. Answers to
-    /// rounds already given up are ignored.
+    /// Records that the leader confirmed `index` as the read index of this round. A reply for a
+    /// round that has already failed is ignored.
     pub(crate) fn confirmed(&mut self, context: &[u8], index: u64) {
         if let Some(at) = self.rounds.iter().position(|round| round.context == context) {
             let round = self.rounds.remove(at).expect("position is within");
@@ -126,7 +127,7 @@ impl Reads {
         std::mem::take(&mut self.queued)
     }
 
-    /// Rounds begun at or before `tick`.
+    /// Removes the rounds that began at or before `tick`, and returns their reads.
     fn take_rounds_since(&mut self, tick: u64) -> Vec<u64> {
         let old = self.rounds.iter().take_while(|round| round.since_tick <= tick).count();
         let reads: Vec<u64> = self.rounds.drain(..old).flat_map(|round| round.reads).collect();
@@ -142,8 +143,8 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// Begins a round for the reads queued, or fails them where raft would drop the request without
-    /// a word: a leader that has not committed in its term, or nobody to ask.
+    /// Begins a round for the queued reads. Fails them instead if raft-rs would silently drop the
+    /// request: this node is a leader that has not committed in its term, or it knows no leader.
     pub(crate) fn ask_reads(&mut self) {
         let raft = &self.raw.raft;
         let can_ask = match raft.state {
@@ -163,14 +164,14 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// Answers the reads whose index has been executed.
+    /// Completes the reads whose read index has been applied.
     pub(crate) fn finish_reads(&mut self) {
         let early = mutated("read-before-applied");
         let reads = self.reads.take_ready(if early { u64::MAX } else { self.applied.index });
         self.answer(reads, true);
     }
 
-    /// Gives up rounds nobody answered.
+    /// Fails the rounds that have timed out without a reply.
     pub(crate) fn expire_reads(&mut self) {
         let extra = if self.has_slow_link() { SLOW_LINK_TICKS } else { 0 };
         if let Some(tick) = self.ticks.checked_sub(self.timing.read_ticks() + extra) {
@@ -179,7 +180,7 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// Gives up all rounds: who was asked no longer leads.
+    /// Fails all rounds, because the node that they were sent to may no longer be the leader.
     pub(crate) fn fail_rounds(&mut self) {
         let reads = self.reads.take_rounds_since(self.ticks);
         self.answer(reads, false);

@@ -1,9 +1,10 @@
-//! Asynchronous handling of raft-rs' `Ready`: which messages are sent immediately, and which wait for the disk.
+//! Asynchronous handling of raft-rs' `Ready`: which messages are sent immediately, and which wait
+//! for the disk.
 //!
-//! The order follows the contract of raft-rs (its crate documentation, steps 1 to 7), in TiKV's asynchronous form. A
-//! leader's messages are sent immediately if its term is on disk. Entries become readable through the log before
-//! `advance_append_async`. A follower's messages wait until the write that carries them, or the last write before them,
-//! is persisted.
+//! The order follows the contract of raft-rs (its crate documentation, steps 1 to 7), in TiKV's
+//! asynchronous form. A leader's messages are sent immediately if its term is on disk. Entries
+//! become readable through the log before `advance_append_async`. A follower's messages wait until
+//! the write that carries them, or the last write before them, is persisted.
 
 use raft::{
     Ready,
@@ -17,16 +18,16 @@ use crate::{
     wire,
 };
 
-/// A write under way.
+/// A write task that is not yet persisted.
 pub(crate) struct Unpersisted {
-    /// Number of its task.
+    /// The number of the write task.
     task: u64,
-    /// The last Ready that is complete when it is: its own, or a later one that had nothing to
-    /// write.
+    /// The number of the last `Ready` that this write completes: its own, or a later one that had
+    /// nothing to write.
     last_ready: u64,
-    /// Whether it is the first of its term.
+    /// Whether this is the first write of its term.
     begins_term: bool,
-    /// What may be sent then.
+    /// The messages to send once the write is persisted.
     messages: Vec<Message>,
 }
 
@@ -87,14 +88,17 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// Whether this node would know its term after a crash. Who leads and does not is the only voter of its group, and asked
-    /// nobody: it would lead in the same term again. So until then it orders nothing and says nothing.
+    /// Returns whether the current term is persisted, and so would survive a crash.
+    ///
+    /// Only the sole voter of a group can lead before that, because it needs no other votes. After
+    /// a crash it would lead in the same term again. It therefore proposes no block and sends no
+    /// message until its term is persisted.
     pub(crate) fn term_is_on_disk(&self) -> bool {
         self.raw.raft.term == self.written.term
             && self.unpersisted.iter().all(|write| !write.begins_term)
     }
 
-    /// Puts a Ready's entries into the log and asks for the write that makes them durable.
+    /// Appends the entries of a `Ready` to the log, and requests the write that makes them durable.
     fn write(&mut self, ready: &mut Ready) {
         let number = ready.number();
         let metadata = ready.snapshot().get_metadata();
@@ -112,8 +116,9 @@ impl<L: LogStore> Replica<L> {
         });
         let written = written.collect();
         let truncate_from = self.raw.mut_store().append(number, entries);
-        // The commit index goes with the entries: who has a change of the group on disk must know
-        // after a crash that the change before it is committed, or it campaigns in a group of old.
+        // The commit index is written with the entries. A node that has a membership change on disk
+        // must know after a crash that the previous change is committed. Otherwise it would
+        // campaign with an outdated membership.
         let state = self.raw.raft.hard_state();
         let state = HardState { term: state.term, vote: state.vote, commit: state.commit };
         let hard_state = (state != self.written).then_some(state);
@@ -145,7 +150,7 @@ impl<L: LogStore> Replica<L> {
                     self.snapshots.offered_to(message.to, mark, self.ticks);
                 }
                 MessageType::MsgHeartbeat => self.mark_heartbeat(message),
-                // Raft leaves this field alone there; the leader hears by it who has no room.
+                // raft-rs does not use `reject` in this message. Here it reports a full disk.
                 MessageType::MsgHeartbeatResponse => message.reject = !self.takes_entries(),
                 _ => {}
             }

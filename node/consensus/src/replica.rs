@@ -35,13 +35,13 @@ use crate::{
     timing::Timing,
 };
 
-/// One node's part in ordering. See the crate's documentation.
+/// One node's Raft replica, which orders transactions into blocks. See the crate's documentation.
 pub struct Replica<L: LogStore> {
-    // Who this is, and who the others are: as the registry lists them, and as they take part.
+    // This node's identity, and the other nodes: as the registry lists them, and as group members.
     pub(crate) node: NodeId,
     pub(crate) nodes: BTreeMap<NodeId, Node>,
     pub(crate) contacts: BTreeSet<NodeId>,
-    /// Signing keys of all nodes, also of retired ones: their blocks may still be on their way.
+    /// Public keys of all nodes. Retired nodes are included, because their blocks may still arrive.
     pub(crate) keys: BTreeMap<KeyId, PublicKey>,
     pub(crate) membership: Arc<Membership>,
     pub(crate) signing_key: SigningKey,
@@ -50,7 +50,7 @@ pub struct Replica<L: LogStore> {
     seed: u64,
     pub(crate) margin: Margin,
 
-    // Raft, and what mirrors its log.
+    // The raft-rs node, and the state that mirrors its log.
     pub(crate) raw: RawNode<TailedLog<L>>,
     pub(crate) chain: Chain,
     pub(crate) unpersisted: VecDeque<Unpersisted>,
@@ -58,15 +58,15 @@ pub struct Replica<L: LogStore> {
     pub(crate) applied: Applied,
     pub(crate) delivery: Delivery,
     pub(crate) snapshots: Snapshots,
-    /// Set for good once a leader has shown that this log lacks entries that it had acknowledged.
+    /// Set permanently once a leader's heartbeat shows that the log has lost acknowledged entries.
     pub(crate) log_lost: bool,
 
-    // What waits for an answer.
+    // Pending transactions and reads.
     pub(crate) queue: Queue,
     pub(crate) reads: Reads,
     pub(crate) forwarded: ForwardedRounds,
 
-    // Time, as the inputs tell it.
+    // Time, as reported by the inputs.
     pub(crate) timing: Timing,
     pub(crate) now_ms: u64,
     pub(crate) ticks: u64,
@@ -80,16 +80,17 @@ pub struct Replica<L: LogStore> {
     pub(crate) output: Output,
 }
 
-/// Raft ids are never 0; raft uses it for "nobody".
+/// Converts a raft-rs id to a node id. raft-rs uses 0 for "no node", which becomes `None`.
 pub(crate) fn node_id(id: u64) -> Option<NodeId> {
     (id != raft::INVALID_ID).then_some(id)
 }
 
 impl<L: LogStore> Replica<L> {
-    /// Starts where log and ledger ended. The first output may already have something to do.
+    /// Starts a replica from the stored log and the ledger's applied position. The first output may
+    /// already contain work for the owner.
     ///
     /// # Errors
-    /// See [`StartError`]; most mean that this node must not vote under its old identity.
+    /// See [`StartError`]. Most errors mean that this node must not vote under its old identity.
     pub fn new(config: Config, store: L, applied: Applied) -> Result<Replica<L>, StartError> {
         config.check()?;
         let written = store.hard_state()?;
@@ -144,9 +145,9 @@ impl<L: LogStore> Replica<L> {
         Ok(replica)
     }
 
-    /// Tells the replica that something happened, at `now_ms` (wall clock, milliseconds since 1970).
+    /// Passes one input to the replica. `now_ms` is the wall clock, as Unix time in milliseconds.
     ///
-    /// Cheap: feed what there is, then take the output once.
+    /// This call is cheap. Feed all available inputs, then take the output once.
     pub fn feed(&mut self, now_ms: u64, input: Input) {
         self.now_ms = now_ms;
         match input {
@@ -179,7 +180,7 @@ impl<L: LogStore> Replica<L> {
         self.after_step();
     }
 
-    /// Does what the inputs since the last call made possible, and hands out the results.
+    /// Performs the work that the inputs since the last call made possible, and returns the output.
     pub fn take_output(&mut self) -> Output {
         self.note_leadership();
         self.install_staged();
@@ -223,19 +224,19 @@ impl<L: LogStore> Replica<L> {
         self.expire_reads();
     }
 
-    /// Must follow every call that may change raft's state.
+    /// Must be called after every call that may change the state of raft-rs.
     pub(crate) fn after_step(&mut self) {
         let may_campaign = self.may_campaign();
         let longest = self.unfit_election_timeout();
         let raft = &mut self.raw.raft;
-        // raft-rs draws a new timeout from the system's randomness whenever its role changes; the
-        // value is read at the next tick at the earliest.
+        // raft-rs draws a new timeout from the system's randomness whenever its role changes. It
+        // does not read the value before the next tick, so overwriting it here is early enough.
         let timeout = match may_campaign {
             true => election_timeout(self.timing, self.seed, self.node, raft.term),
             false => longest,
         };
         raft.set_randomized_election_timeout(timeout);
-        // A new leader appends an empty entry by itself.
+        // raft-rs appends an empty entry automatically when this node becomes the leader.
         let last_index = raft.raft_log.last_index();
         if self.chain.last_index() + 1 == last_index {
             assert!(raft.state == StateRole::Leader, "only a new leader appends by itself");
@@ -244,7 +245,8 @@ impl<L: LogStore> Replica<L> {
         assert_eq!(self.chain.last_index(), last_index, "the chain mirrors the log");
     }
 
-    /// On a change of role, term or leader: what depended on the old one is given back.
+    /// Reports a change of role, term or leader, and fails the pending read rounds. A node that is
+    /// not the leader also returns its queued transactions.
     fn note_leadership(&mut self) {
         let leader = self.leader();
         let leadership = Leadership { role: self.role(), term: self.raw.raft.term, leader };
@@ -261,14 +263,14 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// Forgets log entries the synced ledger no longer needs, keeping some for slow followers.
+    /// Drops log entries that the synced ledger no longer needs, but keeps some for slow followers.
     fn compact(&mut self, synced: u64) {
         let log = self.raw.store();
         let safe = synced.min(self.applied.index);
         let by_count = safe.saturating_sub(self.margin.entries);
         let by_bytes = log.within(safe, self.margin.bytes);
-        // A commit alone is not written: the log may not know yet that an executed entry is
-        // committed, and gives up none before.
+        // A change of the commit index alone causes no write, so the stored commit index may be
+        // below the applied index. The log must not drop entries above the stored commit index.
         let mut index = by_count.max(by_bytes).min(self.written.commit);
         if let Some(needed) = self.snapshots.returns_from(self.ticks) {
             index = index.min(needed.max(log.within(safe, RETURN_MARGINS * self.margin.bytes)));
@@ -276,7 +278,7 @@ impl<L: LogStore> Replica<L> {
         if self.snapshots.is_installing() || index < log.first() {
             return;
         }
-        // In steps of a quarter of what is kept: a compaction is a write like any other.
+        // Compaction costs a disk write, so it waits until a quarter of the margin can be dropped.
         let (dropped, bytes) = (index + 1 - log.first(), log.bytes(log.first()..=index));
         if dropped < (self.margin.entries / 4).max(1) && bytes < self.margin.bytes / 4 {
             return;
@@ -292,13 +294,13 @@ fn by_id(nodes: Vec<Node>) -> BTreeMap<NodeId, Node> {
     nodes.into_iter().map(|node| (node.id, node)).collect()
 }
 
-/// Keys that are none sign nothing.
+/// Returns the nodes' public keys by key id. Invalid keys are skipped: they can sign no block.
 fn keys_of(nodes: &[Node]) -> BTreeMap<KeyId, PublicKey> {
     let keys = nodes.iter().filter_map(|node| PublicKey::from_bytes(&node.identity_key).ok());
     keys.map(|key| (key.key_id(), key)).collect()
 }
 
-/// Everything that was executed or committed must still be in the log, and the same.
+/// Checks that the log has lost no applied or committed entry, and that it matches the ledger.
 fn check_log<L: LogStore>(log: &TailedLog<L>, applied: &Applied) -> Result<(), StartError> {
     let known = log.initial_state()?.hard_state.commit;
     if known > log.last() {
@@ -316,7 +318,7 @@ fn check_log<L: LogStore>(log: &TailedLog<L>, applied: &Applied) -> Result<(), S
     Ok(())
 }
 
-/// The chain of what is in the log above the applied index.
+/// Builds the chain from the log entries above the applied index.
 fn read_chain<L: LogStore>(log: &TailedLog<L>, applied: &Applied) -> Result<Chain, StartError> {
     let mut chain = Chain::new(applied);
     while chain.last_index() < log.last() {

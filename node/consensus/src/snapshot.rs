@@ -1,10 +1,11 @@
 //! Offers snapshots to followers that need compacted entries, and installs received snapshots.
 //!
-//! raft-rs installs a snapshot as soon as it receives the message. But the ledger must first be downloaded and
-//! verified, which is slow and may fail. The replica therefore holds the message back, and reports an *offer* to its
-//! owner. Once the owner has staged the ledger, the replica passes raft-rs a snapshot message as if the current leader
-//! had just sent it. The resulting write task swaps the ledger and resets the log. While an offer is open, other offers
-//! are ignored; the leader repeats its offer.
+//! raft-rs installs a snapshot as soon as it receives the message. But the ledger must first be
+//! downloaded and verified, which is slow and may fail. The replica therefore holds the message
+//! back, and reports an *offer* to its owner. Once the owner has staged the ledger, the replica
+//! passes raft-rs a snapshot message as if the current leader had just sent it. The resulting write
+//! task swaps the ledger and resets the log. While an offer is open, other offers are ignored; the
+//! leader repeats its offer.
 
 use std::collections::BTreeMap;
 
@@ -24,26 +25,26 @@ use crate::{
     settings::{INSTALL_TICKS, RETURN_TICKS},
 };
 
-/// Snapshots on their way, in and out.
+/// The state of incoming and outgoing snapshots.
 #[derive(Default)]
 pub(crate) struct Snapshots {
-    /// Offered to this node, with the group as of it; the owner is fetching it.
+    /// The snapshot offered to this node, with its membership. The owner is downloading it.
     offered: Option<(SnapshotMark, Membership)>,
-    /// Staged by the owner, not yet given to raft.
+    /// The snapshot that the owner has staged, before it is passed to raft-rs.
     staged: Option<(Applied, Membership)>,
-    /// Given to raft; the write that installs it is under way.
+    /// The snapshot that was passed to raft-rs. The write that installs it is in progress.
     installing: Option<Applied>,
-    /// Followers that were sent an offer, and since which tick.
+    /// Followers that were sent an offer, each with the tick at which the wait for it began.
     sending: BTreeMap<NodeId, u64>,
     /// Followers that were offered a snapshot and are still far behind.
     returning: BTreeMap<NodeId, Returning>,
 }
 
-/// A follower on its way back by a snapshot.
+/// A follower that is catching up from a snapshot.
 struct Returning {
-    /// It needs the entries after this one.
+    /// The follower needs the entries after this index.
     from: u64,
-    /// They are kept until then.
+    /// The tick until which the log retains those entries.
     until_tick: u64,
 }
 
@@ -52,23 +53,24 @@ impl Snapshots {
         self.installing.is_some()
     }
 
-    /// The owner gives up an offer; the leader will make another.
+    /// Forgets an offer that the owner has abandoned. The leader will send another.
     pub(crate) fn failed(&mut self, index: u64) {
         self.offered.take_if(|(mark, _)| mark.index == index);
     }
 
-    /// A follower was offered a snapshot. Without the entries after it another snapshot would have to
-    /// follow, and under load another one after that.
+    /// Records that a follower was offered a snapshot, so that the log retains the entries after
+    /// it. Without them the follower would need another snapshot, and under load yet another.
     pub(crate) fn offered_to(&mut self, node: NodeId, from: u64, tick: u64) {
         let new = || Returning { from, until_tick: tick + RETURN_TICKS };
         let returning = self.returning.entry(node).or_insert_with(new);
-        // An older one was of no use, or came too late.
+        // The retention for an older snapshot has expired: that snapshot was unusable or too late.
         if returning.until_tick <= tick && returning.from < from {
             *returning = new();
         }
     }
 
-    /// The last entry that no follower needs that comes back by a snapshot; `None` if none does.
+    /// Returns the highest index that may be compacted while followers catch up from snapshots, or
+    /// `None` if no follower is doing so.
     pub(crate) fn returns_from(&self, tick: u64) -> Option<u64> {
         let awaited = self.returning.values().filter(|it| tick < it.until_tick);
         awaited.map(|it| it.from).min()
@@ -80,12 +82,12 @@ impl Snapshots {
 }
 
 impl<L: LogStore> Replica<L> {
-    /// A snapshot message: an offer, unless the log has caught up with it.
+    /// Handles a snapshot message. It becomes an offer, unless the log already covers the snapshot.
     pub(crate) fn receive_snapshot(&mut self, mut message: Message) {
         let metadata = message.get_snapshot().get_metadata();
         let mark = SnapshotMark { index: metadata.index, term: metadata.term };
         if self.has(mark) {
-            // raft tells the leader how far this log is, and installs nothing.
+            // raft-rs reports this log's position to the leader, and installs nothing.
             self.step(message);
         } else if message.term >= self.raw.raft.term && self.snapshots.is_idle() {
             let membership = membership_of(message.get_snapshot().get_metadata().get_conf_state());
@@ -109,8 +111,8 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// Gives a staged snapshot to raft once every earlier write is on disk and a leader is known, or
-    /// discards it if the log has caught up meanwhile.
+    /// Passes a staged snapshot to raft-rs once every earlier write is on disk and a leader is
+    /// known. Discards the snapshot if the log has caught up in the meantime.
     pub(crate) fn install_staged(&mut self) {
         let Some((applied, membership)) = self.snapshots.staged.clone() else { return };
         if self.has(applied.mark()) {
@@ -146,7 +148,8 @@ impl<L: LogStore> Replica<L> {
         self.after_step();
     }
 
-    /// After a write: if it installed a snapshot, the ledger is now the snapshot's.
+    /// Called after a write is persisted. If the write installed a snapshot, advances the applied
+    /// index to that snapshot.
     pub(crate) fn installed(&mut self) {
         if let Some(applied) = self.snapshots.installing.take() {
             self.applied = applied;
@@ -157,14 +160,15 @@ impl<L: LogStore> Replica<L> {
     pub(crate) fn delivered(&mut self, node: NodeId, complete: bool) {
         self.snapshots.sending.remove(&node);
         if let Some(returning) = self.snapshots.returning.get_mut(&node).filter(|_| complete) {
-            // It may be of no use there, and only a newer one be.
+            // Shorten the retention: the follower may be unable to use this snapshot, and need a
+            // newer one.
             returning.until_tick = returning.until_tick.min(self.ticks + INSTALL_TICKS);
         }
         let status = if complete { SnapshotStatus::Finish } else { SnapshotStatus::Failure };
         self.raw.report_snapshot(node, status);
     }
 
-    /// Forgets who is back.
+    /// Stops retaining entries for followers that have caught up.
     pub(crate) fn check_returning(&mut self) {
         let Snapshots { returning, .. } = &mut self.snapshots;
         let raft = &self.raw.raft;
@@ -176,8 +180,9 @@ impl<L: LogStore> Replica<L> {
         });
     }
 
-    /// A follower that reports nothing would stay in snapshot state for ever: raft neither repeats
-    /// the offer nor sends entries until told how it ended.
+    /// Marks a snapshot transfer as failed if the follower has reported nothing for too long.
+    /// Otherwise the follower would stay in the snapshot state permanently: raft-rs neither repeats
+    /// the offer nor sends entries until it learns the outcome.
     pub(crate) fn retry_snapshots(&mut self) {
         let mut sending = BTreeMap::new();
         for (&node, progress) in self.raw.raft.prs().iter() {

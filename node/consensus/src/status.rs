@@ -10,14 +10,14 @@ use crate::{
     replica::{Replica, node_id},
 };
 
-/// What a replica is in its present term.
+/// A replica's role in its current term.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum RaftRole {
     /// Proposes blocks.
     Leader,
-    /// A voter that follows the leader, or looks for one.
+    /// A voter that follows the leader, or waits for one.
     Follower,
-    /// A voter that asks for votes.
+    /// A voter that requests votes.
     Candidate,
     /// Replicates and does not vote.
     Learner,
@@ -26,22 +26,22 @@ pub enum RaftRole {
 /// A replica's state at one moment.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Status {
-    /// This node.
+    /// This node's id.
     pub node: NodeId,
-    /// What it is.
+    /// This node's role.
     pub role: RaftRole,
-    /// Its term.
+    /// This node's term.
     pub term: u64,
     /// The leader of that term, if known.
     pub leader: Option<NodeId>,
-    /// Whether the leader is known to have committed in its term. Before, it cannot tell what its
-    /// predecessors committed, and answers no linearizable read.
+    /// Whether the leader is known to have committed an entry in its term. Until then, the leader
+    /// does not know which entries its predecessors committed, and serves no linearizable read.
     pub settled: bool,
     /// Highest raft index known to be committed.
     pub commit: u64,
-    /// Raft index executed last.
+    /// Index of the last executed entry.
     pub applied: u64,
-    /// First raft index kept.
+    /// First raft index that the log retains.
     pub first_index: u64,
     /// Last raft index of the log, on disk or not.
     pub last_index: u64,
@@ -49,13 +49,13 @@ pub struct Status {
     pub persisted: u64,
     /// Transactions waiting for a block.
     pub queued_transactions: usize,
-    /// Their bytes.
+    /// Total bytes of the queued transactions.
     pub queued_bytes: usize,
     /// Messages dropped since the start.
     pub refused_messages: u64,
-    /// The group in force.
+    /// The membership in effect.
     pub membership: Arc<Membership>,
-    /// The other nodes, if this one leads.
+    /// The other nodes, if this node is the leader.
     pub peers: Vec<PeerStatus>,
 }
 
@@ -64,14 +64,14 @@ pub struct Status {
 pub struct PeerStatus {
     /// The node.
     pub node: NodeId,
-    /// Highest raft index it has on disk, as far as the leader knows.
+    /// Highest raft index that the node has on disk, as far as the leader knows.
     pub matched: u64,
-    /// Whether it answered lately.
+    /// Whether the node has replied recently.
     pub active: bool,
 }
 
 impl<L: LogStore> Replica<L> {
-    /// The present state.
+    /// Returns the replica's current state.
     pub fn status(&self) -> Status {
         let raft = &self.raw.raft;
         let leader = self.leader();
@@ -94,9 +94,11 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// The leader of this term, if known. A learner cannot campaign, so raft never makes it forget
-    /// a leader that went silent; here it does after twice the time a voter would take. A voter
-    /// that must not campaign forgets it where its election clock stands still.
+    /// Returns the leader of this term, if known.
+    ///
+    /// A learner cannot campaign, so raft-rs never makes it forget a silent leader. This method
+    /// returns `None` for a learner after two election timeouts of silence. For a voter that must
+    /// not campaign, it returns `None` once the election clock has stopped.
     pub(crate) fn leader(&self) -> Option<NodeId> {
         let silent = self.raw.raft.election_elapsed >= 2 * self.timing.election_ticks();
         let forgotten = (silent && self.role() == RaftRole::Learner) || self.stands_still();
@@ -114,7 +116,7 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    /// In order of node ids; empty unless this node leads.
+    /// Returns the peers, sorted by node id. The list is empty unless this node is the leader.
     fn peers(&self) -> Vec<PeerStatus> {
         if self.role() != RaftRole::Leader {
             return Vec::new();

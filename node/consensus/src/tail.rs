@@ -1,4 +1,5 @@
-//! The log that raft-rs reads: durable entries come from the store, and the newest entries (the tail) from memory.
+//! The log that raft-rs reads: durable entries come from the store, and the newest entries (the
+//! tail) from memory.
 
 use std::{
     cell::RefCell,
@@ -25,10 +26,10 @@ struct TailEntry {
     entry: Entry,
 }
 
-/// Store and tail.
+/// The log store, combined with an in-memory tail of the newest entries.
 ///
-/// The tail is consecutive and ends at `last_index`. An entry leaves it only when its task is
-/// persisted, so an index the tail covers is never looked up in the store, where a write under way
+/// The tail is consecutive and ends at `last_index`. An entry is evicted only after its task is
+/// persisted. An index in the tail is therefore never looked up in the store, where a pending write
 /// may be replacing it.
 pub(crate) struct TailedLog<L> {
     store: L,
@@ -37,16 +38,18 @@ pub(crate) struct TailedLog<L> {
     last_index: u64,
     tail: VecDeque<TailEntry>,
     tail_bytes: usize,
-    /// Payload bytes of the last entries, up to `last_index`: of those appended since the start.
+    /// Payload sizes of the entries appended since the replica started. The last is for
+    /// `last_index`.
     sizes: VecDeque<u64>,
     persisted_task: u64,
     source: Option<SnapshotSource>,
-    /// raft asks for snapshots through `&self`.
+    /// Followers that need a snapshot. It is a `RefCell` because raft-rs requests snapshots through
+    /// `&self`.
     wanted: RefCell<BTreeSet<NodeId>>,
 }
 
 impl<L: LogStore> TailedLog<L> {
-    /// The log of `store`, its commit index raised to `applied`, which is executed and therefore
+    /// Opens the log in `store`. Raises the commit index to `applied`, because executed entries are
     /// committed.
     pub(crate) fn open(store: L, conf_state: ConfState, applied: u64) -> Result<Self, LogError> {
         let hard_state = store.hard_state()?;
@@ -105,7 +108,8 @@ impl<L: LogStore> TailedLog<L> {
         replaced
     }
 
-    /// `task` and all before it are on disk: entries may leave memory, oldest first.
+    /// Records that `task` and all earlier tasks are on disk. If the tail is too large, evicts
+    /// their entries from memory, oldest first.
     pub(crate) fn persisted(&mut self, task: u64) {
         self.persisted_task = task;
         while self.tail_bytes > TAIL_BYTES
@@ -116,7 +120,7 @@ impl<L: LogStore> TailedLog<L> {
         }
     }
 
-    /// Starts the log anew after a snapshot.
+    /// Empties the log and restarts it after a snapshot.
     pub(crate) fn reset(&mut self, mark: SnapshotMark) {
         self.truncated = mark;
         self.last_index = mark.index;
@@ -125,7 +129,7 @@ impl<L: LogStore> TailedLog<L> {
         self.sizes.clear();
     }
 
-    /// Forgets everything up to `mark`. The store may drop it from now on.
+    /// Forgets all entries up to `mark`. The store may drop them from now on.
     pub(crate) fn compact(&mut self, mark: SnapshotMark) {
         assert!(self.truncated.index < mark.index && mark.index <= self.last_index);
         self.truncated = mark;
@@ -137,13 +141,13 @@ impl<L: LogStore> TailedLog<L> {
         }
     }
 
-    /// Payload bytes of these entries, as far as they are known.
+    /// Returns the total payload bytes of these entries. An entry of unknown size counts as 0.
     pub(crate) fn bytes(&self, indices: RangeInclusive<u64>) -> u64 {
         indices.map(|index| self.size_of(index)).sum()
     }
 
-    /// The last entry that must go so that those after it, up to `last`, have at most `bytes`; 0 if
-    /// none must.
+    /// Returns the index up to which entries must be dropped so that the rest, up to `last`, total
+    /// at most `bytes`. Returns 0 if no entry must be dropped.
     pub(crate) fn within(&self, last: u64, bytes: u64) -> u64 {
         let mut kept = 0;
         let sized = self.last_index + 1 - self.sizes.len() as u64;
@@ -170,7 +174,7 @@ impl<L: LogStore> TailedLog<L> {
         self.wanted.take()
     }
 
-    /// Entries from `low` to below `high`: at least one, then as many as fit `max_bytes`.
+    /// Reads entries in the range `low..high`: at least one, and then as many as fit `max_bytes`.
     pub(crate) fn read(&self, low: u64, high: u64, max_bytes: u64) -> Result<Vec<Entry>, LogError> {
         let tail_start = self.last_index + 1 - self.tail.len() as u64;
         let mut entries = Vec::new();
@@ -254,8 +258,8 @@ impl<L: LogStore> Storage for TailedLog<L> {
     }
 
     fn snapshot(&self, request_index: u64, to: u64) -> raft::Result<Snapshot> {
-        // A snapshot from before the log's start would leave a gap after it; one from before the
-        // node joined is no use to it.
+        // A snapshot older than the start of the log would leave a gap. A snapshot from before the
+        // follower joined the group is useless to that follower.
         let usable = |source: &&SnapshotSource| {
             source.mark.index >= request_index.max(self.truncated.index)
                 && source.membership.contains(to)
@@ -330,7 +334,7 @@ mod tests {
         assert_eq!(log.last(), 4);
         assert_eq!(terms(&log, 1, 5, u64::MAX), [(1, 1), (2, 1), (3, 2), (4, 2)]);
         assert_eq!(log.term(4), Ok(2));
-        // The first of two tasks being persisted says nothing about the second.
+        // Persisting the first task does not persist the second.
         log.persisted(1);
         assert_eq!(terms(&log, 3, 5, u64::MAX), [(3, 2), (4, 2)]);
     }

@@ -54,7 +54,7 @@ impl Timing {
         Ok(Timing { heartbeat: heartbeat_ms / TICK_MS, election: election_timeout_ms / TICK_MS })
     }
 
-    /// Returns the least silence after which a voter starts an election.
+    /// Returns the minimum time without a leader after which a voter starts an election.
     pub fn election_timeout(self) -> std::time::Duration {
         std::time::Duration::from_millis(self.election * TICK_MS)
     }
@@ -72,12 +72,12 @@ impl Timing {
         self.heartbeat + 2
     }
 
-    /// Ticks for which a voter counts as one that responds.
+    /// Ticks after its last reply for which a voter counts as responsive.
     pub(crate) fn answer_ticks(self) -> u64 {
         2 * self.election
     }
 
-    /// Ticks after which an unanswered read round fails: raft drops some silently.
+    /// Ticks after which a read round without a reply fails. raft-rs drops some requests silently.
     pub(crate) fn read_ticks(self) -> u64 {
         4 * self.election
     }

@@ -1,7 +1,8 @@
 //! Encodes and validates the messages between replicas, which use the protobuf format of raft-rs.
 //!
-//! raft-rs trusts its peers, and panics on an unknown message type, an entry out of order or a missing field.
-//! [`decode`] refuses every message that an honest replica would not send, as far as the message alone shows that.
+//! raft-rs trusts its peers, and panics on an unknown message type, an entry out of order or a
+//! missing field. [`decode`] refuses every message that an honest replica would not send, as far as
+//! the message alone shows that.
 
 use precinto_protocol::identity::NodeId;
 use prost::Message as _;
@@ -12,56 +13,57 @@ use crate::{
     settings::{MAX_INDEX, MAX_MANIFEST_BYTES, MAX_MESSAGE_BYTES},
 };
 
-/// Length of the context that names a read round: node, seed and number of the round.
+/// Length of the context that identifies a read round: node id, seed and round number.
 pub(crate) const READ_CONTEXT_BYTES: usize = 24;
 
-/// Why a message was dropped.
+/// The reason why a message was dropped.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum MessageRefusal {
-    /// Longer than [`MAX_MESSAGE_BYTES`].
+    /// The message is longer than [`MAX_MESSAGE_BYTES`].
     #[error("message of {0} bytes is longer than {MAX_MESSAGE_BYTES}")]
     TooLarge(usize),
-    /// No replica sends this.
+    /// The message is malformed: no correct replica would send it.
     #[error("malformed message: {0}")]
     Malformed(&'static str),
-    /// Its sender is not the authenticated peer.
+    /// The sender in the message is not the authenticated peer.
     #[error("message claims to come from node {0}")]
     WrongSender(NodeId),
-    /// It is for another node.
+    /// The message is addressed to another node.
     #[error("message is for node {0}")]
     WrongRecipient(NodeId),
-    /// The peer is not in the group, nor a node that this one may not know as part of it yet.
+    /// The peer is not in the group as this node knows it. Such a peer may send requests if it is
+    /// registered or reported as registered, but never replies.
     #[error("the sender is not in the group")]
     UnknownPeer,
-    /// Its term cannot have been reached.
+    /// The message's term is too high to have been reached.
     #[error("term {0} is implausibly high")]
     ImpossibleTerm(u64),
-    /// It leads, or wants to, and never can: it is registered as a learner, or this node leads in the
-    /// same term.
+    /// The sender acts as a leader or candidate, but cannot be one: it is registered as a learner,
+    /// or this node is the leader of the same term.
     #[error("the sender cannot be the leader")]
     CannotLead,
-    /// Only the leader may send it.
+    /// Only the leader may send this message, and the sender is not the leader.
     #[error("the sender is not the leader")]
     NotFromLeader,
-    /// The leader counts on an entry this node acknowledged and does not have: its log was lost or
-    /// replaced. It must rejoin as a new node.
+    /// The leader expects an entry that this node acknowledged but no longer has. This node's log
+    /// was lost or replaced, so it must rejoin as a new node.
     #[error("the leader expects index {claimed}, but the log ends at {last_index}: log lost")]
     LogLost {
-        /// Index the leader counts on.
+        /// The index that the leader expects.
         claimed: u64,
-        /// End of this node's log.
+        /// The last index of this node's log.
         last_index: u64,
     },
     /// A replica acknowledges an entry this leader does not have.
     #[error("the sender acknowledges index {claimed}, but the log ends at {last_index}")]
     BeyondTheLog {
-        /// Index acknowledged.
+        /// The acknowledged index.
         claimed: u64,
-        /// End of this node's log.
+        /// The last index of this node's log.
         last_index: u64,
     },
-    /// The leader's log differs at or below this index, up to which everything is committed here:
-    /// one of the two histories is false.
+    /// The leader's log differs from this node's log at or below this index, which is this node's
+    /// commit index. One of the two histories is false.
     #[error("the leader's log conflicts with the entries committed up to index {0}")]
     CommittedConflict(u64),
     /// The snapshot is for a group that this node is not in.
@@ -73,7 +75,7 @@ pub(crate) fn encode(message: &Message) -> Vec<u8> {
     message.encode_to_vec()
 }
 
-/// The message in `bytes`, well formed, from `peer` to `node`.
+/// Decodes a message, and checks that it is well formed and sent from `peer` to `node`.
 pub(crate) fn decode(
     bytes: &[u8],
     peer: NodeId,
@@ -106,7 +108,7 @@ fn well_formed(message: &Message) -> Result<MessageType, &'static str> {
     if message.request_snapshot != 0 {
         return Err("requests a snapshot");
     }
-    // raft-rs takes a message without a term for one of its own.
+    // raft-rs treats a message without a term as a local message.
     if (message.term == 0) != (kind == MessageType::MsgReadIndex) {
         return Err("missing or unexpected term");
     }
@@ -122,7 +124,7 @@ fn well_formed(message: &Message) -> Result<MessageType, &'static str> {
         | MessageType::MsgHeartbeat
         | MessageType::MsgHeartbeatResponse
         | MessageType::MsgTimeoutNow => {}
-        // Local messages, and what this replica never forwards.
+        // Local message types, and types that a replica never forwards.
         _ => return Err("message type is not allowed between nodes"),
     }
     let carries_entries = matches!(
@@ -135,7 +137,7 @@ fn well_formed(message: &Message) -> Result<MessageType, &'static str> {
     Ok(kind)
 }
 
-/// Entries follow each other and the entry they are appended to; terms never decrease.
+/// Checks that the entries are consecutive, follow the previous entry, and never decrease in term.
 fn append_is_well_formed(message: &Message) -> Result<(), &'static str> {
     if (message.index == 0) != (message.log_term == 0) {
         return Err("previous entry without a term");
