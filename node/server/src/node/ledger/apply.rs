@@ -22,55 +22,55 @@ use crate::node::{
     owner,
 };
 
-/// Blocks between the verify thread and this one: enough to keep both busy.
+/// Capacity of the queue from the verify thread, in blocks: enough to keep both threads busy.
 pub(in crate::node) const QUEUE: usize = 64;
 
 /// Pause before peers are asked again for a module that the next block needs.
 const FETCH_AGAIN_AFTER: Duration = Duration::from_secs(2);
 
-/// What the apply thread is asked.
+/// A job for the apply thread.
 pub(in crate::node) enum Job {
-    /// To execute an entry.
+    /// Execute an entry.
     Entry {
         /// The entry.
         job: apply::Job,
-        /// Bytes of its block.
+        /// Size of the entry's block, in bytes.
         bytes: usize,
     },
-    /// A snapshot is to become the ledger; everything before it is executed by then.
+    /// Replace the ledger with a snapshot. All earlier entries are executed first.
     Install(Box<Install>),
 }
 
-/// Replaces the old ledger and rebuilds what execution keeps in memory.
+/// Replaces the old ledger, and returns the new one with its in-memory execution state.
 type Activate = dyn FnOnce(&Ledger) -> anyhow::Result<(Ledger, Executor)> + Send;
 
 /// A staged snapshot.
 pub(in crate::node) struct Install {
-    /// To be called once everything before it is executed.
+    /// Activates the snapshot. Called once all earlier entries are executed.
     pub activate: Box<Activate>,
-    /// Told when it is in use.
+    /// Notified when the snapshot is in use.
     pub done: mpsc::Sender<()>,
 }
 
-/// What the apply thread owns and tells.
+/// The state and dependencies of the apply thread.
 pub(in crate::node) struct Applier {
     /// Executes and commits.
     pub steps: apply::Applier,
-    /// Told what is applied.
+    /// The replica, which is notified of applied entries.
     pub raft: RaftHandle,
-    /// Told what is finished.
+    /// The pending transactions, from which finished ones are removed.
     pub pending: Arc<Pending>,
-    /// Told what is finished, after that.
+    /// The waiting clients, which are woken after `pending` is updated.
     pub waiters: Arc<Waiters>,
-    /// The applied height, for everybody who waits for news.
+    /// Publishes the applied height to the tasks that wait for new blocks.
     pub heights: watch::Sender<u64>,
-    /// The registry's nodes, for everybody who deals with them.
+    /// Publishes the registry's nodes to other tasks.
     pub registered: watch::Sender<Arc<Vec<Node>>>,
-    /// Whether this node must not go on.
+    /// The halt state. A halted node executes nothing more.
     pub halt: Halt,
-    /// Where the ledger is.
+    /// The disk that holds the ledger.
     pub disk: Arc<Disk>,
-    /// Figures.
+    /// The node's metrics.
     pub metrics: Arc<Metrics>,
     /// Fetches modules that this node lacks.
     pub modules: Modules,
@@ -83,8 +83,8 @@ impl Applier {
     pub(in crate::node) fn start(mut self, jobs: mpsc::Receiver<Job>) {
         owner::spawn("apply", move || {
             for job in jobs {
-                // A halted node keeps what it has and executes nothing more; whoever waits for an
-                // installation learns so from its dropped sender.
+                // A halted node keeps its state and executes nothing more. Dropping the job drops
+                // its sender, which notifies a thread that waits for an installation.
                 if self.halt.reason().is_some() {
                     continue;
                 }
@@ -100,7 +100,8 @@ impl Applier {
         });
     }
 
-    /// Executes an entry, and waits for the modules that it needs. Returns `None` if the node stops meanwhile.
+    /// Executes an entry, and waits for the modules that it needs. Returns `None` if the node stops
+    /// meanwhile.
     fn execute(&mut self, mut job: apply::Job) -> Option<Done> {
         if let Err(error) = self.disk.before_write() {
             tracing::error!(%error, "failed to check free disk space");
@@ -157,7 +158,7 @@ impl Applier {
             Ok(done) => self.tell(done),
             Err(error) => owner::halt(&error.to_string()),
         }
-        // The log writer waits for it before it resets the Raft log.
+        // The log writer waits for this signal before it resets the Raft log.
         let _ = done.send(());
     }
 

@@ -23,46 +23,45 @@ use crate::node::{
     owner,
 };
 
-/// Without another block for this long, the newest one is signed although it is not the first of its
-/// slot.
+/// Idle time after which the newest block is signed, even if it is not the first of its slot.
 const QUIET: Duration = Duration::from_millis(SLOT_MS);
 
-/// How often the newest checkpoint is told again: a peer may have missed it.
+/// Interval at which the newest checkpoint is gossiped again, in case a peer missed it.
 const TELL_AGAIN: Duration = Duration::from_secs(5);
 
-/// Variable of the environment, for measurements: a node that has it signs no checkpoints.
+/// Environment variable for benchmarks. If it is set, the node signs no checkpoints.
 const UNSIGNED: &str = "PRECINTO_UNSIGNED";
 
-/// How much members have signed.
+/// The progress of the members' signatures.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(in crate::node) struct Signed {
-    /// Leaves of the log that are attested.
+    /// Number of log leaves that are attested: signed by as many members as the channel requires.
     pub attested: u64,
     /// Height of the newest state that can be proven.
     pub proven: u64,
-    /// Leaves of the log that more than half of the members signed.
+    /// Number of log leaves that a majority of the members signed.
     pub by_majority: u64,
     /// The time at which `by_majority` last grew.
     pub advanced: Option<std::time::Instant>,
 }
 
-/// What attestation needs of the node.
+/// The dependencies of the attestation task.
 pub(in crate::node) struct Surroundings {
     /// All nodes of the channel.
     pub nodes: Registered,
-    /// Where peers' word of new nodes goes.
+    /// Receives the nodes that peers report through gossip.
     pub heard: Heard,
-    /// Where checkpoints are sent.
+    /// The network on which checkpoints are gossiped.
     pub network: NetworkHandle,
-    /// How much members have signed, for those who wait for it.
+    /// Publishes the progress of the signatures to waiting tasks.
     pub signed: watch::Sender<Signed>,
     /// Set when a majority contradicts this node.
     pub halt: Halt,
-    /// Figures.
+    /// The node's metrics.
     pub metrics: Arc<Metrics>,
 }
 
-/// Attests until the node ends.
+/// Runs attestation until the node stops.
 pub(in crate::node) async fn run(
     attester: Attester,
     around: Surroundings,
@@ -79,26 +78,27 @@ pub(in crate::node) async fn run(
         .await;
 }
 
-/// Attestation under way.
+/// The state of the attestation task.
 struct Task {
     node: NodeId,
     around: Surroundings,
     steps: Attestation,
     /// Whether this node signs at all.
     signs: bool,
-    /// Height at the start, if the last run ended in a dispute. That dispute is over when a majority has signed this node's
-    /// history up to there, or when a node is replaced.
+    /// The height at startup, if the previous run ended in a dispute. That dispute ends when a
+    /// majority has signed this node's history up to this height, or when a node is replaced.
     earlier_dispute: Option<u64>,
-    /// Kinds of dropped gossip logged, once per peer: a peer repeats itself at will.
+    /// The kinds of dropped gossip already logged for each peer. Each is logged only once, because
+    /// a peer can repeat it without limit.
     logged: BTreeSet<(&'static str, NodeId)>,
 }
 
 impl Task {
     async fn run(mut self, mut heights: watch::Receiver<u64>, mut gossip: mpsc::Receiver<Frame>) {
-        // What was executed before a restart may not be signed yet.
+        // Blocks executed before a restart may not be signed yet.
         heights.mark_changed();
         let mut nodes = self.around.nodes.clone();
-        // Set while a block is executed that may not be signed yet.
+        // Set while the newest executed block may still be unsigned.
         let mut quiet_at = None;
         let mut again = interval(TELL_AGAIN);
         again.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -192,7 +192,7 @@ impl Task {
         let nodes = self.around.nodes.borrow();
         let others = nodes.iter().filter(|node| node.is_active() && node.id != self.node);
         for node in others {
-            // Who is away hears the next one.
+            // A peer that is offline receives a later message.
             let _ = self.around.network.send(node.id, FrameLane::Gossip, frame.clone());
         }
     }
@@ -201,12 +201,12 @@ impl Task {
         match cbor::decode(&frame.bytes) {
             Ok(Gossip::Checkpoint(signed)) => or_end(self.steps.hear(signed, frame.from)),
             Ok(Gossip::Nodes(mut nodes)) => {
-                // Only another voter's word counts for the role and the addresses of a known node.
+                // Only a voter may report the role and the addresses of a known node.
                 let known = self.around.nodes.borrow().clone();
                 let votes =
                     known.iter().any(|it| it.id == frame.from && it.role == NodeRole::Voter);
                 nodes.retain(|node| votes || known.iter().all(|it| it.id != node.id));
-                // Full: a peer repeats itself.
+                // If the queue is full, drop the list: the peer resends it.
                 let _ = self.around.heard.try_send(nodes);
             }
             Ok(Gossip::Block(theirs)) => or_end(self.steps.hear_block(&theirs, frame.from)),
@@ -221,7 +221,8 @@ impl Task {
             Notice::Contradiction { signed, first } => {
                 self.alarm("contradiction");
                 if first {
-                    // It may have told others otherwise: they hold the other half of the evidence then.
+                    // The signer may have sent other peers a different checkpoint. Those peers then
+                    // hold the other half of the evidence.
                     self.tell(&signed);
                     let SignedCheckpoint { node, checkpoint, .. } = signed;
                     let (size, root) = (checkpoint.size, checkpoint.root);

@@ -13,11 +13,11 @@ use precinto_protocol::{genesis::Genesis, hash::Hash, identity::NodeId};
 use precinto_storage::{ChannelDirectory, Ledger, RaftLog, StorageError, StorageIdentity};
 use precinto_vm::{Engine, ModuleCache};
 
-/// File in a node's data that says why it halted.
+/// Name of the file in a node's data directory that records why the node halted.
 pub const HALTED_FILE: &str = "HALTED";
 
-/// Makes the storage of a node, empty. A node never makes it by itself: a missing directory means
-/// a lost disk, and such a node comes back as a new one.
+/// Creates the empty storage of a node. A node never does this automatically: a missing directory
+/// means a lost disk, and such a node must rejoin as a new node.
 pub fn create_storage(data: &Path, identity: StorageIdentity) -> anyhow::Result<()> {
     ChannelDirectory::new(data)
         .create(identity)
@@ -29,7 +29,7 @@ pub fn create_storage(data: &Path, identity: StorageIdentity) -> anyhow::Result<
 pub struct CodeDirectory(pub PathBuf);
 
 impl CodeDirectory {
-    /// The file of a module.
+    /// Returns the path of a module's file.
     pub fn file(&self, hash: &Hash) -> PathBuf {
         self.0.join(format!("{hash}.wasm"))
     }
@@ -47,15 +47,17 @@ impl CodeSource for CodeDirectory {
 
 /// Returns the directory of the compiled contracts below `data`.
 ///
-/// A development build takes it from `PRECINTO_TEST_MODULES` instead, if that is set, so that the nodes and audits of all
-/// tests compile each contract once.
+/// A development build takes it from `PRECINTO_TEST_MODULES` instead, if that is set, so that the
+/// nodes and audits of all tests compile each contract once.
 pub fn module_directory(data: &Path) -> PathBuf {
     let shared = std::env::var_os("PRECINTO_TEST_MODULES").filter(|_| cfg!(debug_assertions));
     shared.map_or_else(|| data.join("modules"), PathBuf::from)
 }
 
-/// Contracts come from `code`; compiled ones are kept in `data`; `runtime` is one of [`Runtime`]'s
-/// constructors. Beside what execution needs, the engine's fingerprint, for the hello.
+/// Returns the dependencies of execution, and the engine's fingerprint for the peer handshake.
+///
+/// Contracts are read from `code`, and compiled contracts are cached under `data`. `runtime` is one
+/// of [`Runtime`]'s constructors.
 pub fn tools(
     runtime: fn(ModuleCache, Box<dyn CodeSource>) -> Runtime,
     code: Box<dyn CodeSource>,
@@ -71,7 +73,7 @@ pub fn tools(
     ))
 }
 
-/// A channel, opened.
+/// An open channel.
 pub struct Channel {
     /// Its directory.
     pub directory: ChannelDirectory,
@@ -79,11 +81,11 @@ pub struct Channel {
     pub raft_log: RaftLog,
     /// Its ledger, with the genesis in it.
     pub ledger: Ledger,
-    /// What execution keeps in memory.
+    /// The in-memory state of execution.
     pub executor: Executor,
 }
 
-/// Opens the storage of `node` and brings execution to where the ledger is.
+/// Opens the storage of `node`, and rebuilds the execution state for the ledger's newest block.
 pub fn open(
     data: &Path,
     genesis: &Genesis,

@@ -33,7 +33,8 @@ use tokio::{
 use super::modules::{ModuleError, Modules};
 use crate::node::{owner, port::internal};
 
-/// Proposals that one page examines. A filter with few matches gets a cursor instead of a long scan.
+/// Maximum number of proposals that one page examines. A filter with few matches gets a cursor
+/// instead of a long scan.
 const MAX_EXAMINED: usize = 1000;
 /// Number of files in the code directory at which uploads are refused: up to a gibibyte.
 const MAX_STORED_MODULES: usize = 1024;
@@ -125,7 +126,8 @@ impl Governance {
         self.check_peers(now.nodes, action.protocol()).await
     }
 
-    /// A node of an earlier release would reject the statement, and so compute another state.
+    /// Checks that all other active nodes support protocol version `needed`. A node of an earlier
+    /// release would reject the statement, and so compute a different state.
     async fn check_peers(&self, mut nodes: Vec<Node>, needed: u32) -> Result<(), NodeError> {
         nodes.retain(|node| node.is_active() && node.id != self.node);
         let mut requests = Vec::new();
@@ -221,7 +223,8 @@ fn applied_statements(state: &StatePort) -> anyhow::Result<Vec<AppliedStatement>
     Ok(statements)
 }
 
-/// Checks a statement that an admin submits at `node` against the state and the history, and returns the configuration.
+/// Checks a statement that an admin submits at `node` against the state and the history, and
+/// returns the configuration.
 fn verify(
     state: &StatePort,
     (channel, node): (Hash, NodeId),

@@ -1,7 +1,9 @@
-//! The history thread, which drives the [backfill](precinto_core::backfill), and the polls by which nodes know who holds what.
+//! The history thread, which drives the [backfill](precinto_core::backfill), and the polls that
+//! find out which part of the history each peer holds.
 //!
-//! Consensus comes first. The thread rests as long as it has worked or waited for a reply, so it uses at most half of one core
-//! and half of one link. It has one request in flight, sized so that the reply delays a heartbeat only briefly.
+//! Consensus has priority. The thread sleeps for as long as it has worked or waited for a reply, so
+//! it uses at most half of one core and half of one link. It has one request in flight, sized so
+//! that the reply delays a heartbeat only briefly.
 
 use std::{
     collections::BTreeMap,
@@ -35,28 +37,29 @@ use crate::node::{
 
 /// Pause between polls of the peers.
 const POLL_EVERY: Duration = Duration::from_secs(1);
-/// The same for a peer that refused, until it reconnects: an earlier release logs a warning for each poll.
+/// Pause between polls of a peer that refused one, until it reconnects. An earlier release logs a
+/// warning for each poll.
 const POLL_REFUSED_EVERY: Duration = Duration::from_secs(300);
 /// Time for a peer's reply. The network extends it while blocks arrive.
 const REPLY_WITHIN: Duration = Duration::from_secs(5);
 
-/// Pause while there is nothing to do. After a failure it doubles, up to [`LONGEST_PAUSE`].
+/// Pause while there is nothing to do. It doubles after each failure, up to [`LONGEST_PAUSE`].
 const PAUSE: Duration = Duration::from_millis(500);
 const LONGEST_PAUSE: Duration = Duration::from_secs(60);
-/// Work after which the thread rests.
+/// Time that the thread works before it sleeps.
 const SLICE: Duration = Duration::from_millis(20);
 /// Time without progress after which the backfill counts as stalled.
 const STALLED_AFTER: Duration = Duration::from_secs(15);
-/// Committed and unexecuted entries from which the backfill leaves the processor to them.
+/// Number of committed but unexecuted entries at which the backfill pauses to free the CPU.
 const MAX_LAG: u64 = 64;
 
-/// Limits of the bytes of blocks in one reply, which has at least one block.
+/// Bounds on the requested size of a reply, in bytes of blocks. A reply has at least one block.
 const MIN_REPLY_BYTES: u32 = 8 * 1024;
 const MAX_REPLY_BYTES: u32 = 1024 * 1024;
 /// Time for which a reply should occupy the link.
 const TRANSFER: Duration = Duration::from_millis(100);
 
-/// What a peer last reported.
+/// The latest report of a peer.
 #[derive(Clone, Copy)]
 struct Report {
     history_from: Option<u64>,
@@ -64,7 +67,7 @@ struct Report {
     round_trip: Duration,
 }
 
-/// Who holds which part of a channel's history.
+/// Tracks which part of a channel's history each node holds.
 pub(in crate::node) struct History {
     node: NodeId,
     ledger: LedgerCell,
@@ -85,8 +88,8 @@ impl History {
         Arc::new(History { node, ledger, registered, network, reports, is_stalled })
     }
 
-    /// Returns this node's `history_from`; `None` before the ledger has reached the node's registration, because the empty
-    /// ledger of a new node is not the whole history.
+    /// Returns this node's `history_from`. Returns `None` until the ledger has reached the node's
+    /// registration, because the empty ledger of a new node is not the whole history.
     pub(in crate::node) fn own(&self) -> Option<u64> {
         let has_joined = self.registered.borrow().iter().any(|it| it.id == self.node);
         self.ledger.view().history_from().ok().filter(|_| has_joined)
@@ -97,7 +100,7 @@ impl History {
         if node == self.node { self.own() } else { self.reports().get(&node)?.history_from }
     }
 
-    /// Whether missing history is not expected soon.
+    /// Returns whether the backfill of the missing history has stopped making progress.
     pub(in crate::node) fn is_stalled(&self) -> bool {
         self.is_stalled.load(Ordering::Relaxed)
     }
@@ -180,7 +183,7 @@ impl Fetcher {
         });
     }
 
-    /// `rest` waits, and returns whether the channel still runs.
+    /// The thread's main loop. `rest` sleeps, and returns whether the channel is still running.
     fn run(mut self, rest: &dyn Fn(Duration) -> bool) {
         let (mut pause, mut backoff, mut sizes) = (Duration::ZERO, PAUSE, BTreeMap::new());
         let (mut position, mut moved) = ((0, 0), Instant::now());
@@ -221,7 +224,8 @@ impl Fetcher {
         }
     }
 
-    /// Takes steps for one [`SLICE`], and returns the last. `sizes` has the bytes to request from each peer.
+    /// Runs backfill steps for one [`SLICE`], and returns the last step. `sizes` holds the number
+    /// of bytes to request from each peer.
     fn work(
         &mut self,
         sizes: &mut BTreeMap<NodeId, u32>,
@@ -236,7 +240,7 @@ impl Fetcher {
             return Ok(Step::Waiting("the node is busy with new blocks"));
         }
         let holders = self.history.holders();
-        // A stop also ends the copying of a large state.
+        // Stopping the channel also aborts the copying of a large state.
         let has_room = || self.disk.has_spare_room() && rest(Duration::ZERO);
         loop {
             let step = self.backfill.step(&ledger, &holders, &has_room)?;
@@ -277,7 +281,8 @@ impl Fetcher {
     }
 }
 
-/// Returns the bytes that a link carries in [`TRANSFER`] if it carried `bytes` in `took`, but at most twice `size`.
+/// Returns the number of bytes that a link carries in [`TRANSFER`] if it carried `bytes` in `took`,
+/// but at most twice `size`.
 fn next_size(size: u32, bytes: usize, took: Duration) -> u32 {
     let fitting = bytes as u128 * TRANSFER.as_micros() / took.as_micros().max(1);
     (fitting.min(u128::from(size) * 2) as u32).clamp(MIN_REPLY_BYTES, MAX_REPLY_BYTES)

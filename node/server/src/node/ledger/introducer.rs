@@ -1,5 +1,5 @@
-//! Lets a node rejoin after all its peers were replaced: the new peers dial it, and prove the registry's nodes
-//! ([`precinto_core::introduction`]).
+//! Lets a node rejoin after all its peers were replaced: the new peers dial it, and prove the
+//! registry's nodes ([`precinto_core::introduction`]).
 
 use std::time::Duration;
 
@@ -18,7 +18,8 @@ use crate::node::owner;
 /// Interval between two updates of the network's [`Introductions`].
 const UPDATE_EVERY: Duration = Duration::from_secs(1);
 
-/// Time without a reachable leader after which unknown peers may introduce themselves. Longer than a usual election.
+/// Time without a reachable leader after which unknown peers may introduce themselves. It is longer
+/// than a usual election.
 const LEADERLESS_FOR: Duration = Duration::from_secs(5);
 
 /// Keeps this node's introduction current, and verifies those of unknown peers.
@@ -92,7 +93,7 @@ impl Introducer {
         match owner::blocking(move || introduction::verify(&bytes, origin, &view)).await {
             Ok(nodes) => {
                 tracing::info!("an unknown peer proved a newer list of the channel's nodes");
-                // The receiver ends only with the node.
+                // The receiver is dropped only when the node stops.
                 let _ = self.heard.send(nodes).await;
             }
             Err(error) => tracing::warn!(%error, "refused the introduction of an unknown peer"),

@@ -1,4 +1,4 @@
-//! The log writer: makes the Raft log durable, several tasks with one fsync.
+//! The log writer: persists the Raft log, and batches several tasks into one fsync.
 
 use std::{
     sync::{Arc, mpsc},
@@ -15,7 +15,7 @@ use crate::node::{
     owner,
 };
 
-/// What the log writer is asked.
+/// A job for the log writer.
 pub(in crate::node) enum LogJob {
     /// A task of the replica.
     Write(WriteTask),
@@ -23,9 +23,11 @@ pub(in crate::node) enum LogJob {
     Compact(SnapshotMark),
 }
 
-/// Starts the thread. `install` makes a staged snapshot the ledger; it runs before the log starts
-/// anew after it. Where it does not, the log ends as it is: nothing more is written, so nothing more
-/// is promised to anybody, while the node goes on answering what it knows.
+/// Starts the thread.
+///
+/// `install` replaces the ledger with a staged snapshot, and runs before the log is reset to that
+/// snapshot. If `install` fails, the log stays unchanged: nothing more is written or acknowledged,
+/// but the node continues to serve the data that it has.
 pub(in crate::node) fn start(
     parts: LogParts,
     install: impl FnMut(SnapshotMark) -> Result<(), NotInstalled> + Send + 'static,
@@ -43,15 +45,15 @@ pub(in crate::node) fn start(
     sender
 }
 
-/// What the log writer owns and tells.
+/// The dependencies of the log writer.
 pub(in crate::node) struct LogParts {
     /// The log.
     pub log: RaftLog,
-    /// Told what is on disk.
+    /// The replica, which is notified when a write is durable.
     pub raft: RaftHandle,
-    /// Where the log is.
+    /// The disk that holds the log.
     pub disk: Arc<Disk>,
-    /// Figures.
+    /// The node's metrics.
     pub metrics: Arc<Metrics>,
 }
 
@@ -74,7 +76,8 @@ impl<I: FnMut(SnapshotMark) -> Result<(), NotInstalled>> Writer<I> {
         Ok(())
     }
 
-    /// Writes `first` and what waits behind it; returns a job that does not belong to the batch.
+    /// Writes `first` and the tasks queued behind it as one batch. Returns a dequeued job that
+    /// could not join the batch, if any.
     fn write(
         &mut self,
         first: WriteTask,

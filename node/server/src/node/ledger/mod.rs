@@ -1,7 +1,8 @@
 //! The ledger: ordering, execution, attestation, snapshots, endorsement and governance tasks.
 //!
-//! A transaction passes [`signer`], [`endorse`], [`submit`], [`raft`], [`log_writer`], [`verify`] and [`apply`]; then
-//! [`waiters`] wakes its client. These modules never import [`services`](super::services), which read the results.
+//! A transaction passes through [`signer`], [`endorse`], [`submit`], [`raft`], [`log_writer`],
+//! [`verify`] and [`apply`]; then [`waiters`] wakes its client. These modules never import
+//! [`services`](super::services), which read the results.
 
 pub(super) mod apply;
 pub(super) mod attest;

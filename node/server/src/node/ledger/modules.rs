@@ -1,4 +1,5 @@
-//! Contract modules by code hash: stored in the node's code directory, served to peers, and fetched from them.
+//! Contract modules by code hash: stored in the node's code directory, served to peers, and fetched
+//! from them.
 
 use std::{
     fs,
@@ -25,7 +26,7 @@ use crate::{
 
 /// Time for a peer to send a module of up to a mebibyte over a slow link.
 const SENT_WITHIN: Duration = Duration::from_secs(15);
-/// Time for a peer to name its protocol version. Releases before version 2 do not reply.
+/// Time for a peer to report its protocol version. Releases before version 2 do not reply.
 const NAMED_WITHIN: Duration = Duration::from_secs(5);
 
 /// The reason why a module is not available on this node.
@@ -34,13 +35,13 @@ pub(in crate::node) enum ModuleError {
     /// The module breaks a rule of admission, or cannot be compiled.
     #[error("the module fails admission: {0}")]
     Inadmissible(String),
-    /// The module does not answer these methods of its manifest.
+    /// The module does not implement these methods of its manifest.
     #[error("the module lacks {} of the methods of its manifest, such as {}", .0.len(), .0[0])]
     Incomplete(Vec<String>),
     /// No connected peer has it.
     #[error("no connected node has the module")]
     Missing,
-    /// The code directory failed.
+    /// Writing to the code directory failed.
     #[error("cannot store the module: {0}")]
     Storage(String),
 }
@@ -87,7 +88,7 @@ impl Modules {
         owner::blocking(move || this.store(&module)).await.map(drop)
     }
 
-    /// Checks that an installed module answers the methods of its manifest.
+    /// Checks that an installed module implements the methods of its manifest.
     pub(in crate::node) async fn check_methods(
         &self,
         installation: Installation,
@@ -100,7 +101,8 @@ impl Modules {
         }
     }
 
-    /// As [`Modules::install`], for a thread outside `runtime`. Returns `None` if the channel stops meanwhile.
+    /// Like [`Modules::install`], for a thread outside `runtime`. Returns `None` if the channel
+    /// stops meanwhile.
     pub(in crate::node) fn install_blocking(
         &self,
         hash: Hash,
@@ -128,7 +130,8 @@ impl Modules {
         None
     }
 
-    /// Returns the newest protocol version that a peer executes; `None` if the peer is unreachable or older than version 2.
+    /// Returns the newest protocol version that a peer executes, or `None` if the peer is
+    /// unreachable or older than version 2.
     pub(in crate::node) async fn protocol_of(&self, node: NodeId) -> Option<u32> {
         let request = cbor::encode(&PeerRequest::Protocol);
         let reply = self.network.request(node, RequestLane::Request, request, NAMED_WITHIN).await;

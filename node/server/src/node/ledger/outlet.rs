@@ -1,4 +1,5 @@
-//! Routes the Raft replica's outputs to the network, the log writer, the apply thread and the snapshot tasks.
+//! Routes the Raft replica's outputs to the network, the log writer, the apply thread and the
+//! snapshot tasks.
 
 use std::{
     collections::BTreeMap,
@@ -21,33 +22,33 @@ use crate::node::{
     owner,
 };
 
-/// See the module.
+/// The destinations of the Raft replica's outputs in a running node.
 pub(in crate::node) struct NodeOutlet {
-    /// The peers.
+    /// The connections to the peers.
     pub network: NetworkHandle,
     /// The log writer.
     pub log: mpsc::Sender<LogJob>,
-    /// The way to the apply thread.
+    /// The queue to the apply thread, through the verify thread.
     pub work: mpsc::Sender<Work>,
-    /// Makes and fetches snapshots.
+    /// Builds and fetches snapshots.
     pub snapshots: Arc<Snapshots>,
-    /// Figures.
+    /// The node's metrics.
     pub metrics: Arc<Metrics>,
-    /// Where snapshot work runs.
+    /// The runtime for snapshot tasks.
     pub runtime: tokio::runtime::Handle,
     /// This node.
     pub node: NodeId,
-    /// Where evidence is kept.
+    /// The ledger, which stores evidence.
     pub ledger: LedgerCell,
     /// Set when a leader shows that this node has lost a part of its log.
     pub halt: Halt,
     /// All nodes of the channel.
     pub nodes: Registered,
-    /// When an alarm of a kind about a node was logged last; bounded by kinds and peers.
+    /// When each kind of alarm was last logged for each node. Bounded by the kinds and the peers.
     pub logged: BTreeMap<(&'static str, NodeId), Instant>,
 }
 
-/// Pause between two log lines of one kind of alarm about one node.
+/// Minimum time between log lines for the same kind of alarm about the same node.
 const ALARM_PAUSE: Duration = Duration::from_secs(10);
 
 impl Outlet for NodeOutlet {
@@ -111,7 +112,7 @@ impl NodeOutlet {
         tracing::debug!(reason = ?returned.reason, "a transaction was not taken into the log");
     }
 
-    /// Keeps two blocks for one place as evidence, if one leader signed both.
+    /// Stores two blocks with the same Raft index as evidence, if one leader signed both.
     fn accuse(&self, blocks: [SignedHeader; 2]) {
         let (ledger, nodes) = (self.ledger.get(), self.nodes.borrow().clone());
         self.runtime.spawn_blocking(move || {
@@ -121,8 +122,8 @@ impl NodeOutlet {
         });
     }
 
-    /// Counts every alarm; logs one of a kind and peer at a time, because a peer repeats what is
-    /// refused with every heartbeat.
+    /// Counts every alarm, but rate-limits the log lines for each kind and peer, because a peer
+    /// resends a refused message with every heartbeat.
     fn alarm(&mut self, alarm: &Alarm) {
         let (kind, from) = match alarm {
             Alarm::Message { from, .. } => ("raft-message", *from),
@@ -131,7 +132,8 @@ impl NodeOutlet {
             Alarm::Stalled { .. } => ("stalled", self.node),
         };
         match alarm {
-            // A node that was just removed still has messages on their way, which need nobody's attention.
+            // Messages from a node that was just removed may still be in transit. They need no
+            // attention.
             Alarm::Message { reason: MessageRefusal::UnknownPeer, .. } => {
                 self.metrics.alarms.with_label_values(&[kind]).inc()
             }

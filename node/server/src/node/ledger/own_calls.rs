@@ -7,19 +7,20 @@ use precinto_core::{LedgerCell, StatePort};
 
 use super::{signer::NodeSigner, submit::Submitter};
 
-/// Signs and submits them. Cheap to clone.
+/// Signs and submits the node's own calls. Cheap to clone.
 #[derive(Clone)]
 pub(in crate::node) struct OwnCalls {
     /// Signs the transactions.
     pub signer: Arc<NodeSigner>,
-    /// Whose state says which version of a contract is called.
+    /// The ledger whose state determines which version of a contract is called.
     pub ledger: LedgerCell,
-    /// Takes the transactions.
+    /// Submits the transactions.
     pub submitter: Submitter,
 }
 
 impl OwnCalls {
-    /// Submits a call. Whether it has an effect, the ledger will show; blocks for the signature.
+    /// Signs and submits a call, without waiting for its outcome on the ledger. Signing blocks the
+    /// thread.
     pub(in crate::node) fn submit(&self, contract: &str, method: &str, args: Vec<u8>) {
         let call = OfficerCall { contract: contract.into(), method: method.into(), args };
         let transaction = match self.signer.sign(None, call, &StatePort(self.ledger.view())) {

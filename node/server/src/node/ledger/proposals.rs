@@ -1,5 +1,5 @@
-//! The node's own part in governance: it installs what proposals name, advances proposals, completes a recovery, and
-//! exports the configuration for offline tools.
+//! The node's own part in governance: it installs the modules that proposals name, advances
+//! proposals, completes a recovery, and exports the configuration for offline tools.
 
 use std::{collections::BTreeMap, fs, path::PathBuf, time::Duration};
 
@@ -30,10 +30,10 @@ use crate::{
 };
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
-/// Pause before a failed installation is tried again, or a report that is not on the ledger is sent again.
+/// Pause before a failed installation is retried, or a report that is not on the ledger is resent.
 const AGAIN_AFTER: Duration = Duration::from_secs(10);
 
-/// Enacts or closes the proposals whose time has come.
+/// Enacts or closes the proposals that are due.
 pub(in crate::node) struct Advancer;
 
 impl Duty for Advancer {
@@ -55,7 +55,8 @@ impl Duty for Advancer {
     }
 }
 
-/// Puts the signatures of a recovery on the ledger, from the file that the node's administrator applied.
+/// Puts the signatures of a recovery on the ledger, from the file that the node's administrator
+/// applied.
 pub(in crate::node) struct Recoverer(pub PathBuf);
 
 impl Duty for Recoverer {
@@ -76,7 +77,7 @@ impl Duty for Recoverer {
     }
 }
 
-/// Installs what pending proposals name, and reports the result on the ledger.
+/// Installs the modules that pending proposals name, and reports the result on the ledger.
 pub(in crate::node) struct Installer {
     /// This node.
     pub node: NodeId,
@@ -89,7 +90,7 @@ pub(in crate::node) struct Installer {
 }
 
 impl Installer {
-    /// Runs until the node ends.
+    /// Runs until the node stops.
     pub(in crate::node) async fn run(self) {
         let mut timer = interval(LOOK_EVERY);
         timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -124,7 +125,8 @@ impl Installer {
         }
     }
 
-    /// Fails with the problem to report: one short line.
+    /// Checks the proposal's protocol version and installs its modules. The error is the problem to
+    /// report, as one short line.
     async fn install(&self, proposal: &Proposal) -> Result<(), String> {
         if proposal.protocol().is_some_and(|version| version > NEWEST_VERSION) {
             return Err(format!(
@@ -145,8 +147,8 @@ impl Installer {
     }
 }
 
-/// Keeps the channel's configuration and the admin keys of `member` in `dir`, for tools that work on the directory of a
-/// running node.
+/// Keeps the channel's configuration and the admin keys of `member` up to date in `dir`, for tools
+/// that work on the directory of a running node.
 pub(in crate::node) async fn export_configuration(
     ledger: LedgerCell,
     member: MemberId,

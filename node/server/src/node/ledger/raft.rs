@@ -21,24 +21,25 @@ use tokio::{
 
 use crate::node::{health::clock::wall_clock_ms, owner};
 
-/// Inputs from outside (peers, clients) that may wait for the raft thread. Above it they are
-/// refused: peers repeat themselves, clients come back. Inputs of this node's own threads always
-/// get in, so that these never wait for each other in a circle.
+/// Maximum number of queued inputs from peers and clients. Further inputs are refused, and the
+/// senders retry. Inputs from this node's own threads are always accepted, so that these threads
+/// cannot deadlock.
 const MAX_WAITING: usize = 16_384;
 
-/// Inputs taken before the outputs are handed on, so that readies batch.
+/// Maximum number of inputs handled before the outputs are forwarded, to batch Raft's `Ready`s.
 const MAX_BATCH: usize = 256;
 
-/// Ticks made up for after a pause of the process; more would look like elections lost.
+/// Maximum number of missed ticks delivered after the process was paused. More would look like lost
+/// elections.
 const MAX_TICKS_BEHIND: u32 = 3;
 
-/// Pause before a read asks for a leader again: short against an election.
+/// Pause before a read is retried when there is no leader. It is short compared with an election.
 const ASK_AGAIN_AFTER: Duration = Duration::from_millis(50);
 
 /// Longest extension of a wait while a link is slow; clients' requests time out soon after.
 const SLOW_LINK_EXTENSION: Duration = Duration::from_secs(20);
 
-/// What the raft thread is asked.
+/// A message to the raft thread.
 enum Event {
     Own(Input),
     Outside(Input),
@@ -46,7 +47,7 @@ enum Event {
     Stop,
 }
 
-/// Hands inputs to the raft thread.
+/// Sends inputs to the raft thread.
 #[derive(Clone)]
 pub(in crate::node) struct RaftHandle {
     events: mpsc::Sender<Event>,
@@ -55,18 +56,18 @@ pub(in crate::node) struct RaftHandle {
     slow_link: Arc<AtomicBool>,
 }
 
-/// The raft thread has too much to do.
+/// The raft thread's queue is full, or the thread has stopped.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::node) struct Busy;
 
 impl RaftHandle {
-    /// An input from a thread of this node.
+    /// Sends an input from one of this node's threads. The queue limit does not apply.
     pub(in crate::node) fn own(&self, input: Input) {
-        // It fails only when the raft thread has stopped, and then nobody needs it.
+        // Sending fails only if the raft thread has stopped, and then the input is not needed.
         let _ = self.events.send(Event::Own(input));
     }
 
-    /// An input from a peer or client.
+    /// Sends an input from a peer or client, unless the queue is full.
     pub(in crate::node) fn outside(&self, input: Input) -> Result<(), Busy> {
         self.admit()?;
         self.events.send(Event::Outside(input)).map_err(|_| Busy)
@@ -81,7 +82,8 @@ impl RaftHandle {
                 if self.admit().is_err() || self.events.send(Event::Read(sender)).is_err() {
                     return false;
                 }
-                // It is refused at once while nobody leads, which an election soon ends.
+                // A read is refused immediately while there is no leader. An election soon ends
+                // that, so retry.
                 match receiver.await {
                     Ok(false) => sleep(ASK_AGAIN_AFTER).await,
                     answer => return answer.is_ok(),
@@ -129,19 +131,19 @@ impl RaftHandle {
         self.status.borrow().clone()
     }
 
-    /// Follows the replica's status.
+    /// Returns a receiver for changes of the replica's status.
     pub(in crate::node) fn watch(&self) -> watch::Receiver<Arc<Status>> {
         self.status.clone()
     }
 
-    /// Ends the thread.
+    /// Stops the thread.
     pub(in crate::node) fn stop(&self) {
-        // Stopped already: fine.
+        // Sending fails only if the thread has already stopped.
         let _ = self.events.send(Event::Stop);
     }
 }
 
-/// Where the replica's outputs go. None of these may wait for the raft thread.
+/// The destination of the replica's outputs. No method may wait for the raft thread.
 pub(in crate::node) trait Outlet: Send + 'static {
     /// Sends a message to a peer, or drops it; `false` if it was dropped.
     fn send(&mut self, to: NodeId, bytes: Vec<u8>) -> bool;
@@ -151,12 +153,12 @@ pub(in crate::node) trait Outlet: Send + 'static {
     fn write(&mut self, task: WriteTask);
     /// Hands an entry to the apply thread.
     fn apply(&mut self, entry: Committed);
-    /// Everything else: returned transactions, snapshots, compaction, alarms.
+    /// Handles all other outputs: returned transactions, snapshots, compaction and alarms.
     fn rest(&mut self, output: Output);
 }
 
-/// Makes the handle and the inbox of a raft thread that is yet to be started: its outlets need
-/// the handle.
+/// Creates the handle and the inbox before the raft thread starts, because its outlets need the
+/// handle.
 pub(in crate::node) fn channel(replica: &Replica<LogPort>) -> (RaftHandle, RaftInbox) {
     let (events, inbox) = mpsc::channel();
     let (publish, status) = watch::channel(Arc::new(replica.status()));
@@ -243,7 +245,7 @@ impl<O: Outlet> Driver<O> {
         }
     }
 
-    /// `false` when the thread is to end.
+    /// Handles one event. Returns `false` if the thread must stop.
     fn take(&mut self, event: Event) -> bool {
         let now_ms = wall_clock_ms();
         match event {
@@ -281,7 +283,7 @@ impl<O: Outlet> Driver<O> {
         }
         for outcome in std::mem::take(&mut output.reads) {
             if let Some(answer) = self.reads.remove(&outcome.read) {
-                // The client went away: fine.
+                // The client may have disconnected.
                 let _ = answer.send(outcome.ready);
             }
         }

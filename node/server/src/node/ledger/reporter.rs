@@ -1,4 +1,5 @@
-//! Publishes evidence against nodes: as a file for the operator, a metric for alerts, and a governance call.
+//! Publishes evidence against nodes: as a file for the operator, a metric for alerts, and a
+//! governance call.
 
 use std::{
     collections::BTreeMap,
@@ -21,52 +22,54 @@ use super::{
 };
 use crate::{files, node::health::metrics::Metrics};
 
-/// What evidence shows that convicts nobody, or not yet.
+/// The label of evidence that does not prove misconduct by any node, or not yet.
 const CONTRADICTION: &str = "contradiction";
 
-/// What reporting needs of the node.
+/// The governance task that publishes this node's evidence.
 pub(in crate::node) struct Reporter {
     /// Genesis hash.
     pub channel: Hash,
     /// All nodes of the channel.
     pub nodes: Registered,
-    /// Where the files go.
+    /// The directory for evidence files.
     pub directory: PathBuf,
-    /// What was found so far, for whoever asks.
+    /// Publishes the evidence found so far to other tasks.
     pub docket: watch::Sender<Docket>,
-    /// Figures.
+    /// The node's metrics.
     pub metrics: Arc<Metrics>,
 }
 
-/// The evidence that this node keeps, each piece read and verified once.
+/// The evidence store: this node's evidence, with each entry read and verified once.
 #[derive(Clone, Default)]
 pub(in crate::node) struct Docket {
-    /// Whom it was verified against: with other nodes it may convict others.
+    /// The nodes that the evidence was verified against. With other nodes, the results may differ.
     nodes: Arc<Vec<Node>>,
-    /// Number of the last piece that was read.
+    /// Number of the last entry that was read.
     read: u64,
-    /// In the order in which it came.
+    /// The evidence entries, in order of arrival.
     pub exhibits: Vec<Exhibit>,
-    /// Active nodes that this evidence, or a report on the ledger, convicts.
+    /// Active nodes whose misconduct is proven by this evidence or by a report on the ledger.
     pub convicted: Vec<NodeId>,
 }
 
-/// A piece of evidence, and what has come of it.
+/// An evidence entry and its status.
 #[derive(Clone)]
 pub(in crate::node) struct Exhibit {
-    /// Its number at this node.
+    /// The entry's number at this node.
     pub number: u64,
-    /// Ledger time when it came, milliseconds since 1970.
+    /// Ledger time at which the evidence arrived, as Unix time in milliseconds.
     pub noticed_ms: u64,
-    /// Length of its file.
+    /// Size of the evidence file, in bytes.
     pub bytes: usize,
-    /// Against whom.
+    /// The accused node.
     pub node: NodeId,
-    /// Of what it convicts the node. `None`: only this node's ledger speaks against it.
+    /// The code of the proven misconduct. `None` if the accused only contradicts this node's
+    /// ledger.
     pub misconduct: Option<&'static str>,
-    /// Height of the block in which such misconduct of the node was put on the ledger.
+    /// Height of the block that recorded this kind of misconduct by the node on the ledger.
     pub notarized: Option<u64>,
-    /// What puts it there, until it is; `None` also if it is larger than an entry there may be.
+    /// The arguments of the `report` call. `None` if no misconduct is proven, if it is already on
+    /// the ledger, or if the evidence exceeds the size limit of a state value.
     report: Option<Vec<u8>>,
 }
 
@@ -106,7 +109,7 @@ impl Duty for Reporter {
 }
 
 impl Reporter {
-    /// Verifies new evidence, and writes its file unless it is there.
+    /// Verifies new evidence, and writes its file unless the file exists.
     fn examine(&self, stored: &StoredEvidence, nodes: &[Node]) -> Option<Exhibit> {
         let StoredEvidence { number, noticed_ms, bytes } = stored;
         let evidence = Evidence::decode(bytes).ok()?;
@@ -147,14 +150,15 @@ impl Reporter {
                 let convictions = convictions.get(&node.id).copied().unwrap_or_default();
                 self.metrics.misconduct.with_label_values(&labels).set(convictions);
             } else {
-                // Its member has replaced it: there is nothing left to do. It may never have had a figure.
+                // The node is retired, so no alert is needed. Removal fails if the node never had
+                // this metric.
                 let _ = self.metrics.misconduct.remove_label_values(&labels);
             }
         }
     }
 }
 
-/// A file that is there is complete.
+/// Writes the file atomically, so that an existing file is always complete.
 fn write(directory: &Path, file: &Path, bytes: &[u8]) -> io::Result<()> {
     fs::create_dir_all(directory)?;
     let draft = file.with_extension("draft");

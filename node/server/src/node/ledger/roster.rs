@@ -1,9 +1,10 @@
 //! The peer allow-list (*roster*), which follows the registry while the node runs.
 //!
-//! Peers are the registry's active nodes, the nodes still in the Raft group, and *contacts*: nodes that a peer reports
-//! as newly registered. Without contacts, a node that joins, or was offline while others were replaced, could not reach
-//! a leader that it does not know. A contact may send messages, but its blocks must be signed by nodes in this node's
-//! own registry, which grows as they are executed. If no known peer is left, contacts come from a proof
+//! Peers are the registry's active nodes, the nodes still in the Raft group, and *contacts*: nodes
+//! that a peer reports as newly registered. Without contacts, a node that joins, or was offline
+//! while others were replaced, could not reach a leader that it does not know. A contact may send
+//! messages, but its blocks must be signed by nodes in this node's own registry, which grows as the
+//! blocks are executed. If no known peer is left, contacts come from a proof
 //! ([`super::introducer`]).
 
 use std::{collections::BTreeMap, path::Path, sync::Arc};
@@ -26,21 +27,22 @@ use super::raft::RaftHandle;
 /// The registry's nodes, as of the newest executed block.
 pub(in crate::node) type Registered = watch::Receiver<Arc<Vec<Node>>>;
 
-/// Contacts at most: a peer can name any number of nodes that nobody registered.
+/// Maximum number of contacts. A peer could otherwise report any number of unregistered nodes.
 const MAX_CONTACTS: usize = 64;
 
-/// Lists of contacts that wait; a peer repeats itself.
+/// Maximum number of queued contact lists. Dropping one is safe, because peers resend their lists.
 const QUEUE: usize = 16;
 
-/// Where gossip about new nodes goes.
+/// The sender through which reports of new nodes reach the allow-list.
 pub(in crate::node) type Heard = mpsc::Sender<Vec<Node>>;
 
-/// Nodes by id, of which somebody says that they are registered.
+/// Nodes that are reported to be registered, by id.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(in crate::node) struct Contacts(BTreeMap<NodeId, Node>);
 
 impl Contacts {
-    /// What a node that joins was given; none if there is no such file.
+    /// Reads the initial contacts of a joining node. Returns no contacts if the file does not
+    /// exist.
     pub(in crate::node) fn read(file: &Path) -> anyhow::Result<Contacts> {
         let bytes = match std::fs::read(file) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
@@ -55,7 +57,8 @@ impl Contacts {
         Ok(contacts)
     }
 
-    /// Adds sound ones while there is room.
+    /// Adds the active nodes that have a valid network key, up to `MAX_CONTACTS`, and updates known
+    /// contacts.
     fn add(&mut self, nodes: Vec<Node>) {
         for node in nodes.into_iter().filter(Node::is_active) {
             let sound = PublicKey::from_bytes(&node.network_key).is_ok();
@@ -76,7 +79,8 @@ impl Contacts {
         self.0.get(&id)
     }
 
-    /// Returns the contacts that the registry lacks, and its learners that are said to be voters by now.
+    /// Returns the ids of the contacts that are missing from the registry, or that are learners in
+    /// the registry but reported as voters.
     pub(in crate::node) fn ids(&self, registered: &[Node]) -> impl Iterator<Item = NodeId> {
         let is_news = |node: &&Node| match registered.iter().find(|known| known.id == node.id) {
             Some(known) => known.role == NodeRole::Learner && node.role == NodeRole::Voter,
@@ -85,7 +89,7 @@ impl Contacts {
         self.0.values().filter(is_news).map(|node| node.id)
     }
 
-    /// Who may connect: the registry decides about whom it knows.
+    /// Returns the peers that may connect. For a node in the registry, the registry alone decides.
     pub(in crate::node) fn peers(&self, registered: &[Node], group: &Membership) -> Vec<Peer> {
         let known = registered.iter().filter(|node| node.is_active() || group.contains(node.id));
         let mut peers: Vec<Peer> = known.map(peer).collect();
@@ -115,25 +119,26 @@ fn peer(node: &Node) -> Peer {
     }
 }
 
-/// Keeps peers and replica informed.
+/// The task that keeps the network's allow-list and the replica's contacts up to date.
 pub(in crate::node) struct Roster {
     /// This node.
     pub node: NodeId,
-    /// The allow-list.
+    /// The network, which enforces the allow-list.
     pub network: NetworkHandle,
     /// The replica.
     pub raft: RaftHandle,
     /// The registry.
     pub registered: Registered,
-    /// Told when this node was retired.
+    /// Set to `true` when this node is retired.
     pub retired: watch::Sender<bool>,
-    /// Said to be registered.
+    /// Nodes that are reported to be registered.
     pub contacts: Contacts,
     heard: mpsc::Receiver<Vec<Node>>,
 }
 
 impl Roster {
-    /// Of `node`, and the way to tell it of new nodes.
+    /// Creates the task for `node`. Also returns the sender for reports of new nodes, and a
+    /// receiver that becomes `true` when this node is retired.
     pub(in crate::node) fn new(
         node: NodeId,
         (network, raft): (NetworkHandle, RaftHandle),
@@ -145,7 +150,7 @@ impl Roster {
         (Roster { node, network, raft, registered, retired, contacts, heard }, sender, told)
     }
 
-    /// Runs until the node ends.
+    /// Runs until the node stops.
     pub(in crate::node) async fn run(mut self) {
         let mut status = self.raft.watch();
         let mut told = None;
@@ -210,7 +215,7 @@ mod tests {
         let retired = Node { retired_ms: Some(1), ..node(2, 2) };
         let registered = [node(1, 1), retired.clone(), node(3, 3)];
         let mut contacts = Contacts::default();
-        // A stale word of node 2, a stranger with a key of node 3, a key that is none.
+        // An outdated report of node 2, an unknown node with node 3's key, and an invalid key.
         let no_key = Node { network_key: [0; 32], ..node(7, 7) };
         contacts.add(vec![node(2, 2), node(5, 5), node(6, 3), no_key, Node { id: 8, ..retired }]);
         assert_eq!(ids(&contacts.peers(&registered, &Membership::default())), [1, 3, 5]);

@@ -1,4 +1,5 @@
-//! Detects a change of the signer set that is not sealed. Writes continue meanwhile, so nothing else would show it.
+//! Detects a change of the signer set that is not sealed. Writes continue meanwhile, so nothing
+//! else would show it.
 
 use std::{sync::Arc, time::Duration};
 

@@ -1,4 +1,5 @@
-//! Submits the seal that activates the registry's new signer set, once enough members have signed a state with it.
+//! Submits the seal that activates the registry's new signer set, once enough members have signed a
+//! state that contains the new set.
 
 use std::time::Duration;
 
@@ -27,9 +28,9 @@ const LOOK_EVERY: Duration = Duration::from_secs(1);
 /// Pause before a call that had no effect is repeated.
 const AGAIN_AFTER: Duration = Duration::from_secs(5);
 
-/// What sealing needs of the node.
+/// The governance task that seals a new signer set.
 pub(in crate::node) struct Sealer {
-    /// What members have signed.
+    /// The states that members have signed.
     pub provable: Provable,
 }
 
@@ -45,7 +46,8 @@ impl Duty for Sealer {
     }
 }
 
-/// Makes this node's member a signer, whenever the ledger awaits that member. Runs until the node ends.
+/// Makes this node's member a signer, whenever the ledger awaits that member. Runs until the node
+/// stops.
 pub(in crate::node) async fn start_signing(member: MemberId, calls: OwnCalls) {
     loop {
         let (member, calls) = (member.clone(), calls.clone());

@@ -12,8 +12,8 @@ use precinto_protocol::{
 
 use crate::{keyfile, node::health::clock::wall_clock_ms};
 
-/// How long an officer's call may take until it is executed: half of what the channel allows at
-/// least, so that a node whose clock is ahead is not refused.
+/// Lifetime of a signed call. It is at most half of the lifetime that a channel allows, so that
+/// calls from a node whose clock is ahead are not refused.
 const EXPIRES_AFTER_MS: u64 = 5 * 60 * 1000;
 
 /// The node's identity key.
@@ -28,8 +28,8 @@ impl NodeSigner {
         NodeSigner { channel, key }
     }
 
-    /// An encoded transaction with `call`, for the active version of its contract; on behalf of
-    /// `officer`, or the node's own.
+    /// Returns an encoded transaction with `call`, for the active version of its contract. The call
+    /// is on behalf of `officer`, or is the node's own if `officer` is `None`.
     pub(in crate::node) fn sign(
         &self,
         officer: Option<OnBehalf>,
@@ -39,7 +39,7 @@ impl NodeSigner {
         self.sign_with(officer, (keyfile::random(), call), state)
     }
 
-    /// Like [`NodeSigner::sign`], with the call's nonce.
+    /// Like [`NodeSigner::sign`], but with a given nonce.
     pub(in crate::node) fn sign_with(
         &self,
         officer: Option<OnBehalf>,

@@ -43,10 +43,10 @@ use crate::node::{
     owner,
 };
 
-/// Pause after a snapshot that could not be made: a follower asks for it ten times a second.
+/// Pause after a failed snapshot build, because a follower requests one ten times a second.
 const BUILD_AGAIN_AFTER: Duration = Duration::from_secs(60);
 
-/// What snapshots are made from and go to.
+/// Builds, serves, fetches and installs the snapshots of a channel.
 pub(in crate::node) struct Snapshots {
     /// The channel's directory.
     pub directory: ChannelDirectory,
@@ -56,27 +56,27 @@ pub(in crate::node) struct Snapshots {
     pub ledger: LedgerCell,
     /// The channel's genesis.
     pub genesis: Genesis,
-    /// What execution needs.
+    /// The contract runtime and other dependencies of execution.
     pub tools: Tools,
     /// Fetches the modules of the snapshot's contracts.
     pub modules: Modules,
-    /// The peers.
+    /// The connections to the peers.
     pub network: NetworkHandle,
     /// The replica.
     pub raft: RaftHandle,
-    /// Where snapshots go.
+    /// Checks the free disk space for snapshots.
     pub disk: Arc<Disk>,
-    /// Whether this node takes no snapshot any more.
+    /// The halt state. A halted node fetches no snapshots.
     pub halt: Halt,
-    /// Figures.
+    /// The node's metrics.
     pub metrics: Arc<Metrics>,
-    /// The way to the apply thread.
+    /// The queue to the apply thread, through the verify thread.
     pub work: mpsc::Sender<Work>,
-    /// What changes.
+    /// The mutable state.
     pub state: SnapshotState,
 }
 
-/// What changes about [`Snapshots`].
+/// The mutable state of [`Snapshots`].
 #[derive(Default)]
 pub(in crate::node) struct SnapshotState {
     building: AtomicBool,
@@ -86,8 +86,8 @@ pub(in crate::node) struct SnapshotState {
 }
 
 impl Snapshots {
-    /// Builds a snapshot of the ledger as it is, unless one is being built, and offers it to the
-    /// replica.
+    /// Builds a snapshot of the current ledger and offers it to the replica, unless a build is
+    /// already running.
     pub(in crate::node) fn build(self: &Arc<Self>) {
         if self.state.building.swap(true, Ordering::AcqRel) {
             return;
@@ -95,7 +95,7 @@ impl Snapshots {
         let this = self.clone();
         owner::spawn_task("snapshot build", async move {
             if !this.blocking(Self::build_now).await {
-                // Another voter may have more room.
+                // Another voter may have more free disk space.
                 this.raft.own(Input::TransferLeadership);
                 sleep(BUILD_AGAIN_AFTER).await;
             }
@@ -103,7 +103,7 @@ impl Snapshots {
         });
     }
 
-    /// Whether there is one now.
+    /// Builds a snapshot on this thread, and returns whether that succeeded.
     fn build_now(self: &Arc<Self>) -> bool {
         let (parent, view) = (self.directory.snapshots(), self.ledger.view());
         let has_room = |bytes| self.disk.has_room_for(bytes);
@@ -121,8 +121,8 @@ impl Snapshots {
         }
     }
 
-    /// Answers peers' requests for chunks until the node ends, one at a time: a chunk is a mebibyte
-    /// in memory, and read in milliseconds.
+    /// Serves peers' chunk and block requests until the node stops. Requests are served one at a
+    /// time, because a chunk takes a mebibyte of memory and only milliseconds to read.
     pub(in crate::node) async fn serve(
         self: Arc<Self>,
         mut requests: tokio::sync::mpsc::Receiver<Request>,
@@ -166,13 +166,14 @@ impl Snapshots {
         };
         match self.state.serving.chunk(index, chunk as usize) {
             Ok(Served::Chunk { bytes, last }) => {
-                // A peer that went away asks again.
+                // If the peer has disconnected, it repeats the request.
                 if request.respond.respond(bytes).is_ok() && last {
                     self.delivered(request.from, true);
                 }
             }
             Ok(Served::Gone) => {
-                // An empty answer says so; the peer is to be offered another.
+                // An empty reply means that the snapshot is gone. The replica must offer the peer
+                // another one.
                 let _ = request.respond.respond(Vec::new());
                 self.delivered(request.from, false);
             }
@@ -188,7 +189,7 @@ impl Snapshots {
         self.raft.own(Input::SnapshotDelivered { node, complete });
     }
 
-    /// Fetches an offered snapshot and tells the replica.
+    /// Fetches an offered snapshot, and reports the result to the replica.
     pub(in crate::node) fn fetch(self: &Arc<Self>, offer: SnapshotOffer) {
         let this = self.clone();
         owner::spawn_task("snapshot download", async move {
@@ -207,8 +208,8 @@ impl Snapshots {
         });
     }
 
-    /// A snapshot that is false is somebody's lie, or the damage of a disk: an operator should know
-    /// whose. Any other failure passes.
+    /// Records a failed download. An invalid snapshot means a malicious peer or a damaged disk, so
+    /// it raises an alarm and logs the peer for the operator. Any other failure is temporary.
     fn failed(&self, offer: &SnapshotOffer, error: &anyhow::Error) {
         self.state.staging.failed();
         let (index, from) = (offer.mark.index, offer.from);
@@ -248,7 +249,7 @@ impl Snapshots {
         }
         let (genesis, tools) = (self.genesis.clone(), self.tools.clone());
         let (modules, runtime) = (self.modules.clone(), tokio::runtime::Handle::current());
-        // The verification names a module that is still missing afterwards.
+        // A failed fetch is ignored here: the verification reports any module that is missing.
         let fetch = move |hash: &Hash| drop(modules.install_blocking(*hash, &runtime));
         let verified =
             spawn_blocking(move || open::verify_fetching(install, &genesis, &tools, &fetch))
@@ -262,10 +263,11 @@ impl Snapshots {
         self.state.staging.discard(index);
     }
 
-    /// Makes the staged snapshot the ledger; returns once it is in use. For the log writer.
+    /// Replaces the ledger with the staged snapshot, and returns once the snapshot is in use.
+    /// Called by the log writer.
     ///
     /// # Errors
-    /// [`NotInstalled`]: the log must not start anew after it.
+    /// [`NotInstalled`] if the node has halted. The caller must then not reset the Raft log.
     pub(in crate::node) fn install(&self, mark: SnapshotMark) -> Result<(), NotInstalled> {
         let Some(Staged { ledger, executor }) = self.state.staging.take(mark) else {
             owner::halt("cannot install a snapshot that was not staged");
@@ -277,14 +279,14 @@ impl Snapshots {
         if self.work.send(work).is_err() {
             owner::halt("the apply thread stopped before a snapshot was installed");
         }
-        // A halted node's apply thread drops what it is asked.
+        // The apply thread of a halted node drops the job, and the sender with it.
         installed.recv().map_err(|_| NotInstalled)?;
         self.state.staging.installed();
         tracing::info!(index = mark.index, "a snapshot took over");
         Ok(())
     }
 
-    /// Does work that reads or writes files.
+    /// Runs file I/O on a blocking thread.
     async fn blocking<T: Send + 'static>(
         self: &Arc<Self>,
         work: impl FnOnce(&Arc<Self>) -> T + Send + 'static,
@@ -294,11 +296,11 @@ impl Snapshots {
     }
 }
 
-/// The node halted before the snapshot became its ledger: it keeps the ledger and the log it has.
+/// The node halted before the snapshot was installed, so it keeps its current ledger and Raft log.
 #[derive(Debug)]
 pub(in crate::node) struct NotInstalled;
 
-/// The manifest of an offer, if it is of what was offered.
+/// Decodes an offer's manifest, and checks that it matches the offered entry and membership.
 fn manifest_of(offer: &SnapshotOffer) -> Result<Manifest, StorageError> {
     let manifest = Manifest::decode(&offer.manifest)?;
     let mark = SnapshotMark { index: manifest.applied.index, term: manifest.applied.term };

@@ -1,5 +1,6 @@
-//! The governance task runner ([`Steward`]). Every node checks whether a task ([`Duty`]) needs a call of the governance
-//! contract. The leader submits the call; the other nodes do so only if the task stays pending.
+//! The governance task runner ([`Steward`]). Every node checks whether a task ([`Duty`]) needs a
+//! call of the governance contract. The leader submits the call; the other nodes do so only if the
+//! task stays pending.
 
 use std::{sync::Arc, time::Duration};
 
@@ -14,28 +15,28 @@ use crate::node::owner;
 /// Interval between checks for a pending governance task.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
-/// Looks after which a node does it that does not lead: the leader may not want to. And after which the same
-/// is asked again.
+/// Number of checks after which a non-leader submits the call too, because the leader may withhold
+/// it. An unchanged call is also resubmitted at this interval.
 const PATIENCE: u32 = 15;
 
-/// Looks that something better is waited for.
+/// Number of checks for which a `Due::Soon` call waits for a better one.
 const GRACE: u32 = 3;
 
-/// Something that any node can see to.
+/// A governance task that any node can perform.
 pub(in crate::node) trait Duty: Send + Sync + 'static {
-    /// What is due as of `view`, the newest state.
+    /// Returns the action that the task needs in `view`, the newest state.
     fn due(&self, view: &LedgerView) -> Result<Due, ProveError>;
 }
 
-/// Whether there is something to do.
+/// The action that a governance task needs.
 pub(in crate::node) enum Due {
-    /// No.
+    /// No action is needed.
     Nothing,
-    /// Yes, when others have done their part.
+    /// A call is needed, but others must act first.
     NotYet,
-    /// Yes: this call of the governance contract, unless there is a better one in a moment.
+    /// This call is needed, unless a better one becomes available shortly.
     Soon(GovernanceCall),
-    /// Yes: this call of the governance contract.
+    /// This call is needed now.
     Call(GovernanceCall),
 }
 
@@ -48,20 +49,20 @@ pub(in crate::node) struct GovernanceCall {
     pub args: Vec<u8>,
 }
 
-/// What it takes to see to duties.
+/// The governance task runner.
 pub(in crate::node) struct Steward {
     /// This node.
     pub node: NodeId,
-    /// Makes the calls.
+    /// Submits the calls.
     pub calls: OwnCalls,
-    /// Whose state says what is due.
+    /// The ledger whose state determines which tasks are due.
     pub ledger: LedgerCell,
-    /// Tells who leads.
+    /// Reports the leader.
     pub raft: RaftHandle,
 }
 
 impl Steward {
-    /// Sees to `duty` until the node ends.
+    /// Checks `duty` periodically and submits its calls, until the node stops.
     pub(in crate::node) async fn run(self: Arc<Self>, duty: impl Duty) {
         let duty = Arc::new(duty);
         let mut timer = interval(LOOK_EVERY);

@@ -1,4 +1,5 @@
-//! Admits transactions and forwards them to the leader: [`precinto_core::intake`] with this node's clock and network.
+//! Admits transactions and forwards them to the leader: [`precinto_core::intake`] with this node's
+//! clock and network.
 
 use std::{
     sync::{Arc, LazyLock},
@@ -22,11 +23,10 @@ use crate::node::{
     messages::PeerRequest,
 };
 
-/// How long the leader may take to answer a forwarded submission. Later ones are sent again
-/// anyway.
+/// Timeout of the leader's reply to forwarded transactions. After a timeout, they are resent.
 const FORWARD_WITHIN: Duration = Duration::from_secs(2);
 
-/// How often unfinished transactions are looked at.
+/// Interval between checks for unfinished transactions that are due to be resent.
 const RESEND_EVERY: Duration = Duration::from_millis(250);
 
 /// Part of each [`RESEND_EVERY`] that does not count toward a resend while a link is slow, so that
@@ -36,10 +36,10 @@ const POSTPONE_BY: Duration = Duration::from_millis(225);
 /// Why a transaction was not accepted.
 #[derive(Debug, thiserror::Error)]
 pub(in crate::node) enum SubmitError {
-    /// The node takes transactions, but not this one, or not now.
+    /// The node accepts transactions, but refuses this one, permanently or temporarily.
     #[error(transparent)]
     Refused(#[from] IntakeError),
-    /// This node takes none.
+    /// The node currently accepts no transactions.
     #[error(transparent)]
     Stopped(#[from] WritesStopped),
 }
@@ -61,36 +61,36 @@ impl SubmitError {
     }
 }
 
-/// Takes transactions in. Clones share everything.
+/// Accepts transactions. Clones share all state.
 #[derive(Clone)]
 pub(in crate::node) struct Submitter {
     inner: Arc<SubmitterParts>,
 }
 
-/// What a [`Submitter`] is made of.
+/// The dependencies of a [`Submitter`].
 pub(in crate::node) struct SubmitterParts {
-    /// The steps.
+    /// The admission and routing logic.
     pub intake: Intake,
-    /// Clients that wait.
+    /// Clients that wait for an outcome.
     pub waiters: Arc<Waiters>,
-    /// Whether the node may take transactions in.
+    /// Determines whether the node may accept transactions.
     pub halt: Halt,
     /// This node's replica.
     pub raft: RaftHandle,
-    /// The way to the leader.
+    /// The connection to the leader.
     pub network: NetworkHandle,
-    /// Figures.
+    /// The node's metrics.
     pub metrics: Arc<Metrics>,
 }
 
 impl Submitter {
-    /// Of the node that owns these parts.
+    /// Creates a submitter.
     pub(in crate::node) fn new(parts: SubmitterParts) -> Submitter {
         Submitter { inner: Arc::new(parts) }
     }
 
-    /// Takes a client's transactions in and counts what becomes of them. Blocks for the signature
-    /// checks: call it where that is allowed.
+    /// Accepts a client's transactions, and counts the results in the metrics. The signature checks
+    /// block, so call this only on a thread that may block.
     pub(in crate::node) fn submit_own(
         &self,
         transactions: Vec<Vec<u8>>,
@@ -112,7 +112,7 @@ impl Submitter {
         answers.into_iter().map(|answer| answer.map_err(SubmitError::from)).collect()
     }
 
-    /// Sends what is due to where it is to go.
+    /// Sends the due transactions to the local replica, or forwards them to the leader.
     fn send(&self, due: Due) {
         let inner = &self.inner;
         match inner.intake.route(&inner.raft.status(), due, now()) {
@@ -137,7 +137,8 @@ impl Submitter {
 
     /// Serves a peer's forwarded transactions.
     pub(in crate::node) fn take_forwarded(&self, transactions: Vec<ByteVec>) -> ForwardAnswer {
-        // What is left out comes again; that it shifts the places in the answer changes only when.
+        // The peer resends the transactions that are filtered out. Filtering shifts the indices in
+        // the reply, but that only affects when transactions are resent.
         let taken = transactions.into_iter().filter(|it| self.inner.halt.refusal(it).is_none());
         let transactions: Vec<Vec<u8>> = taken.map(Vec::from).collect();
         let status = self.inner.raft.status();
@@ -146,7 +147,7 @@ impl Submitter {
         answer
     }
 
-    /// Sends unfinished transactions again until the node ends.
+    /// Resends unfinished transactions until the node stops.
     pub(in crate::node) async fn resend(self) {
         let mut timer = tokio::time::interval(RESEND_EVERY);
         loop {
@@ -160,7 +161,7 @@ impl Submitter {
     }
 }
 
-/// What this node's clocks say.
+/// Returns the current wall-clock time and monotonic time.
 pub(in crate::node) fn now() -> Now {
     static START: LazyLock<Instant> = LazyLock::new(Instant::now);
     Now { wall_ms: wall_clock_ms(), steady: START.elapsed() }

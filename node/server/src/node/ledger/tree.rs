@@ -1,4 +1,4 @@
-//! Builds the state tree on all cores, at a start and from a snapshot.
+//! Builds the state tree on all cores, at startup and when a snapshot is loaded.
 
 use std::{
     iter,
@@ -13,10 +13,11 @@ use std::{
 
 use precinto_execution::{BuiltPart, TreePart};
 
-/// One thread reads the store, and cannot keep more helpers busy.
+/// Maximum number of helper threads. The one thread that reads the store cannot keep more busy.
 const MAX_HELPERS: usize = 7;
 
-/// Reads the parts on this thread, and builds a part here too whenever the helpers have enough waiting.
+/// Reads the parts on this thread and builds them on helper threads. This thread also builds a part
+/// whenever the helpers' queue is full.
 pub(super) fn on_all_cores(parts: &mut dyn Iterator<Item = TreePart>) -> Vec<BuiltPart> {
     let cores = thread::available_parallelism().map_or(1, NonZero::get);
     let helpers = (cores - 1).clamp(1, MAX_HELPERS);

@@ -17,11 +17,12 @@ use rayon::{ThreadPool, ThreadPoolBuilder};
 use super::apply::{Install, Job};
 use crate::node::owner;
 
-/// Minimum number of items per thread: fewer do not repay waking a thread.
+/// Minimum number of items per thread. Fewer items are not worth the cost of waking a thread.
 const ITEMS_PER_THREAD: usize = 16;
 
-/// Helpers of the verify threads of all channels, one for each further core. Contracts are compiled
-/// on rayon's global pool, where a compilation would delay blocks.
+/// The thread pool that helps the verify threads of all channels, with one thread for each
+/// additional core. It is separate from rayon's global pool, where contract compilation would delay
+/// blocks.
 static HELPERS: LazyLock<ThreadPool> = LazyLock::new(|| {
     let cores = thread::available_parallelism().map_or(1, NonZero::get);
     ThreadPoolBuilder::new()
@@ -31,7 +32,7 @@ static HELPERS: LazyLock<ThreadPool> = LazyLock::new(|| {
         .expect("a system that cannot start a thread cannot run a node")
 });
 
-/// What is on its way to the apply thread, in order.
+/// An item in the ordered queue to the apply thread.
 pub(in crate::node) enum Work {
     /// A committed entry.
     Entry(Committed),

@@ -8,10 +8,10 @@ use std::{
 use precinto_protocol::transaction::TransactionId;
 use tokio::sync::oneshot;
 
-/// Waiters at most, over all transactions.
+/// Maximum number of waiters, across all transactions.
 const MAX_WAITERS: usize = 65_536;
 
-/// Too many clients wait.
+/// Too many clients are waiting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::node) struct TooMany;
 
@@ -21,12 +21,13 @@ struct State {
     count: usize,
 }
 
-/// See the module.
+/// The waiting clients, by transaction id.
 #[derive(Default)]
 pub(in crate::node) struct Waiters(Mutex<State>);
 
 impl Waiters {
-    /// Completes when the transaction is finished. Subscribe first, then look up its status.
+    /// Returns a receiver that completes when the transaction finishes. Call this before looking up
+    /// the transaction's status, or the notification may be missed.
     pub(in crate::node) fn wait(
         &self,
         id: TransactionId,
@@ -41,19 +42,19 @@ impl Waiters {
         Ok(receiver)
     }
 
-    /// These are finished.
+    /// Wakes the clients that wait for these finished transactions.
     pub(in crate::node) fn wake(&self, ids: impl IntoIterator<Item = TransactionId>) {
         let mut state = self.state();
         for id in ids {
             for waiter in state.waiters.remove(&id).unwrap_or_default() {
                 state.count -= 1;
-                // Nobody listens any more: fine.
+                // The client may have stopped waiting.
                 let _ = waiter.send(());
             }
         }
     }
 
-    /// Drops the waiters whose clients went away.
+    /// Drops the waiters whose clients have stopped waiting.
     pub(in crate::node) fn forget_abandoned(&self) {
         let mut state = self.state();
         let State { waiters, count } = &mut *state;

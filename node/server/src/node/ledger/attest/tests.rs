@@ -42,7 +42,7 @@ async fn a_new_height_is_signed_and_safe_before_a_peer_hears_of_it() {
     let heard = world.hear(2, expected.size).await;
     assert_eq!((heard.checkpoint, heard.node), (expected, SUBJECT));
     assert!(verifies(&heard));
-    // A power failure at this moment forgets nothing of it.
+    // The checkpoint survives a power failure at this moment.
     world.place.disk.crash(0);
     let reopened = Ledger::open_in_memory(&world.place.disk, &identity()).unwrap();
     let kept = reopened.view().last_checkpoint(SUBJECT).unwrap();
@@ -66,7 +66,7 @@ async fn after_a_restart_it_tells_the_same_and_signs_only_larger_ones() {
     assert_eq!(world.signed(), 1);
     let mut place = world.stop().await;
 
-    // Executed, but not signed before the node ended.
+    // This block is executed while attestation is stopped, so it is not signed yet.
     let third = place.grow();
     let mut world = World::start(place, &[2]).await;
     assert_eq!(world.hear(2, third.size).await.checkpoint, third);
@@ -82,7 +82,7 @@ async fn what_storage_refuses_to_sign_halts_the_node() {
         let mut world = World::start(place, &[2]).await;
         until(|| world.halt.reason().is_some()).await;
         assert!(world.halt.reason().unwrap().contains("contradicts its own earlier checkpoint"));
-        // Nor does it sign what storage would let it.
+        // The halted node does not sign even a checkpoint that storage would accept.
         world.grow_attended(2).await;
         assert_eq!(world.signed(), 0);
         assert_eq!(world.place.last_signed(), Some(before.checkpoint.size));
@@ -95,7 +95,7 @@ async fn agreeing_checkpoints_are_kept_and_those_ahead_wait() {
     let first = world.grow();
     world.say(2, first);
     until(|| world.place.has(2, &first)).await;
-    // Node 2 is ahead of this node; node 3 lies about the same size.
+    // Node 2 is ahead of this node. Node 3 signs a false root for the same size.
     let ahead = world.place.ahead();
     world.say(3, false_root(ahead, 9));
     world.grow_attended(2).await;
@@ -111,14 +111,14 @@ async fn a_minority_that_contradicts_is_on_record_and_the_node_goes_on() {
     let size = world.grow();
     world.hear(3, size.size).await;
     world.say(2, false_root(size, 9));
-    // Told again, it is no news.
+    // A repeated checkpoint raises no second alarm.
     world.say(2, false_root(size, 9));
     world.say(2, size);
     until(|| world.place.has(2, &size)).await;
     assert_eq!(world.alarms("contradiction"), 1);
-    // It said both.
+    // Node 2 signed both roots.
     assert_eq!(world.place.convictions(), [(2, "two-histories")]);
-    // Three members stand against one that says yes to everything: nothing changes.
+    // Only one member of four equivocates, so attestation continues.
     let next = world.grow();
     assert_eq!(world.hear(3, next.size).await.checkpoint, next);
     assert_eq!((world.halt.reason(), world.alarms("split")), (None, 0));
@@ -131,7 +131,7 @@ async fn who_told_others_otherwise_is_convicted_by_its_own_signatures() {
     world.say(3, size);
     until(|| world.place.has(3, &size)).await;
     assert_eq!(world.place.evidence(), []);
-    // To node 2 it had said something else, which node 2 passes on.
+    // Node 3 had sent node 2 a different checkpoint, which node 2 forwards.
     world.peers[&2].say(gossip(signed(3, false_root(size, 9))));
     until(|| !world.place.evidence().is_empty()).await;
     assert_eq!(world.place.convictions(), [(3, "two-histories")]);
@@ -149,7 +149,7 @@ async fn what_contradicts_is_passed_on_once() {
     until(|| world.alarms("contradiction") == 2).await;
     let third = world.grow();
     loop {
-        // Everything that node 3 is told until the next checkpoint.
+        // Check every checkpoint that node 3 receives, up to the next one of this node.
         let heard = world.peers.get_mut(&3).unwrap().next().await;
         assert_eq!(heard.node, SUBJECT, "{heard:?}");
         if heard.checkpoint == third {
@@ -206,7 +206,7 @@ async fn what_a_liar_signed_counts_no_more() {
     world.say(2, first);
     world.say(3, first);
     until(|| world.proven() == Some((first.size, vec![1, 2, 3]))).await;
-    // Node 4 knows that node 2 said something else, too.
+    // Node 4 forwards a conflicting checkpoint that node 2 also signed.
     world.peers[&4].say(gossip(signed(2, false_root(first, 9))));
     until(|| world.proven().is_none()).await;
     world.say(4, first);
@@ -237,11 +237,11 @@ async fn a_lie_about_the_empty_log_is_kept_although_nothing_shows_what_begins_wi
 async fn evidence_against_one_node_is_kept_once_across_restarts() {
     let mut place = Place::new();
     let sizes: Vec<Checkpoint> = (0..20).map(|_| place.grow()).collect();
-    // The node remembers the one that it kept.
+    // After the restart, the node remembers the one checkpoint that it stored as evidence.
     for (round, news) in [(0, 20), (1, 19)] {
         let world = World::start(place, &[2]).await;
         for size in &sizes {
-            // Signed anew, so that each would be evidence of its own.
+            // Sign with a new timestamp in each round, so that each would be separate evidence.
             let key = attestation_key(2);
             let lie = SignedCheckpoint::sign(false_root(*size, 9), 2, round, &key);
             world.peers[&2].say(gossip(lie));
@@ -258,7 +258,7 @@ async fn a_majority_that_contradicts_halts_the_node_for_good() {
     let mut world = World::start(Place::new(), &[2, 3, 4]).await;
     let size = world.grow();
     world.hear(2, size.size).await;
-    // Each with a root of its own: they contradict this node all the same.
+    // Each node signs a different root, but all of them contradict this node.
     for node in [2, 3, 4] {
         assert_eq!(world.halt.reason(), None);
         world.say(node, false_root(size, 8 + node as u8));
@@ -287,7 +287,7 @@ async fn with_half_of_the_members_against_it_nothing_is_signed_until_a_majority_
     let during = world.grow_attended(4).await;
     assert_eq!(world.place.last_signed(), Some(size.size));
     assert_eq!(world.halt.reason(), None);
-    // Node 2 was repaired: with it and node 4, three members of four back this one.
+    // Node 2 was repaired. With nodes 2 and 4, three of four members agree with this node.
     world.say(2, during);
     until(|| world.place.has(2, &during)).await;
     let after = world.grow();
@@ -336,7 +336,7 @@ async fn bad_gossip_is_dropped_and_counted_and_nothing_more() {
         world.peers[&2].say(malformed);
     }
     world.say(2, within);
-    // What comes behind all this is heard.
+    // A valid checkpoint after all the bad gossip is still processed.
     world.peers[&2].say(gossip(good));
     until(|| world.place.has(2, &size)).await;
     let counted = ["bad-checkpoint", "malformed-gossip", "checkpoint-within-block"];
@@ -354,7 +354,7 @@ async fn gossip_before_the_first_height_and_between_two_is_not_lost() {
     let first = world.grow();
     assert_eq!(first, ahead);
     until(|| world.place.has(2, &first)).await;
-    // Another checkpoint is not due yet; gossip is heard all the same.
+    // No new checkpoint is due yet, but gossip is still processed.
     world.hear(3, first.size).await;
     let second = world.grow();
     for _ in 0..100 {
@@ -372,18 +372,19 @@ async fn while_a_snapshot_takes_the_ledgers_place_nothing_is_signed_and_nothing_
     let mut world = World::start(Place::new(), &[2]).await;
     let first = world.grow();
     world.hear(2, first.size).await;
-    // What node 2 says is compared when this node has seen to the next height, and found wanting.
+    // Node 2's checkpoint is within a block. It raises an alarm only after this node has handled
+    // the next height.
     world.say(2, world.place.ahead_by(1));
     world.heard(2).await;
     let second = world.place.grow();
-    // The ledger takes no more writes, as one that is being replaced.
+    // The ledger refuses writes, as it does while a snapshot replaces it.
     world.place.disk.fail_writes();
     assert!(world.place.ledger.sync().is_err());
     assert!(matches!(world.place.ledger.sync(), Err(StorageError::WritesDisabled)));
     world.announce();
     until(|| world.alarms("checkpoint-within-block") == 1).await;
     assert_eq!((world.signed(), world.place.last_signed()), (1, Some(first.size)));
-    // Another took its place.
+    // A new ledger replaces the old one.
     world.place.disk.crash(usize::MAX);
     world.place.ledger = Ledger::open_in_memory(&world.place.disk, &identity()).unwrap();
     world.cell.replace(world.place.ledger.clone());
@@ -407,7 +408,7 @@ fn the_first_block_of_each_slot_is_signed() {
     let mut heights = Vec::new();
     for height in 1..=10 {
         place.grow();
-        // A pause after block 4 has it signed in the middle of its slot.
+        // An idle period after block 4 causes that block to be signed in the middle of its slot.
         if let Some(draft) = steps.draft(height == 4, 1).unwrap() {
             heights.push(steps.saved(draft.save()).unwrap().unwrap().checkpoint.size / LEAVES);
         }
@@ -427,7 +428,7 @@ fn a_boundary_is_found_at_any_distance_from_the_head() {
     }
 }
 
-/// A ledger of three blocks, and one that came by a snapshot of it and is one block ahead.
+/// Uses a ledger of three blocks, and a ledger loaded from its snapshot with one more block.
 #[test]
 fn a_size_is_found_at_a_boundary_or_nowhere() {
     let mut place = Place::new();

@@ -1,4 +1,5 @@
-//! The state machine that collects one transaction's endorsements: the next node to ask, and the result. No I/O.
+//! The state machine that collects one transaction's endorsements. It chooses the next nodes to ask
+//! and determines the result, without any I/O.
 
 use std::fmt;
 
@@ -12,45 +13,46 @@ use precinto_protocol::{
 
 use super::endorser::REFUSED_BY_RULE;
 
-/// A node that may be asked.
+/// A node from which an endorsement may be requested.
 #[derive(Debug, Clone)]
 pub(super) struct Candidate {
     pub node: NodeId,
-    /// Who it signs as.
+    /// The signer that the node endorses as.
     pub signer: Signer,
-    /// Its identity's key.
+    /// The node's identity key.
     pub key: PublicKey,
 }
 
-/// What a node that was asked said.
+/// A node's reply to an endorsement request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Answer {
-    /// It signed.
+    /// The node endorsed the transaction.
     Endorsed(Endorsement),
-    /// It does not endorse this.
+    /// The node refused to endorse the transaction.
     Refused { code: String, message: String },
-    /// Nothing of use, for this reason.
+    /// There is no usable reply, for this reason.
     Nothing(String),
 }
 
-/// What is to be done next.
+/// The next step of a collection.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Step {
-    /// Ask these nodes.
+    /// Request endorsements from these nodes.
     Ask(Vec<NodeId>),
-    /// The transaction has what its policy asks for.
+    /// The transaction has the endorsements that its policy requires.
     Complete(Box<Transaction>),
-    /// Nobody is left whose endorsement would help. No members are named if nobody ever could.
+    /// The remaining candidates cannot satisfy the policy. The error lists no members if the policy
+    /// could not be satisfied from the start.
     Failed(EndorsementFailed),
 }
 
-/// Why a transaction has not the endorsements that its policy asks for.
+/// The reason why a transaction did not get the endorsements that its policy requires.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("the policy `{policy}` of {method} is not met: {}", list(.members))]
 pub(in crate::node) struct EndorsementFailed {
     pub method: String,
     pub policy: String,
-    /// Members that were asked and gave nothing.
+    /// The members that were asked and did not endorse.
     pub members: Vec<Missing>,
 }
 
@@ -58,17 +60,18 @@ pub(in crate::node) struct EndorsementFailed {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::node) struct Missing {
     pub member: MemberId,
-    /// Code and message of its refusal, or why there was no answer.
+    /// The code and message of the member's refusal, or the reason why there was no usable reply.
     pub why: Result<(String, String), String>,
 }
 
 impl EndorsementFailed {
-    /// Whether it may succeed later: somebody did not answer.
+    /// Returns whether a retry may succeed, because a member gave no usable reply.
     pub(in crate::node) fn retryable(&self) -> bool {
         self.members.iter().any(|missing| missing.why.is_err())
     }
 
-    /// Whether a member refused because the call fails in its state, rather than by a rule of its own.
+    /// Returns whether a member refused because the call fails in its state, and not because of one
+    /// of its own rules.
     pub(super) fn call_failed(&self) -> bool {
         self.members.iter().any(|it| it.why.as_ref().is_ok_and(|(code, _)| code != REFUSED_BY_RULE))
     }
@@ -87,22 +90,22 @@ fn list(members: &[Missing]) -> String {
     members.iter().map(Missing::to_string).collect::<Vec<_>>().join("; ")
 }
 
-/// See the module.
+/// The progress of collecting one transaction's endorsements.
 pub(super) struct Collection {
     proposal: Proposal,
     given: Vec<(Signer, Endorsement)>,
-    /// Not asked yet, in the order in which they are asked.
+    /// The nodes not asked yet, in order of preference.
     candidates: Vec<Candidate>,
     missing: Vec<Missing>,
 }
 
 impl Collection {
-    /// Completes `proposal` with endorsements of `candidates`, the first ones preferred.
+    /// Starts a collection for `proposal`. Earlier `candidates` are preferred.
     pub(super) fn new(proposal: Proposal, candidates: Vec<Candidate>) -> Collection {
         Collection { proposal, given: Vec::new(), candidates, missing: Vec::new() }
     }
 
-    /// What to do next.
+    /// Returns the next step.
     pub(super) fn step(&self) -> Step {
         let given = self.given.iter().map(|(signer, _)| signer);
         let open = self.candidates.iter().map(|candidate| &candidate.signer);
@@ -122,12 +125,12 @@ impl Collection {
         Step::Complete(Box::new(transaction))
     }
 
-    /// The transaction as far as it is signed, for those who are asked.
+    /// Returns the transaction to send to endorsers, without the endorsements collected here.
     pub(super) fn transaction(&self) -> &Transaction {
         &self.proposal.transaction
     }
 
-    /// Why it failed, if it ends here.
+    /// Returns the error to report if the collection ends now.
     pub(super) fn failure(&self) -> EndorsementFailed {
         let call = self.proposal.transaction.statement.call();
         EndorsementFailed {
@@ -137,7 +140,7 @@ impl Collection {
         }
     }
 
-    /// Takes in what `node` said; it is not asked again.
+    /// Records the reply of `node`, and removes the node from the candidates.
     pub(super) fn answered(&mut self, node: NodeId, answer: Answer, keys: &KeyCache) {
         let Some(index) = self.candidates.iter().position(|candidate| candidate.node == node)
         else {
@@ -151,7 +154,7 @@ impl Collection {
             }
             Answer::Endorsed(_) => self.miss(signer.member, Err("invalid signature".into())),
             Answer::Nothing(reason) => self.miss(signer.member, Err(reason)),
-            // The member's answer: another node of it would say the same.
+            // A refusal counts for the whole member, because its other nodes would refuse too.
             Answer::Refused { code, message } => {
                 self.candidates.retain(|candidate| candidate.signer.member != signer.member);
                 self.miss(signer.member, Ok((code, message)));
@@ -166,7 +169,7 @@ impl Collection {
             && keys.verify(key, digest.as_bytes(), &endorsement.signature)
     }
 
-    /// Each member is named once, with the last it said.
+    /// Records why `member` did not endorse, replacing any earlier reason.
     fn miss(&mut self, member: MemberId, why: Result<(String, String), String>) {
         self.missing.retain(|missing| missing.member != member);
         self.missing.push(Missing { member, why });

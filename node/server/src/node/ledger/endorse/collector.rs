@@ -32,34 +32,35 @@ use crate::node::{
     owner,
 };
 
-/// How long a node may take to answer: it may wait a second for the asker's last block, and makes
-/// at most [`MAX_TRANSACTIONS`] calls of some milliseconds.
+/// Timeout of one endorsement request. The endorser may wait a second for the requester's last
+/// block, and then runs at most [`MAX_TRANSACTIONS`] calls of a few milliseconds each.
 const ANSWER_WITHIN: Duration = Duration::from_secs(3);
 
-/// How long is asked at all. A client waits longer, so it learns who did not answer.
+/// Time limit of a whole collection. A client waits longer, so it learns which members did not
+/// reply.
 const COLLECT_WITHIN: Duration = Duration::from_secs(9);
 
 /// Time beyond [`COLLECT_WITHIN`] for requests over a link that is busy with bulk data.
 const BUSY_LINK_EXTENSION: Duration = Duration::from_secs(20);
 
-/// Requests under way to one node for one collection: enough to keep it busy.
+/// Concurrent requests to one node for one collection: enough to keep that node busy.
 const REQUESTS_AT_ONCE: usize = 2;
 
-/// Transactions in one request, in bytes: a quarter of what the lane carries.
+/// Maximum bytes of transactions in one request: a quarter of the lane's limit.
 const REQUEST_BYTES: usize = 512 * 1024;
 
-/// Why a transaction was not completed.
+/// The reason why a transaction's endorsements were not collected.
 #[derive(Debug, thiserror::Error)]
 pub(in crate::node) enum CollectError {
-    /// Its call fails at this node.
+    /// The transaction's call fails at this node.
     #[error("{message}")]
     Rejected {
-        /// The code that its execution would have.
+        /// The error code that execution would return.
         code: String,
-        /// For people.
+        /// A human-readable explanation.
         message: String,
     },
-    /// Members refused or did not answer.
+    /// Members refused or did not reply.
     #[error(transparent)]
     Failed(#[from] EndorsementFailed),
     /// The node cannot read its state or run contracts.
@@ -76,50 +77,52 @@ impl From<ViewError> for CollectError {
 /// Collects endorsements for this node's officers and clients.
 pub(in crate::node) struct Collector {
     parts: CollectorParts,
-    /// Decides which member is asked first. It advances with each request's worth of transactions, so that the members
-    /// share the work and each gets few requests.
+    /// Decides which member is asked first. It advances once for every `MAX_TRANSACTIONS`
+    /// transactions (rounded up), so that the members share the work and each gets few requests.
     turn: AtomicUsize,
 }
 
 /// An encoded transaction with its endorsements, or the reason why it has none.
 type Collected = Result<Vec<u8>, CollectError>;
 
-/// The examination of a transaction at this node: with its call, or only the checks before the call.
+/// A local check of a transaction: either a full simulation, or only the checks that precede the
+/// call.
 type Examine = fn(&mut Simulation<'_>, &[u8]) -> Result<Proposal, SimulationError>;
 const RUN: Examine = |simulation, bytes| simulation.run(bytes);
 const CHECK: Examine = |simulation, bytes| simulation.check(bytes);
 
-/// What a [`Collector`] is made of.
+/// The dependencies of a [`Collector`].
 pub(in crate::node) struct CollectorParts {
     /// This node.
     pub node: NodeId,
-    /// What is simulated against.
+    /// Simulates calls against the current state.
     pub present: Present,
     /// This node's own endorser, which is asked like any other.
     pub endorser: Endorser,
-    /// The way to the others.
+    /// The connections to the other nodes.
     pub network: NetworkHandle,
 }
 
-/// Requests that are made at the same time.
+/// Parameters shared by the concurrent requests of one round.
 #[derive(Clone, Copy)]
 struct Round {
-    /// What this node has executed.
+    /// Height of the last block that this node has executed.
     height: u64,
-    /// When the collection ends.
+    /// Deadline of the collection.
     until: Instant,
 }
 
-/// A transaction in the work.
+/// The status of a transaction during collection.
 enum Work {
-    /// Nothing is to be collected, or all is.
+    /// The collection has ended, or was not needed.
     Done(Result<Vec<u8>, CollectError>),
-    /// Lacks endorsements.
+    /// The transaction still needs endorsements.
     Open(Box<Collection>),
 }
 
 impl Collector {
-    /// Runs transactions as an endorser does, without asking anyone. Returns one result for each, in order.
+    /// Simulates transactions as an endorser does, without contacting other nodes. Returns one
+    /// result for each, in order.
     pub(in crate::node) async fn simulate(
         &self,
         transactions: Vec<Vec<u8>>,
@@ -154,16 +157,20 @@ impl Collector {
         owner::blocking(simulate).await
     }
 
-    /// Of the node that owns these parts.
+    /// Creates a collector.
     pub(in crate::node) fn new(parts: CollectorParts) -> Collector {
         Collector { parts, turn: AtomicUsize::default() }
     }
 
-    /// Completes encoded transactions, each with whether it [lacks](Collector::lacking) endorsements: one answer each, in
-    /// order. Those to which nothing can be added come back as they are, also those that admission refuses: it says why.
+    /// Adds the missing endorsements to encoded transactions, and returns one result for each, in
+    /// order.
     ///
-    /// A call that fails is refused with its own code. An endorser makes the call too, so in bulk this node makes only the
-    /// calls that nobody endorsed.
+    /// Each transaction is paired with whether it [lacks](Collector::lacking) endorsements. A
+    /// transaction to which nothing can be added is returned unchanged. So is one that admission
+    /// will refuse, because admission reports the reason.
+    ///
+    /// A call that fails is refused with its own error code. Endorsers run the call too, so with
+    /// `is_bulk` this node runs only the calls that were not endorsed.
     pub(in crate::node) async fn complete(
         self: &Arc<Self>,
         transactions: Vec<(Vec<u8>, bool)>,
@@ -187,7 +194,8 @@ impl Collector {
         results
     }
 
-    /// Makes the doubtful calls, and replaces the result of each that fails at this node too.
+    /// Runs the calls that `is_doubtful` selects, and replaces the result of each that also fails
+    /// at this node.
     async fn explain(
         self: &Arc<Self>,
         transactions: &[(Vec<u8>, bool)],
@@ -202,7 +210,8 @@ impl Collector {
         }
         let doubtful = indices.iter().map(|at| transactions[*at].clone()).collect();
         for (at, work) in indices.into_iter().zip(self.prepare(doubtful, RUN).await) {
-            // Admission explains a transaction that comes back as it is, such as one that is already committed.
+            // An unchanged transaction, such as one that is already committed, is left for
+            // admission to report on.
             if let Work::Done(own @ (Ok(_) | Err(CollectError::Rejected { .. }))) = work {
                 results[at] = own;
             }
@@ -251,8 +260,9 @@ impl Collector {
         owner::blocking(open).await
     }
 
-    /// For each transaction, whether its policy may ask for more signatures than it has. What
-    /// cannot be told is not lacking: admission refuses it.
+    /// Returns, for each transaction, whether its policy may require more signatures than it has.
+    /// The result is `false` if that cannot be determined, because admission refuses such a
+    /// transaction.
     pub(in crate::node) fn lacking<'t>(
         &self,
         transactions: impl Iterator<Item = &'t Vec<u8>>,
@@ -317,7 +327,7 @@ impl Collector {
         (node, answers.buffered(REQUESTS_AT_ONCE).flatten().collect().await)
     }
 
-    /// A node's answers, or why there are none.
+    /// Sends one request to `node`. Returns its replies, or the reason why there are none.
     async fn request(
         &self,
         node: NodeId,
@@ -356,15 +366,16 @@ impl From<EndorseAnswer> for Answer {
     }
 }
 
-/// Finishes what can be finished; for each node, which of the others it is to be asked for. When
-/// the time `is_up`, nobody is asked any more.
+/// Finishes the collections that have succeeded or failed. Returns, for each node, the indices of
+/// the open transactions to request from it. Returns no requests if `is_up` (the deadline has
+/// passed).
 fn asks(works: &mut [Work], is_up: bool) -> BTreeMap<NodeId, Vec<usize>> {
     let mut asks: BTreeMap<NodeId, Vec<usize>> = BTreeMap::new();
     for (index, work) in works.iter_mut().enumerate() {
         let Work::Open(collection) = work else { continue };
         match collection.step() {
             Step::Complete(transaction) => *work = Work::Done(Ok(transaction.encode())),
-            // Nobody could help: admission says what is lacking.
+            // No node could satisfy the policy. Admission reports what is missing.
             Step::Failed(failed) if failed.members.is_empty() => {
                 *work = Work::Done(Ok(collection.transaction().encode()));
             }
@@ -378,7 +389,8 @@ fn asks(works: &mut [Work], is_up: bool) -> BTreeMap<NodeId, Vec<usize>> {
     asks
 }
 
-/// Splits into requests that the lane carries and an endorser takes.
+/// Splits the transactions into requests within the lane's size limit and the endorser's count
+/// limit.
 fn batches(indices: &[usize], works: &[Work]) -> Vec<Vec<(usize, ByteVec)>> {
     let mut batches: Vec<Vec<(usize, ByteVec)>> = Vec::new();
     let mut bytes = 0;
@@ -410,7 +422,7 @@ fn open(
             let candidates = candidates.for_proposal(&proposal, turn);
             Work::Open(Box::new(Collection::new(proposal, candidates)))
         }
-        // Admission says why.
+        // Admission reports the reason.
         Err(SimulationError::Refused(_)) => Work::Done(Ok(bytes)),
         Err(SimulationError::Rejected(failure)) => Work::Done(Err(CollectError::Rejected {
             code: failure.code().to_owned(),
@@ -422,18 +434,18 @@ fn open(
     }
 }
 
-/// The nodes that may be asked: those whose identity is in force.
+/// The nodes that may endorse: those whose identity is currently valid.
 struct Candidates {
     nodes: Vec<(Place, Candidate)>,
     members: usize,
 }
 
-/// Where a node stands in the order in which nodes are asked.
+/// The values that determine a node's position in the request order.
 #[derive(Clone, Copy)]
 struct Place {
-    /// Number of its member.
+    /// Index of the node's member.
     member: usize,
-    /// How many nodes of its member come before it.
+    /// Number of nodes of the same member that precede this node.
     before: usize,
     connected: bool,
 }
@@ -467,8 +479,9 @@ impl Candidates {
         Ok(Candidates { nodes, members })
     }
 
-    /// In the order in which they are asked: other members than the author's first, each by one
-    /// connected node before any by a second. `turn` decides which member is first.
+    /// Returns the candidates in request order. The author's member comes last. Connected nodes
+    /// precede disconnected ones, and every member's first node precedes any member's second node.
+    /// `turn` decides which member is first.
     fn for_proposal(&self, proposal: &Proposal, turn: usize) -> Vec<Candidate> {
         let author = &proposal.signers[0].member;
         let mut nodes: Vec<&(Place, Candidate)> = self.nodes.iter().collect();

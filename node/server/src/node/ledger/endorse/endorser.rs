@@ -1,4 +1,4 @@
-//! Answers peers that ask for endorsements.
+//! Serves endorsement requests from peers.
 
 use std::{sync::Arc, time::Duration};
 
@@ -18,14 +18,16 @@ use crate::node::{
     owner,
 };
 
-/// Transactions in one request: at most as many calls run before the asker hears anything.
+/// Maximum number of transactions in one request. It bounds the calls that run before the reply.
 pub(super) const MAX_TRANSACTIONS: usize = 64;
 
-/// Requests that are worked on at once, and collections that are begun. The engine has room for 32
-/// calls; half of it is for queries, and the apply thread must never wait for a place.
+/// Maximum number of concurrent simulations, for peers' requests and this node's collections
+/// together. The engine allows 32 concurrent calls. Half of them are for queries, and the apply
+/// thread must never wait for a slot.
 pub(super) const PLACES: usize = 8;
 
-/// How long a request waits for a place and for the block that its asker has executed already.
+/// How long a request waits for a simulation slot, and for this node to reach the requester's
+/// height.
 const READY_WITHIN: Duration = Duration::from_secs(1);
 
 /// Code of a refusal by the member's own rules.
@@ -45,7 +47,7 @@ pub(in crate::node) struct Endorser {
 }
 
 impl Endorser {
-    /// Signs with the node's identity `key` what `rules` do not refuse.
+    /// Creates an endorser that signs with the node's identity `key`, unless `rules` refuse a call.
     pub(in crate::node) fn new(
         present: Present,
         (key, rules): (SigningKey, Rules),
@@ -57,7 +59,7 @@ impl Endorser {
         Endorser { present, key, rules, heights, raft, halt, places, metrics }
     }
 
-    /// Places to simulate in, shared with the collector of this node.
+    /// Returns the semaphore of simulation slots, which this node's collector shares.
     pub(super) fn places(&self) -> &Arc<Semaphore> {
         &self.places
     }
@@ -67,8 +69,8 @@ impl Endorser {
         &self.raft
     }
 
-    /// One answer per transaction, in order. `None` if this node cannot judge them now: it takes
-    /// no writes, is behind the asker, or has too much to do.
+    /// Returns one reply per transaction, in order. Returns `None` if this node cannot validate the
+    /// request now: it accepts no writes, is behind the requester, or is overloaded.
     pub(in crate::node) async fn answer(
         &self,
         request: EndorseRequest,
@@ -80,7 +82,7 @@ impl Endorser {
         }
         let mut heights = self.heights.clone();
         let ready = self.raft.within(READY_WITHIN, async {
-            // What the asker's officer has just seen committed must be known here, too.
+            // This node must have executed every commit that the requester's officer has seen.
             heights.wait_for(|executed| *executed >= height).await.ok()?;
             self.places.clone().acquire_owned().await.ok()
         });

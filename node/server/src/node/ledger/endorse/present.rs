@@ -6,7 +6,7 @@ use precinto_protocol::hash::Hash;
 
 use crate::node::health::clock::wall_clock_ms;
 
-/// The ledger in use and what calls run in.
+/// The current ledger, and the runtime in which calls are simulated.
 #[derive(Clone)]
 pub(in crate::node) struct Present {
     /// Genesis hash of the channel.
@@ -23,7 +23,7 @@ impl Present {
         self.ledger.get().head().map_or(0, |head| head.block.height)
     }
 
-    /// Runs `work` with a simulation of the next block on the state as it is now. Blocks.
+    /// Runs `work` with a simulation of the next block on the current state. Blocks the thread.
     pub(super) fn simulate<T>(
         &self,
         work: impl FnOnce(&mut Simulation<'_>, &StatePort) -> T,

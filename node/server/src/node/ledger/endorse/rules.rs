@@ -6,13 +6,14 @@ use toml::Table;
 
 use crate::fields::Fields;
 
-/// What this node does not endorse. Empty: whatever would commit is endorsed.
+/// The calls that this node refuses to endorse. Without rules, it endorses every call that would
+/// commit.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Rules {
     refuse: Vec<Rule>,
 }
 
-/// One kind of calls: `contract.method`, or `contract.method of member`; `*` stands for any.
+/// A pattern of calls: `contract.method`, or `contract.method of member`. `*` matches any name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Rule {
     contract: Pattern,
@@ -20,14 +21,14 @@ struct Rule {
     member: Pattern,
 }
 
-/// A name, or any.
+/// An exact name, or the wildcard.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Pattern {
     Any,
     Name(String),
 }
 
-/// The text is no rule.
+/// The text is not a valid rule.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("expected contract.method or contract.method of member, with * for any")]
 pub(super) struct ParseRuleError;
@@ -53,7 +54,7 @@ impl Rules {
         })
     }
 
-    /// The rule by which the call of a member is refused, if there is one.
+    /// Returns the first rule that refuses this call by `member`, if any.
     pub(super) fn refusal(&self, contract: &str, method: &str, member: &str) -> Option<String> {
         let applies = |rule: &&Rule| {
             rule.contract.matches(contract)

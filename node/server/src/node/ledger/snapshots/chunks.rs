@@ -1,4 +1,4 @@
-//! Asking a peer for the chunks of a snapshot.
+//! Requests the chunks of a snapshot from a peer.
 
 use std::time::Duration;
 
@@ -10,31 +10,30 @@ use tokio::time::{Instant, sleep};
 
 use crate::node::messages::SnapshotRequest;
 
-/// How long a peer may take to answer with one chunk.
+/// Timeout of one chunk request.
 const CHUNK_WITHIN: Duration = Duration::from_secs(10);
 
-/// Pause before a chunk is asked for again.
+/// Pause before a chunk request is retried.
 const CHUNK_PAUSE: Duration = Duration::from_millis(500);
 
-/// How long one chunk is asked for before the download is given up: as long as a peer takes to
-/// start anew.
+/// How long one chunk is retried before the download fails: long enough for the peer to restart.
 const CHUNK_PATIENCE: Duration = Duration::from_secs(20);
 
 /// A snapshot that a peer has.
 pub(super) struct Chunks<'a> {
-    /// The peers.
+    /// The connections to the peers.
     pub network: &'a NetworkHandle,
-    /// Who has it.
+    /// The peer that has the snapshot.
     pub from: NodeId,
-    /// Its Raft index.
+    /// The snapshot's Raft index.
     pub index: u64,
 }
 
 impl Chunks<'_> {
-    /// Fetches one chunk, unchecked.
+    /// Fetches one chunk, without verifying it.
     ///
     /// # Errors
-    /// The peer has the snapshot no longer, or does not answer in time.
+    /// The peer no longer has the snapshot, or does not reply in time.
     pub(super) async fn fetch(&self, chunk: u32) -> anyhow::Result<Bytes> {
         let request = cbor::encode(&SnapshotRequest::Chunk { index: self.index, chunk });
         let give_up = Instant::now() + CHUNK_PATIENCE;

@@ -13,14 +13,14 @@ use precinto_storage::{
     snapshot::{Manifest, SNAPSHOT_CHUNK_BYTES, SnapshotFiles},
 };
 
-/// Snapshots served: storage keeps the files of the two newest.
+/// Number of snapshots served. Storage retains the files of the two newest.
 const SERVED: usize = 2;
 
 /// The snapshots this node serves, by Raft index.
 #[derive(Default)]
 pub(super) struct Serving(Mutex<BTreeMap<u64, Arc<SnapshotFiles>>>);
 
-/// What a request for a chunk gets.
+/// The result of a chunk request.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Served {
     /// The chunk.
@@ -30,13 +30,13 @@ pub(super) enum Served {
         /// Whether it is the last one.
         last: bool,
     },
-    /// There is no such snapshot any more, or it has no such chunk.
+    /// The snapshot no longer exists, or has no such chunk.
     Gone,
 }
 
 impl Serving {
-    /// Makes a snapshot of what `view` shows, unless the newest one is of that moment, as long as `has_room` says
-    /// that there is room for so many bytes more.
+    /// Builds a snapshot of `view`, or returns the newest snapshot if it has the same Raft index.
+    /// `has_room` returns whether the disk has space for the given number of additional bytes.
     ///
     /// # Errors
     /// As [`SnapshotFiles::build_within`].
@@ -53,10 +53,10 @@ impl Serving {
             if Some(manifest.applied.index) == applied {
                 return source(manifest);
             }
-            // Its place is needed.
+            // Remove the oldest snapshot first, to free its disk space.
             self.keep(SERVED - 1);
             SnapshotFiles::remove_old(parent, SERVED - 1)?;
-            // The next one will hardly be smaller: better none than half of it.
+            // The new snapshot will be about as large as the last, so fail now, not halfway.
             if !has_room((manifest.chunks.len() * SNAPSHOT_CHUNK_BYTES) as u64) {
                 return Err(StorageError::DiskFull("not enough free space for a snapshot".into()));
             }
@@ -64,7 +64,7 @@ impl Serving {
         self.serve(SnapshotFiles::build_within(parent, view, has_room)?)
     }
 
-    /// Serves the newest snapshot of before a restart, so that a download goes on where it was.
+    /// Serves the newest snapshot from before a restart, so that peers can resume their downloads.
     ///
     /// # Errors
     /// As [`SnapshotFiles::open_newest`].
@@ -79,7 +79,7 @@ impl Serving {
         Ok(source)
     }
 
-    /// Serves only so many of the newest.
+    /// Stops serving all but the newest `number` snapshots.
     fn keep(&self, number: usize) {
         let mut serving = self.files();
         while serving.len() > number {
@@ -87,10 +87,10 @@ impl Serving {
         }
     }
 
-    /// A chunk of the snapshot at `index`.
+    /// Reads a chunk of the snapshot at `index`.
     ///
     /// # Errors
-    /// As [`SnapshotFiles::chunk`]; the snapshot is served no longer.
+    /// As [`SnapshotFiles::chunk`]. After an error, the snapshot is no longer served.
     pub(super) fn chunk(&self, index: u64, number: usize) -> Result<Served, StorageError> {
         let files = self.files().get(&index).cloned();
         let Some(files) = files else { return Ok(Served::Gone) };
@@ -100,7 +100,7 @@ impl Serving {
                 Ok(Served::Chunk { bytes, last })
             }
             Ok(None) => Ok(Served::Gone),
-            // A newer one took its place, and its files with it, while this one was read.
+            // A newer snapshot replaced this one during the read, and its files were removed.
             Err(_) if self.files().remove(&index).is_none() => Ok(Served::Gone),
             Err(error) => Err(error),
         }

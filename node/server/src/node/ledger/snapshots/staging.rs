@@ -1,9 +1,10 @@
 //! Downloads and stages an incoming snapshot.
 //!
-//! At most one snapshot is downloaded or staged, because the replica accepts no other offer meanwhile. The disk holds
-//! the ledger in use and at most one more: the incoming one, or the remains of a failed download, a discarded snapshot
-//! or an installation. Remains are removed when the next download begins, or after [a grace period](GRACE). A replaced
-//! ledger with blocks stays until the backfill has copied them.
+//! At most one snapshot is downloaded or staged, because the replica accepts no other offer
+//! meanwhile. The disk holds the ledger in use and at most one more: the incoming one, or the
+//! leftovers of a failed download, a discarded snapshot or an installation. Leftovers are removed
+//! when the next download begins, or after [a grace period](GRACE). A replaced ledger with blocks
+//! stays until the backfill has copied them.
 
 use std::{
     collections::BTreeMap,
@@ -21,19 +22,19 @@ use precinto_storage::{
 /// How long a replaced ledger stays on disk: longer than any query reads it.
 pub(super) const GRACE: Duration = Duration::from_secs(60);
 
-/// How long a peer whose snapshot was refused is not asked again: a liar must not keep this node
-/// busy with downloads, and a peer that was put right is to be of use again.
+/// How long this node fetches no snapshot from a peer after refusing one. A malicious peer must not
+/// keep this node busy with downloads, but a repaired peer must become usable again.
 const REFUSED_PAUSE: Duration = Duration::from_secs(60);
 
-/// A ledger that was checked, and what execution rebuilt of it meanwhile.
+/// A verified ledger, with the execution state that was rebuilt during verification.
 pub(super) struct Staged<E> {
-    /// Beside the ledger in use.
+    /// The new ledger, stored next to the ledger in use.
     pub ledger: StagedLedger,
-    /// What execution keeps in memory.
+    /// The in-memory state of execution.
     pub executor: E,
 }
 
-/// See the module.
+/// Holds the staged snapshot, and tracks when leftover files are due for removal.
 pub(super) struct Staging<E>(Mutex<State<E>>);
 
 impl<E> Default for Staging<E> {
@@ -44,13 +45,13 @@ impl<E> Default for Staging<E> {
 
 struct State<E> {
     staged: Option<(SnapshotMark, Staged<E>)>,
-    /// When a download, a discarded snapshot or an installation left a ledger behind that nobody needs; `None` if
-    /// it is removed or a download began since.
+    /// When a download, a discarded snapshot or an installation left an unneeded ledger on disk.
+    /// `None` if that ledger was removed, or a new download has begun since.
     left: Option<Instant>,
 }
 
 impl<E> Staging<E> {
-    /// Makes room for a snapshot: whatever came before is over.
+    /// Begins a download, after dropping any staged snapshot and removing leftover files.
     ///
     /// # Errors
     /// I/O errors.
@@ -61,7 +62,7 @@ impl<E> Staging<E> {
         manifest: Manifest,
     ) -> Result<LedgerInstall, StorageError> {
         let mut state = self.state();
-        // Closed before its files are removed.
+        // Close the staged ledger before its files are removed.
         *state = State { staged: None, left: None };
         directory.remove_leftovers()?;
         directory.begin_install(identity, manifest)
@@ -72,7 +73,7 @@ impl<E> Staging<E> {
         self.state().staged = Some((mark, staged));
     }
 
-    /// Notes that a download came to nothing.
+    /// Records that a download failed, so that its files are removed later.
     pub(super) fn failed(&self) {
         self.state().left.get_or_insert_with(Instant::now);
     }
@@ -85,17 +86,17 @@ impl<E> Staging<E> {
         }
     }
 
-    /// Hands out the staged snapshot of this mark.
+    /// Removes and returns the staged snapshot, if it has this mark.
     pub(super) fn take(&self, mark: SnapshotMark) -> Option<Staged<E>> {
         self.state().staged.take_if(|(at, _)| *at == mark).map(|(_, staged)| staged)
     }
 
-    /// Notes that the snapshot handed out took the place of the ledger.
+    /// Records that the snapshot replaced the ledger, so that the old ledger is removed later.
     pub(super) fn installed(&self) {
         self.state().left = Some(Instant::now());
     }
 
-    /// Removes what was left behind at least `grace` ago.
+    /// Removes the leftover files if they are at least `grace` old.
     ///
     /// # Errors
     /// I/O errors.
@@ -104,7 +105,7 @@ impl<E> Staging<E> {
         directory: &ChannelDirectory,
         grace: Duration,
     ) -> Result<(), StorageError> {
-        // Held meanwhile, so that no download begins whose files would be taken for leftovers.
+        // Hold the lock throughout, or a new download's files could be removed as leftovers.
         let mut state = self.state();
         match state.left.take_if(|since| since.elapsed() >= grace) {
             Some(_) => directory.remove_leftovers(),
@@ -126,7 +127,7 @@ impl Refused {
         self.peers().insert(peer, Instant::now());
     }
 
-    /// Whether it was within [`REFUSED_PAUSE`].
+    /// Returns whether a snapshot from `peer` was refused within the last [`REFUSED_PAUSE`].
     pub(super) fn lately(&self, peer: NodeId) -> bool {
         self.peers().get(&peer).is_some_and(|since| since.elapsed() < REFUSED_PAUSE)
     }

@@ -1,4 +1,5 @@
-//! The parts of snapshots, each with real files or connections; the whole is tested on clusters.
+//! Tests of the snapshot components, with real files or connections. Cluster tests cover the whole
+//! flow.
 
 use std::{fs, net::SocketAddr, path::Path, time::Duration};
 
@@ -60,12 +61,12 @@ impl Place {
         Place { temporary, directory, raft_log, ledger }
     }
 
-    /// The ledger moves on to the Raft entry at `index`.
+    /// Advances the ledger to the Raft entry at `index`.
     fn advance(&self, index: u64) {
         self.ledger.advance(Applied { index, term: 1, commit: index }, &membership()).unwrap();
     }
 
-    /// A snapshot of the same ledger, but at `index`.
+    /// Builds a snapshot of the current ledger, with a manifest that claims the Raft index `index`.
     fn snapshot_at(&self, index: u64) -> (Manifest, Vec<Vec<u8>>) {
         let mut chunks = Vec::new();
         let manifest = build(&self.ledger.view(), |chunk| {
@@ -85,7 +86,7 @@ impl Place {
         install
     }
 
-    /// The ledgers on disk.
+    /// Returns the names of the ledger directories on disk.
     fn ledgers(&self) -> Vec<String> {
         let names = fs::read_dir(self.temporary.path().join("channel")).unwrap();
         let names = names.map(|name| name.unwrap().file_name().into_string().unwrap());
@@ -152,7 +153,7 @@ fn a_snapshot_of_the_same_moment_is_not_made_again() {
     let serving = Serving::default();
     place.advance(1);
     let first = serving.build(&parent, &place.ledger.view(), |_| true).unwrap();
-    // Whoever reads the files meanwhile does not lose them.
+    // The files must not be rewritten, because a peer may be reading them.
     fs::write(chunk_file(&parent, 1), b"a mark").unwrap();
     let again = serving.build(&parent, &place.ledger.view(), |_| true).unwrap();
     assert_eq!((again.mark, again.manifest), (first.mark, first.manifest));
@@ -230,7 +231,7 @@ fn only_who_sent_a_false_snapshot_is_not_asked_for_a_while() {
 fn a_new_download_ends_the_one_before_and_leaves_nothing_of_it() {
     let place = Place::new();
     let staging = Staging::<()>::default();
-    // Given up half-way, staged, and staged again at the same entry.
+    // One download is abandoned, the next is staged, and a third is staged at the same entry.
     drop(place.begin(&staging, 5));
     assert_eq!(place.ledgers(), ["ledger-0", "ledger-5.tmp"]);
     let install = place.begin(&staging, 6);
@@ -277,7 +278,7 @@ fn the_replaced_ledger_is_removed_after_a_while_and_a_download_never() {
     staging.installed();
     sweep(GRACE);
     assert_eq!(place.ledgers(), ["ledger-0", "ledger-5"], "it may still be read");
-    // The next download begins before the grace is over: it is not swept away with it.
+    // The next download begins within the grace period. The sweep must not remove it.
     let install = place.begin(&staging, 9);
     assert_eq!(place.ledgers(), ["ledger-5", "ledger-9.tmp"]);
     sweep(NOW);
@@ -316,7 +317,7 @@ async fn a_chunk_is_asked_for_again_until_it_comes_or_is_gone() {
         .into();
     server.set_peers(peers.clone()).await.unwrap();
     asker.set_peers(peers).await.unwrap();
-    // Not connected yet: the first attempts may find nobody.
+    // The nodes may not be connected yet, so the first attempts may fail.
     let chunks = Chunks { network: &asker, from: 2, index: 9 };
     let answers = async {
         for answer in [None, Some(b"chunk".to_vec()), Some(Vec::new())] {

@@ -1,7 +1,7 @@
 //! The transparency log: proofs in standard formats, for tools that do not know Precinto.
 //!
-//! Every proof refers to a checkpoint that the node has already cosigned and persisted, so a proof never commits the
-//! node to more than its checkpoints do.
+//! Every proof refers to a checkpoint that the node has already cosigned and persisted, so a proof
+//! never commits the node to more than its checkpoints do.
 
 mod notes;
 mod receipts;
@@ -33,7 +33,7 @@ pub(in crate::node) use witness::{Rounds, Witnessed};
 use super::roster::Registered;
 use crate::node::port::internal;
 
-/// See the module.
+/// Serves the receipts, proofs, checkpoints and tiles of a channel's transparency log.
 pub(in crate::node) struct Tlog {
     /// This node.
     pub node: NodeId,
@@ -41,17 +41,17 @@ pub(in crate::node) struct Tlog {
     pub origin: Origin,
     /// The attestation key.
     pub key: SigningKey,
-    /// What is proven.
+    /// The ledger whose log the proofs refer to.
     pub ledger: LedgerCell,
     /// Accepted and unfinished transactions.
     pub pending: Arc<Pending>,
-    /// What most members signed.
+    /// The states that a majority of the members signed.
     pub provable: Provable,
     /// All nodes of the channel.
     pub nodes: Registered,
-    /// Connections to them, for their receipts.
+    /// The connections to the other nodes, used to collect their receipts.
     pub network: NetworkHandle,
-    /// What outside witnesses cosigned last.
+    /// The latest checkpoint that external witnesses cosigned.
     pub witnessed: watch::Sender<Option<Witnessed>>,
 }
 
@@ -99,7 +99,7 @@ impl Tlog {
     }
 }
 
-/// A path through the log's tree.
+/// Builds a Merkle proof path with `make`. Fails if this node is missing a needed tree node.
 fn path(
     view: &LedgerView,
     make: impl FnOnce(LookUp<'_>) -> Result<Vec<Hash>, LogProofError>,
@@ -107,12 +107,13 @@ fn path(
     or_internal(log_path(view, make))?.ok_or_else(not_held)
 }
 
-/// The log's older part is missing: this node joined by a snapshot.
+/// Returns the error for an older part of the log that is missing because this node joined from a
+/// snapshot.
 fn not_held() -> NodeError {
     NodeError::new(codes::HISTORY_NOT_HELD, "this node does not have that older part of the log")
 }
 
-/// A failure of the node itself: logged, not told.
+/// Logs a failure of the node itself, and converts it to an error without details for the client.
 fn or_internal<T, E: Into<anyhow::Error>>(result: Result<T, E>) -> Result<T, NodeError> {
     result.map_err(|error| internal(&error.into()))
 }

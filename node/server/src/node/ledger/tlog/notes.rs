@@ -26,8 +26,9 @@ pub(super) struct Noted {
 }
 
 impl Tlog {
-    /// The newest checkpoint over leaf `index` that outside witnesses cosigned of late; else the newest that
-    /// most members signed; else this node's.
+    /// Returns the best checkpoint that covers leaf `index`. In order of preference, that is the
+    /// newest one recently cosigned by external witnesses, the newest one signed by a majority of
+    /// the members, or this node's own.
     pub(super) fn convincing(&self, index: u64) -> Result<Noted, NodeError> {
         let witnessed = self.witnessed.borrow().clone();
         let witnessed = witnessed.filter(|it| it.is_recent() && it.noted.checkpoint.size > index);
@@ -40,18 +41,20 @@ impl Tlog {
         }
     }
 
-    /// The newest checkpoint over leaf `index` that more than half of the members signed, if there is one.
+    /// Returns the newest checkpoint that a majority of the members signed, if it covers leaf
+    /// `index`.
     pub(super) fn signed_by_most(&self, index: u64) -> Result<Option<Noted>, NodeError> {
         let newest = self.checkpoint_over(index)?;
         let proven = self.provable.proven().map_or(0, |proven| proven.version.block.log_size);
-        // Only what this node signed as well, and cannot forget.
+        // Use only a checkpoint that this node has also signed and persisted.
         let own = or_internal(self.ledger.view().checkpoint(self.node, proven))?;
         let own = own.filter(|own| (index + 1..=newest.size).contains(&own.size));
         own.map(|own| self.note(Checkpoint { size: own.size, root: own.root, ..newest }))
             .transpose()
     }
 
-    /// With this node's signature as the log, and the cosignatures of all nodes that signed exactly this.
+    /// Builds the checkpoint's signed note, with this node's log signature and the cosignatures of
+    /// all nodes that signed the same size and root.
     fn note(&self, checkpoint: Checkpoint) -> Result<Noted, NodeError> {
         let view = self.ledger.view();
         let mut signatures = vec![checkpoint.log_signature(&self.key)];
@@ -65,7 +68,7 @@ impl Tlog {
         Ok(Noted { checkpoint, note: Note { text: checkpoint.body(), signatures } })
     }
 
-    /// The statement of a committed transaction and its place in the log (C2SP tlog-proof).
+    /// Returns a committed transaction's statement with its inclusion proof (C2SP tlog-proof).
     pub(super) fn proof_of(&self, id: TransactionId) -> Result<String, NodeError> {
         let (index, leaf) = self.statement(id)?;
         let Noted { checkpoint, note } = self.convincing(index)?;
@@ -75,7 +78,8 @@ impl Tlog {
         Ok(format!("c2sp.org/tlog-proof@v1\nextra {leaf}\nindex {index}\n{path}\n{note}"))
     }
 
-    /// Whom to believe (C2SP tlog-policy): the nodes of more than half of the members.
+    /// Returns the trust policy (C2SP tlog-policy), which requires a cosignature from a node of
+    /// each of a majority of the members.
     pub(super) fn trust_policy(&self) -> Result<String, NodeError> {
         let signers = signer_set(&self.ledger.view())?;
         let (genesis, epoch) = (self.origin.channel, self.origin.epoch.into());
@@ -98,12 +102,12 @@ impl Tlog {
     }
 }
 
-/// The signer set in force.
+/// Returns the active signer set.
 fn signer_set(view: &LedgerView) -> Result<SignerSet, NodeError> {
     or_internal(Registry::new(&StatePort(view.clone())).signer_set())
 }
 
-/// Hashes in base64, one a line, as C2SP's texts have them.
+/// Formats hashes in base64, one per line, as the C2SP text formats require.
 pub(super) fn hash_lines(hashes: &[Hash]) -> String {
     hashes.iter().map(|hash| Base64::encode_string(hash.as_bytes()) + "\n").collect()
 }

@@ -22,17 +22,18 @@ use tokio::time::{sleep, timeout};
 use super::{Tlog, not_held, or_internal, path};
 use crate::node::messages::PeerRequest;
 
-/// Time that another node has to execute a transaction, sign a checkpoint over it and reply.
+/// Time that another node has to execute a transaction, sign a checkpoint that covers it, and
+/// reply.
 const COLLECTED_WITHIN: Duration = Duration::from_secs(5);
 
-/// Pause before a node without a receipt is asked again.
+/// Pause before the request is repeated to a node that has no receipt yet.
 const PAUSE: Duration = Duration::from_millis(200);
 
 impl Tlog {
     pub(super) fn receipt_of(&self, id: TransactionId) -> Result<Vec<u8>, NodeError> {
         let (index, leaf) = self.statement(id)?;
         let checkpoint = self.checkpoint_over(index)?;
-        // Not before the checkpoint is known: this view has all that it covers.
+        // Take the view after the checkpoint, so that it contains all that the checkpoint covers.
         let view = self.ledger.view();
         let path = path(&view, |node| inclusion_proof(index, checkpoint.size, node))?;
         let receipt = Receipt::sign(&checkpoint, Evidence::Inclusion { index, path }, &self.key);
@@ -49,7 +50,7 @@ impl Tlog {
     pub(super) async fn receipts_of(&self, id: TransactionId) -> Result<Vec<u8>, NodeError> {
         let own = match self.receipt_of(id) {
             Ok(own) => Some(or_internal(TransparentStatement::decode(&own))?),
-            // A node that came by a snapshot can still collect the receipts of the others.
+            // A node that joined from a snapshot can still collect the other nodes' receipts.
             Err(error) if error.code == codes::HISTORY_NOT_HELD => None,
             Err(error) => return Err(error),
         };
@@ -63,7 +64,8 @@ impl Tlog {
         Ok(whole.encode())
     }
 
-    /// Requests a node's receipt until the node has one. Returns `None` if the node is unreachable or its reply is invalid.
+    /// Requests a node's receipt until the node has one. Returns `None` if the node is unreachable
+    /// or its reply is invalid.
     async fn request(&self, node: &Node, id: TransactionId) -> Option<TransparentStatement> {
         let reply: ByteVec = loop {
             let body = cbor::encode(&PeerRequest::Receipt(id));
@@ -91,14 +93,16 @@ impl Tlog {
         Ok(Receipt::sign(&checkpoint, evidence, &self.key).encode())
     }
 
-    /// The statement that a committed transaction left in the log: its leaf's index, and the leaf.
+    /// Returns the index and the bytes of the log leaf that holds a committed transaction's
+    /// statement.
     pub(super) fn statement(&self, id: TransactionId) -> Result<(u64, Vec<u8>), NodeError> {
         let Look { mut all, view } = or_internal(find(&self.pending, &self.ledger, &[id]))?;
         let record: OutcomeRecord = match all.remove(0) {
             Found::Finished(stored) => or_internal(cbor::decode(&stored.bytes))?,
             Found::Pending => return Err(not_committed(Status::Pending).retryable()),
             Found::Expired => return Err(not_committed(Status::Expired)),
-            // A ledger without its first block began with a snapshot: it may have been before that.
+            // A ledger without block 0 began with a snapshot, and the transaction may be older than
+            // the snapshot.
             Found::Unknown => match or_internal(view.summary(0))? {
                 Some(_) => return Err(not_committed(Status::Unknown).retryable()),
                 None => return Err(not_held()),
@@ -107,7 +111,7 @@ impl Tlog {
         if record.outcome != Outcome::Committed {
             return Err(not_committed(Status::Rejected));
         }
-        // It stands directly before the outcome.
+        // The statement's leaf directly precedes the outcome's leaf.
         let index = record.leaf - 1;
         let leaf = or_internal(view.leaf(index))?.ok_or_else(not_held)?;
         Ok((index, leaf))

@@ -4,11 +4,12 @@ use precinto_api::{NodeError, Tile, TileKind};
 
 use super::{Tlog, not_held, or_internal};
 
-/// Levels of the tree from one level of tiles to the next.
+/// Number of tree levels that one tile spans.
 const TILE_HEIGHT: u8 = 8;
 
 impl Tlog {
-    /// The bytes of a tile. Only what a checkpoint covers: it stays so for ever.
+    /// Returns the bytes of a tile. Only tiles that a checkpoint covers are served, because they
+    /// never change.
     pub(super) fn tile_of(&self, tile: Tile) -> Result<Vec<u8>, NodeError> {
         let level = match tile.kind {
             TileKind::Hashes { level } => level,
@@ -17,7 +18,7 @@ impl Tlog {
         let first = tile.index.saturating_mul(u64::from(Tile::FULL));
         let end = first.saturating_add(u64::from(tile.width));
         let leaves = 1_u64.checked_shl(u32::from(level) * u32::from(TILE_HEIGHT));
-        // No log has as many leaves as do not fit.
+        // On overflow use `u64::MAX`, which no checkpoint covers.
         let end = leaves.and_then(|leaves| end.checked_mul(leaves)).unwrap_or(u64::MAX);
         self.checkpoint_over(end - 1)?;
         let (view, width) = (self.ledger.view(), usize::from(tile.width));
@@ -35,7 +36,7 @@ impl Tlog {
     }
 }
 
-/// Entries, each after its length in two bytes.
+/// Encodes an entry bundle: each entry is prefixed with its length as a big-endian `u16`.
 fn bundle(leaves: &[Vec<u8>]) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(leaves.iter().map(|leaf| leaf.len() + 2).sum());
     for leaf in leaves {

@@ -1,8 +1,8 @@
 //! External witnesses (C2SP tlog-witness), which confirm that the log is append-only.
 //!
-//! Once a minute, every witness gets the newest checkpoint that a majority of the members signed, with a consistency
-//! proof from the last one that it saw. A failing witness is retried with growing pauses. No other task waits for a
-//! witness.
+//! Once a minute, every witness gets the newest checkpoint that a majority of the members signed,
+//! with a consistency proof from the last one that it saw. A failing witness is retried with
+//! growing pauses. No other task waits for a witness.
 
 use std::{path::PathBuf, str::FromStr, sync::Arc, time::Duration};
 
@@ -24,22 +24,23 @@ use super::{
 };
 use crate::{node::health::clock::wall_clock_ms, node_config::NodeConfig};
 
-/// Time between two rounds: cosignatures are for those who look back, not for those who wait.
+/// Time between rounds. Cosignatures serve later audits, so no client waits for them.
 const EVERY: Duration = Duration::from_secs(60);
 
-/// Time between two looks for a first checkpoint.
+/// Time between checks for a first checkpoint.
 const FIRST: Duration = Duration::from_secs(1);
 
-/// How long a cosigned checkpoint is preferred to newer ones: some rounds may fail.
+/// How long a cosigned checkpoint is preferred to newer ones, in seconds. This allows for a few
+/// failed rounds.
 const RECENT_S: u64 = 5 * 60;
 
-/// The longest answer that is read, in bytes: some signature lines.
+/// Maximum size of a witness's response, in bytes. A response has only a few signature lines.
 const MAX_ANSWER: usize = 16 * 1024;
 
-/// A witness is left alone for 1, 3, 7 and so on rounds, up to 31 after this many failures.
+/// Cap on the failure count. A failing witness is skipped for 1, 3, 7, 15 and at most 31 rounds.
 const MOST_FAILURES: u32 = 5;
 
-/// Where a witness is and how its signatures are known. Its text is `<verifier key> <URL>`.
+/// The URL and verifier key of a witness. The text format is `<verifier key> <URL>`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WitnessAddress {
     key: VerifierKey,
@@ -61,28 +62,29 @@ impl FromStr for WitnessAddress {
     }
 }
 
-/// A checkpoint that outside witnesses cosigned.
+/// A checkpoint that external witnesses cosigned.
 #[derive(Clone)]
 pub(in crate::node) struct Witnessed {
     pub(super) noted: Noted,
-    /// When the last of them did, by its clock, seconds since 1970.
+    /// Time of the latest cosignature, by the witness's clock, as Unix time in seconds.
     time_s: u64,
 }
 
 impl Witnessed {
-    /// Whether it still tells what the log is like.
+    /// Returns whether the latest cosignature is less than `RECENT_S` seconds old.
     pub(super) fn is_recent(&self) -> bool {
         self.time_s.saturating_add(RECENT_S) > wall_clock_ms() / 1000
     }
 
-    /// What was kept before this start, if those who cosigned it are still witnesses.
+    /// Loads the checkpoint that an earlier run stored, if it belongs to `epoch` and at least one
+    /// of its cosigners is still a configured witness.
     pub(in crate::node) fn recall(config: &NodeConfig, epoch: u32) -> Option<Witnessed> {
         let witnessed =
             Self::read(&std::fs::read_to_string(&config.witnessed).ok()?, &config.witnesses);
         witnessed.filter(|it| it.noted.checkpoint.epoch == u64::from(epoch))
     }
 
-    /// What a note says, if one of `witnesses` cosigned it.
+    /// Parses a signed note. Returns `None` unless one of `witnesses` cosigned it.
     fn read(note: &str, witnesses: &[WitnessAddress]) -> Option<Witnessed> {
         let note = Note::parse(note).ok()?;
         let checkpoint = Checkpoint::parse_body(&note.text).ok()?;
@@ -91,21 +93,22 @@ impl Witnessed {
     }
 }
 
-/// The rounds.
+/// The task that periodically submits a checkpoint to the witnesses.
 pub(in crate::node) struct Rounds {
     tlog: Arc<Tlog>,
     witnesses: Vec<WitnessAddress>,
     http: Outbound,
-    /// Where the newest note that they cosigned is kept.
+    /// The file that stores the newest cosigned note.
     file: PathBuf,
-    /// When the last of them cosigned.
+    /// Gauge of the time of the latest cosignature.
     time: IntGauge,
-    /// How many did not cosign in the latest round; all of them before the first.
+    /// Gauge of the witnesses that did not cosign in the latest round. Before the first round, it
+    /// counts all witnesses.
     missing: IntGauge,
 }
 
 impl Rounds {
-    /// Of the witnesses that the configuration names; `time` shows when the last of them cosigned.
+    /// Creates the task for the configured witnesses, and initializes the two gauges.
     pub(in crate::node) fn new(
         tlog: &Arc<Tlog>,
         config: &NodeConfig,
@@ -135,14 +138,15 @@ impl Rounds {
                 sleep(FIRST).await;
             }
             sleep(EVERY).await;
-            // An idle network has a block a minute.
+            // An idle network produces one block a minute.
             if heights.changed().await.is_err() {
                 return;
             }
         }
     }
 
-    /// Asks every witness. Fails if there is no checkpoint that convinces others without them.
+    /// Requests a cosignature from every witness. Fails if there is no checkpoint that a majority
+    /// of the members signed.
     async fn round(&self, sessions: &mut [Session<'_>]) -> anyhow::Result<()> {
         let tlog = self.tlog.clone();
         let signed = spawn_blocking(move || tlog.signed_by_most(0)).await??;
@@ -169,14 +173,14 @@ impl Rounds {
     }
 }
 
-/// What is known of a witness while the node runs.
+/// The in-memory state of the exchange with one witness.
 struct Session<'a> {
     witness: &'a WitnessAddress,
-    /// Size of the log that it cosigned last, as far as this node knows.
+    /// Log size that the witness last cosigned, as far as this node knows.
     seen: u64,
-    /// Failures since it cosigned, up to [`MOST_FAILURES`].
+    /// Number of consecutive failures, up to [`MOST_FAILURES`].
     failures: u32,
-    /// Rounds for which it is left alone.
+    /// Number of rounds for which the witness is still skipped.
     rest: u32,
 }
 
@@ -185,7 +189,7 @@ impl Session<'_> {
         Session { witness, seen: 0, failures: 0, rest: 0 }
     }
 
-    /// Its cosignature, if it gives one.
+    /// Requests the witness's cosignature, and backs off after a failure.
     async fn ask(
         &mut self,
         rounds: &Rounds,
@@ -211,14 +215,15 @@ impl Session<'_> {
         }
     }
 
-    /// `None` if another node was there before with a larger log.
+    /// Submits the checkpoint. Returns `None` if the witness has already seen a larger log from
+    /// another node.
     async fn submit(
         &mut self,
         rounds: &Rounds,
         checkpoint: &Checkpoint,
         note: &Note,
     ) -> anyhow::Result<Option<NoteSignature>> {
-        // Once more with the size that the witness names.
+        // After a conflict, retry once with the size that the witness reports.
         for _ in 0..2 {
             if self.seen > checkpoint.size {
                 return Ok(None);
@@ -249,7 +254,8 @@ impl Session<'_> {
     }
 }
 
-/// Lines that prove the log of `new` leaves to continue that of `old` leaves.
+/// Returns the consistency proof from the log of `old` leaves to the log of `new` leaves, as text
+/// lines.
 async fn continuation(tlog: Arc<Tlog>, old: u64, new: u64) -> anyhow::Result<String> {
     let prove = move || path(&tlog.ledger.view(), |node| consistency_proof(old, new, node));
     Ok(hash_lines(&spawn_blocking(prove).await??))

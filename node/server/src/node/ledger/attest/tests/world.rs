@@ -36,10 +36,10 @@ use tokio::{
 
 use super::super::{Attester, Gossip, Halt, Metrics, Surroundings, run};
 
-/// Bound of every wait: never reached on a working machine, however busy.
+/// Timeout of every wait. A working machine never reaches it, even under load.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// Leaves of every block but the genesis: two sizes are boundaries, the one between is not.
+/// Number of leaves in every block except the genesis. With two, every odd size is within a block.
 pub(super) const LEAVES: u64 = 2;
 
 pub(super) const ORIGIN: Origin = Origin { channel: Hash([7; 32]), epoch: 0 };
@@ -90,12 +90,12 @@ pub(super) fn identity() -> StorageIdentity {
     StorageIdentity { storage_id: [1; 16], node: SUBJECT, genesis: ORIGIN.channel }
 }
 
-/// What `node` signs.
+/// Returns `checkpoint` signed by `node`.
 pub(super) fn signed(node: NodeId, checkpoint: Checkpoint) -> SignedCheckpoint {
     SignedCheckpoint::sign(checkpoint, node, 1_700_000_000, &attestation_key(node))
 }
 
-/// The same size with a root that depends on `lie`.
+/// Returns a checkpoint of the same size, with a false root derived from `lie`.
 pub(super) fn false_root(checkpoint: Checkpoint, lie: u8) -> Checkpoint {
     Checkpoint { root: Hash([lie; 32]), ..checkpoint }
 }
@@ -104,7 +104,8 @@ pub(super) fn gossip(checkpoint: SignedCheckpoint) -> Vec<u8> {
     cbor::encode(&Gossip::Checkpoint(checkpoint))
 }
 
-/// What outlives a restart: a ledger with its genesis, and what comes next.
+/// The state that survives a restart: a ledger with its genesis, and the data to build its next
+/// block.
 pub(super) struct Place {
     pub(super) disk: MemoryDisk,
     pub(super) data: TempDir,
@@ -126,12 +127,13 @@ impl Place {
         place
     }
 
-    /// What is true after the next block, which is not committed.
+    /// Returns the correct checkpoint after the next block, without committing the block.
     pub(super) fn ahead(&self) -> Checkpoint {
         self.ahead_by(LEAVES)
     }
 
-    /// What is true after so many leaves of the next block, which is not committed.
+    /// Returns the correct checkpoint after `leaves` leaves of the next block, without committing
+    /// the block.
     pub(super) fn ahead_by(&self, leaves: u64) -> Checkpoint {
         let mut frontier = self.frontier.clone();
         for leaf in self.leaves(leaves) {
@@ -192,7 +194,7 @@ impl Place {
         self.next += 1;
     }
 
-    /// The size this node signed last, as storage has it.
+    /// Returns the size of this node's last stored checkpoint.
     pub(super) fn last_signed(&self) -> Option<u64> {
         self.ledger.view().last_checkpoint(SUBJECT).unwrap().map(|stored| stored.size)
     }
@@ -207,7 +209,7 @@ impl Place {
         evidence::kept(&self.ledger.view()).unwrap()
     }
 
-    /// Who is convicted, and of what.
+    /// Returns the node and the misconduct code of all evidence that proves misconduct.
     pub(super) fn convictions(&self) -> Vec<(NodeId, &'static str)> {
         let convicts = |it: &Evidence| {
             let accused = it.verify(&ORIGIN.channel, &nodes()).ok()?.map(|node| node.id)?;
@@ -217,7 +219,7 @@ impl Place {
     }
 }
 
-/// A peer: it says what it is told to.
+/// A scripted peer, which sends only what the test specifies.
 pub(super) struct Peering {
     handle: NetworkHandle,
     inbox: Inbox,
@@ -254,7 +256,8 @@ impl Peering {
         self.handle.send(SUBJECT, FrameLane::Gossip, bytes).unwrap();
     }
 
-    /// Waits for the node's own checkpoint of `size`. Smaller ones may come before it, never larger ones.
+    /// Waits for the node's own checkpoint of `size`. Smaller ones may come before it, never larger
+    /// ones.
     pub(super) async fn hear(&mut self, size: u64) -> SignedCheckpoint {
         loop {
             let heard = self.hear_of(SUBJECT).await;
@@ -265,7 +268,7 @@ impl Peering {
         }
     }
 
-    /// Waits until the node under test tells a checkpoint that `signer` signed.
+    /// Waits until the node under test gossips a checkpoint that `signer` signed.
     pub(super) async fn hear_of(&mut self, signer: NodeId) -> SignedCheckpoint {
         loop {
             let heard = self.next().await;
@@ -275,7 +278,7 @@ impl Peering {
         }
     }
 
-    /// Waits for the next checkpoint that the node under test tells.
+    /// Waits for the next checkpoint that the node under test gossips.
     pub(super) async fn next(&mut self) -> SignedCheckpoint {
         loop {
             let frame: Frame = soon(self.inbox.gossip.recv()).await.unwrap();
@@ -305,7 +308,7 @@ pub(super) struct World {
 }
 
 impl World {
-    /// Everybody is connected; the node does not attest yet.
+    /// Connects all nodes, without starting attestation.
     pub(super) async fn connected(place: Place, peers: &[NodeId]) -> World {
         let mut all = BTreeMap::new();
         for node in [SUBJECT].iter().chain(peers) {
@@ -313,7 +316,8 @@ impl World {
         }
         let addresses: Vec<Peer> = all.iter().map(|(node, peer)| address(*node, peer)).collect();
         let ids: Vec<NodeId> = all.keys().copied().collect();
-        // All lists first: a node refuses whom it does not know yet, and leaves it alone then.
+        // Set all allow-lists first: a node refuses an unknown peer, which would delay the
+        // connection.
         for peering in all.values() {
             peering.handle.set_peers(addresses.clone()).await.unwrap();
         }
@@ -336,7 +340,7 @@ impl World {
         }
     }
 
-    /// Connected and attesting.
+    /// Connects all nodes and starts attestation.
     pub(super) async fn start(place: Place, peers: &[NodeId]) -> World {
         let mut world = World::connected(place, peers).await;
         world.run();
@@ -365,14 +369,14 @@ impl World {
         self.running = Some(tokio::spawn(run));
     }
 
-    /// Stops; what outlives it is returned.
+    /// Stops attestation, and returns the state that survives a restart.
     pub(super) async fn stop(self) -> Place {
         drop(self.heights);
         soon(self.running.expect("it runs")).await.unwrap();
         self.place
     }
 
-    /// Commits the next block and tells of it.
+    /// Commits the next block, and notifies the attestation task.
     pub(super) fn grow(&mut self) -> Checkpoint {
         let checkpoint = self.place.grow();
         let (block, view) = (self.place.ledger.head().unwrap().block, self.place.ledger.view());
@@ -381,14 +385,15 @@ impl World {
         checkpoint
     }
 
-    /// Tells of the newest height.
+    /// Notifies the attestation task of the newest height.
     pub(super) fn announce(&self) {
         let height = self.cell.get().head().unwrap().block.height;
         self.heights.send_replace(height);
     }
 
-    /// Commits the next block and waits until attestation dealt with it: `node`, whose checkpoint
-    /// of it waits for that, is compared after this node would have signed.
+    /// Commits the next block, and waits until the attestation task has handled it. `node` sends
+    /// its checkpoint of the block in advance, and this node stores that checkpoint only after its
+    /// own signing step.
     pub(super) async fn grow_attended(&mut self, node: NodeId) -> Checkpoint {
         let ahead = self.place.ahead();
         self.say(node, ahead);
@@ -398,19 +403,20 @@ impl World {
         ahead
     }
 
-    /// Waits until what `node` said was heard: a frame behind it is dropped by then.
+    /// Waits until all earlier messages of `node` are processed, by sending a malformed frame and
+    /// waiting for its alarm.
     pub(super) async fn heard(&self, node: NodeId) {
         let dropped = self.alarms("malformed-gossip");
         self.peers[&node].say(b"?".to_vec());
         until(|| self.alarms("malformed-gossip") > dropped).await;
     }
 
-    /// `node` signs `checkpoint` and tells it.
+    /// Makes `node` sign `checkpoint` and send it to the node under test.
     pub(super) fn say(&self, node: NodeId, checkpoint: Checkpoint) {
         self.peers[&node].say(gossip(signed(node, checkpoint)));
     }
 
-    /// `node` shows that it executed the newest block.
+    /// Makes `node` send the newest block's header, to show that it executed that block.
     pub(super) fn show_block(&self, node: NodeId) {
         let BlockSummary { raft_index, raft_term: term, content, .. } =
             self.place.ledger.head().unwrap().block;
@@ -428,12 +434,12 @@ impl World {
         self.metrics.alarms.with_label_values(&[kind]).get()
     }
 
-    /// Leaves that enough members signed.
+    /// Returns the number of leaves that enough members signed.
     pub(super) fn attested(&self) -> i64 {
         self.metrics.attested_size.get()
     }
 
-    /// The size of the newest log that can be proven, and whose signatures prove it.
+    /// Returns the size of the newest provable log, and the nodes whose signatures prove it.
     pub(super) fn proven(&self) -> Option<(u64, Vec<NodeId>)> {
         let proven = self.provable.proven()?;
         let mut signers: Vec<_> = proven.cosignatures.iter().map(|it| it.node).collect();

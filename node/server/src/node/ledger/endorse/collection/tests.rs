@@ -21,7 +21,8 @@ fn signer(seed: u8, member: &str) -> Signer {
     }
 }
 
-/// Of an author of `uy` with key 0, to be endorsed by nodes 1, 2, ... of these members.
+/// Creates a collection whose author belongs to `uy` and has key 0. The candidates are nodes 1, 2,
+/// ... of `members`.
 fn collection(policy: &str, members: &[&str]) -> Collection {
     let call = Call {
         channel: Hash::ZERO,
@@ -156,7 +157,7 @@ fn a_signature_that_does_not_verify_is_no_endorsement() {
     let theirs = Endorsement { key_id: key(1).key_id(), signature: [7; 64] };
     forged.answered(1, Answer::Endorsed(theirs), &KeyCache::new());
     assert_eq!(forged.step(), Step::Ask(vec![2]));
-    // Another's key, though it signed well.
+    // A valid signature, but by another node's key.
     let digest = endorsement_digest(&forged.transaction().id(), 3);
     let signature = key(9).sign(digest.as_bytes());
     let others = Endorsement { key_id: key(9).key_id(), signature };
