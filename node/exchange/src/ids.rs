@@ -1,7 +1,9 @@
-//! The secrets from which a member's nodes derive record ids, the draw of random controls, and the key of notes on the ledger.
+//! The secrets from which a member's nodes derive record ids, the draw of random controls, and the
+//! key of notes on the ledger.
 //!
-//! A member usually has one key. Nodes of earlier releases each had their own, so the keys form a set that only grows.
-//! Merging is commutative and idempotent, so nodes that exchange their sets agree on the first key.
+//! A member usually has one key. Nodes of earlier releases each had their own, so the keys form a
+//! set that only grows. Merging is commutative and idempotent, so nodes that exchange their sets
+//! agree on the first key.
 
 use hmac::Mac;
 use minicbor::{Decode, Encode};
@@ -10,7 +12,8 @@ use zeroize::{Zeroize, Zeroizing};
 
 use crate::vault::{Sealer, keyed};
 
-/// Keys of one member. The records of a further key are found through the vault's index.
+/// Maximum number of keys per member. The records of any additional key are found through the
+/// vault's index.
 const MAX_KEYS: usize = 64;
 
 /// A note is padded with spaces to a multiple of this size, which hides its length.
@@ -77,14 +80,15 @@ impl IdKeys {
         self.0.iter().map(|it| RecordId(it.digest(record_type.name(), reference))).collect()
     }
 
-    /// Returns a declaration's number from 0 to 1 in the draw of random controls; `None` without a key. The draw is keyed,
-    /// so that a trader cannot choose a reference that escapes it.
+    /// Returns a declaration's number from 0 to 1 in the draw of random controls; `None` without a
+    /// key. The draw is keyed, so that a trader cannot choose a reference that escapes it.
     pub fn draw(&self, reference: &str) -> Option<f64> {
         let number = u32::from_be_bytes(self.0.first()?.digest("random-control", reference));
         Some(f64::from(number) / 2_f64.powi(32))
     }
 
-    /// Encrypts a note on a record for the ledger; `None` without a key. Trailing spaces are not preserved.
+    /// Encrypts a note on a record for the ledger; `None` without a key. Trailing spaces are not
+    /// preserved.
     pub fn encrypt_note(&self, record: RecordId, text: &str) -> Option<Vec<u8>> {
         let mut padded = text.as_bytes().to_vec();
         padded.resize(text.len().next_multiple_of(NOTE_BLOCK_BYTES), b' ');

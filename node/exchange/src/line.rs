@@ -4,24 +4,26 @@ use std::collections::BTreeSet;
 
 use crate::{Ask, MAX_WANTED, Receipt, Wanted};
 
-/// Most queued records of one owner: some megabytes.
+/// Maximum number of queued records per owner. A full queue takes a few megabytes.
 pub const MAX_LINE: usize = 100_000;
 
-/// Records that are waited for of one owner, in the order of their types: details of operators, on which benefits at the border
-/// depend, never wait behind a long list of control results.
+/// The queue of records to fetch from one owner, sorted by record type. Benefits at the border
+/// depend on operator details, so these never wait behind a long list of control results.
 #[derive(Default, Debug)]
 pub struct Line {
     wanted: BTreeSet<Wanted>,
-    /// Records that no node of the owner held, at most [`MAX_LINE`]: the owner may be recovering them.
+    /// Records that no node of the owner held, at most [`MAX_LINE`]: the owner may be recovering
+    /// them.
     postponed: BTreeSet<Wanted>,
-    /// The first of the missing records that found no place.
+    /// The first record, in sort order, that was dropped because the queue was full.
     first_dropped: Option<Wanted>,
-    /// Height of the newest state that was looked through for what is lacking.
+    /// Height of the newest state that was scanned for missing records.
     height: u64,
 }
 
 impl Line {
-    /// Adds what is lacking in the state at `height`. Where there is no room, the last in line give way.
+    /// Queues the records that are missing in the state at `height`. A full queue drops the records
+    /// that sort last.
     pub fn add(&mut self, lacking: Vec<Wanted>, height: u64) {
         self.height = height.max(self.height);
         for record in lacking {
@@ -33,8 +35,9 @@ impl Line {
         }
     }
 
-    /// The next question: at most [`MAX_WANTED`] records, of a state that knows them all. An owner that is behind would
-    /// say that there are no such records, and they would not be asked for again.
+    /// Returns the next request: at most [`MAX_WANTED`] records, and the height of a state that
+    /// contains them all. Without the height, an owner that is behind would reply that the records
+    /// do not exist, and they would not be requested again.
     pub fn ask(&self, receipts: Vec<Receipt>) -> Ask {
         let records = self.wanted.iter().take(MAX_WANTED).copied().collect();
         Ask { records, receipts, height: self.height }
@@ -54,7 +57,8 @@ impl Line {
         has_any
     }
 
-    /// These need not be waited for any more. Whether it is time to look for what found no place.
+    /// Removes records from the queue. Returns whether the queue is now empty and must be refilled
+    /// with the dropped records.
     pub fn done(&mut self, records: &[Wanted]) -> bool {
         for record in records {
             self.wanted.remove(record);

@@ -1,4 +1,5 @@
-//! An in-memory substitute for the parts of the vault that the exchange uses, for simulation and tests.
+//! An in-memory substitute for the parts of the vault that the exchange uses, for simulation and
+//! tests.
 
 use std::{
     collections::BTreeMap,
@@ -25,7 +26,7 @@ struct Contents {
     receipts: BTreeMap<ReceiptKey, Receipt>,
 }
 
-/// What a write that is not synced has replaced.
+/// The previous value that an unsynced write replaced or deleted.
 enum Undo {
     Release(ReleaseKey, Release),
     Receipt(ReceiptKey, Receipt),
@@ -37,8 +38,9 @@ struct Disk {
     unsynced: Vec<Undo>,
 }
 
-/// Keeps records and what is noted of those that travel, and loses in a power failure what a vault may lose. Clones are the
-/// same store; it outlives whoever uses it, as a disk outlives a process.
+/// Stores records and delivery bookkeeping in memory. A simulated power failure loses the writes
+/// that a vault may lose. Clones share one store, which outlives its users as a disk outlives a
+/// process.
 #[derive(Clone, Default)]
 pub struct MemoryStore(Arc<Mutex<Disk>>);
 
@@ -56,7 +58,7 @@ impl MemoryStore {
         releases.filter(of_it).cloned().collect()
     }
 
-    /// A power failure: what was not synced is lost.
+    /// Simulates a power failure by undoing all unsynced writes.
     pub fn crash(&self) {
         let mut disk = self.disk();
         for undo in mem::take(&mut disk.unsynced).into_iter().rev() {
@@ -71,7 +73,7 @@ impl MemoryStore {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// For a write that is synced, and with it all before.
+    /// Locks the disk for a synced write, which also makes all earlier writes durable.
     fn synced(&self) -> MutexGuard<'_, Disk> {
         let mut disk = self.disk();
         disk.unsynced.clear();

@@ -1,4 +1,5 @@
-//! The traits through which the exchange rules read the ledger ([`Ledger`]) and store records ([`Store`]).
+//! The traits through which the exchange rules read the ledger ([`Ledger`]) and store records
+//! ([`Store`]).
 
 use precinto_protocol::{
     agreements::{CopyFacts, CopyState, Grant, Obstacle, RecordRef},
@@ -10,20 +11,23 @@ use precinto_protocol::{
 
 use crate::{Entry, Receipt, Release, Vault, VaultError};
 
-/// What the ledger says of records and agreements: all of it in one state, and at one time.
+/// A view of the records and agreements on the ledger. All methods read the same state, at the same
+/// point in time.
 pub trait Ledger {
-    /// Public facts of records.
+    /// The public facts of a record.
     type Facts;
-    /// Why it cannot be read.
+    /// The error of a failed read.
     type Error: From<VaultError>;
 
-    /// The newest version of a record. None of types that are not shared.
+    /// Returns the newest version of a record; `None` if the record is unknown or its type is not
+    /// shared.
     ///
     /// # Errors
     /// If the ledger cannot be read.
     fn version(&self, record: &RecordRef) -> Result<Option<Version<Self::Facts>>, Self::Error>;
 
-    /// Under which agreement a version of a record goes from its owner to another member, or why it does not.
+    /// Returns the agreement under which the owner delivers a version to another member, or the
+    /// obstacle that prevents the delivery.
     ///
     /// # Errors
     /// If the ledger cannot be read.
@@ -34,8 +38,9 @@ pub trait Ledger {
         version: &Version<Self::Facts>,
     ) -> Result<Result<Grant<'_>, Obstacle>, Self::Error>;
 
-    /// Returns the state of a member's `copy` of a record; without a copy, the state that the `newest` document would have.
-    /// The default serves a ledger that has neither orders of erasure nor consents.
+    /// Returns the state of a member's `copy` of a record; without a copy, the state that the
+    /// `newest` document would have. The default implementation is for a ledger that has neither
+    /// erasure orders nor consents.
     ///
     /// # Errors
     /// If the ledger cannot be read.
@@ -56,13 +61,14 @@ pub trait Ledger {
     }
 }
 
-/// Where records lie, and what is noted of those that travel: the part of a [`Vault`] that the exchange needs, by methods
-/// that mean what the vault's of the same names do. All of them fail as those do.
+/// Storage for records and their delivery bookkeeping: the part of a [`Vault`] that the exchange
+/// needs. Each method behaves and fails like the vault's method of the same name.
 pub trait Store {
-    /// The record with this commitment.
+    /// Returns the record with this commitment.
     fn get(&self, commitment: &Hash) -> Result<Option<Entry>, VaultError>;
 
-    /// Which fields of a record are not here, as agreements name them; `None` if nothing of it is.
+    /// Returns the fields that the stored copy of a record is missing, as agreements name them;
+    /// `None` if no usable copy is stored.
     fn lacks(&self, commitment: &Hash) -> Result<Option<Vec<String>>, VaultError>;
 
     /// See [`Vault::note_given`].

@@ -8,31 +8,33 @@ use precinto_protocol::{
     records::RecordId,
 };
 
-/// Records of one request: at the usual size an answer takes so many, and each answer costs its owner and its receiver
-/// a write to disk.
+/// Maximum number of records in one request. This many records of the usual size fit into one
+/// reply, and each reply costs both the owner and the receiver a disk write.
 pub const MAX_WANTED: usize = 256;
 
-/// An encoded [`Given`], in bytes: all fields of the largest record with their salts, indices and hashes.
+/// Maximum size of an encoded [`Given`], in bytes: all fields of the largest record with their
+/// salts, indices and hashes.
 pub const MAX_GIVEN_BYTES: u64 = (MAX_RECORD_BYTES + MAX_FIELDS * 64) as u64;
 
-/// Of a [`Given::Nothing`]: the answer is full, ask again.
+/// Reason code of a [`Given::Nothing`]: the reply is full, so request the record again.
 pub const LATER: &str = "later";
-/// The member has fetched as much as it may for now.
+/// Reason code: the requesting member has used up its quota for now.
 pub(crate) const OVER_QUOTA: &str = "over-quota";
-/// The node does not have the record; another one of its member may.
+/// Reason code: this node does not have the record, but another node of its member may.
 pub const NOT_HELD: &str = "not-held";
-/// The owner has lost the record, and no partner could return it.
+/// Reason code: the owner has lost the record, and no partner could return it.
 pub const LOST: &str = "lost";
-/// The record has another version by now, or was withdrawn.
+/// Reason code: the record has a newer version, or was withdrawn.
 pub(crate) const SUPERSEDED: &str = "superseded";
 
-/// Of a [`Receipt`]: its fields are not those of the commitment.
+/// Error code of a [`Receipt`]: the delivered fields do not match the commitment.
 pub(crate) const WRONG_COMMITMENT: &str = "wrong-commitment";
 
-/// A version of a record of the member that is asked.
+/// Identifies one version of a record. The owner is the member that receives the request.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 pub struct Wanted {
-    /// What it is about. Details of operators come before results of controls.
+    /// The record's type. It comes first in the sort order, so operator details sort before control
+    /// results.
     #[n(0)]
     pub record_type: RecordType,
     /// The record's id.
@@ -43,36 +45,38 @@ pub struct Wanted {
     pub commitment: Hash,
 }
 
-/// Asks a node of another member, or another node of the own one, for records.
+/// A request for records, sent to a node of another member or of the same member.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Ask {
-    /// At most [`MAX_WANTED`]. The answer is an array of [`Given`], in their order.
+    /// The requested records, at most [`MAX_WANTED`]. The reply is an array of [`Given`] in the
+    /// same order.
     #[n(0)]
     pub records: Vec<Wanted>,
-    /// What became of records that were given before, at most [`MAX_WANTED`].
+    /// Acknowledgements of earlier deliveries, at most [`MAX_WANTED`].
     #[n(1)]
     pub receipts: Vec<Receipt>,
-    /// What the asker has executed: the answer must be of a state that is not older, or it would not know the newest
-    /// records.
+    /// The height that the requesting node has executed. The sender must not reply from an older
+    /// state, which would not contain the newest records.
     #[n(2)]
     pub height: u64,
 }
 
-/// What became of a record that was given. Said again until its owner has answered.
+/// A delivery acknowledgement. The receiver resends it until the record's owner has replied.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Receipt {
-    /// Which one.
+    /// The delivered version.
     #[n(0)]
     pub record: Wanted,
-    /// Why it was not taken: a stable code. `None`: it was verified, and is on disk.
+    /// The stable error code if the receiver rejected the record; `None` if the record was verified
+    /// and is on disk.
     #[n(1)]
     pub fault: Option<String>,
 }
 
-/// The answer about one record.
+/// The reply for one requested record.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 pub enum Given {
-    /// All of it.
+    /// The whole record.
     #[n(0)]
     Whole {
         /// The document as its author wrote it.
@@ -85,17 +89,17 @@ pub enum Given {
     /// The fields that are shared.
     #[n(1)]
     Part {
-        /// They.
+        /// The disclosed fields.
         #[n(0)]
         shown: Disclosure,
-        /// Those that are not, as the agreement names them: another one may show more.
+        /// The withheld fields, as the agreement names them. Another agreement may disclose more.
         #[n(1)]
         withheld: Vec<String>,
     },
-    /// Nothing, for a reason that may pass: a stable code.
+    /// No content, with a stable reason code. The reason may be temporary.
     #[n(2)]
     Nothing(#[n(0)] String),
-    /// It is too large for this answer: ask for it chunk by chunk ([`WantedChunk`]).
+    /// The record is too large for this reply and must be requested in chunks ([`WantedChunk`]).
     #[n(3)]
     InChunks,
 }
@@ -106,14 +110,14 @@ impl Given {
         matches!(self, Given::Nothing(code) if code == reason)
     }
 
-    /// Whether the same question may have a better answer soon.
+    /// Whether repeating the request soon may succeed.
     pub(crate) fn comes_later(&self) -> bool {
         matches!(self, Given::Nothing(code) if [LATER, OVER_QUOTA].contains(&&**code))
     }
 }
 
 impl std::fmt::Debug for Given {
-    /// Leaves out what is private.
+    /// Omits the private content.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Given::Whole { .. } => f.write_str("Whole"),
@@ -124,13 +128,13 @@ impl std::fmt::Debug for Given {
     }
 }
 
-/// Asks for a part of a file that belongs to a record, or of a large record itself.
+/// A request for one chunk of a record's file, or of a large record itself.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct WantedChunk {
     /// The record.
     #[n(0)]
     pub record: Wanted,
-    /// SHA-256 of the file. `None`: the record, as an encoded [`Given`].
+    /// SHA-256 of the file; `None` requests the record itself, as an encoded [`Given`].
     #[n(1)]
     pub file: Option<Hash>,
     /// Number of the chunk, from 0.
@@ -138,10 +142,10 @@ pub struct WantedChunk {
     pub index: u32,
 }
 
-/// The answer, if there is one.
+/// The reply to a successful request for a chunk.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 pub struct GivenChunk {
-    /// Size of the whole.
+    /// Size of the whole file or encoded record, in bytes.
     #[n(0)]
     pub bytes: u64,
     /// The chunk.
@@ -149,43 +153,43 @@ pub struct GivenChunk {
     pub content: Vec<u8>,
 }
 
-/// A record that was given to a node of a member, as its owner notes it.
+/// The owner's log entry for the delivery of a record to one node of a member.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Release {
-    /// The newest version that was given.
+    /// The newest version that was delivered.
     #[n(0)]
     pub record: Wanted,
-    /// To whom.
+    /// The receiving member.
     #[n(1)]
     pub member: MemberId,
     /// Id of the agreement.
     #[n(2)]
     pub agreement: String,
-    /// When, by this node's clock, milliseconds since 1970.
+    /// Time of the delivery by this node's clock, as Unix time in milliseconds.
     #[n(3)]
     pub given_ms: u64,
-    /// What became of it there, and when that was heard; `None` before the receiver has said.
+    /// The receiver's acknowledgement and its arrival time; `None` until it arrives.
     #[n(4)]
     pub answer: Option<Answer>,
-    /// The member's node that asked: each has a copy of its own.
+    /// The receiving node. Each node of a member has its own copy.
     #[n(5)]
     pub node: NodeId,
 }
 
 impl Release {
-    /// Whether the receiver has said that it is the notarized record.
+    /// Whether the receiver has acknowledged that the delivery matches the notarized record.
     pub fn is_verified(&self) -> bool {
         self.answer.as_ref().is_some_and(|answer| answer.fault.is_none())
     }
 }
 
-/// A receipt with its time.
+/// A delivery acknowledgement with its arrival time.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Answer {
     /// As [`Receipt::fault`].
     #[n(0)]
     pub fault: Option<String>,
-    /// By the owner's clock, milliseconds since 1970.
+    /// Arrival time by the owner's clock, as Unix time in milliseconds.
     #[n(1)]
     pub heard_ms: u64,
 }

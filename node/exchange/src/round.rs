@@ -1,9 +1,9 @@
-//! One request for records, sent to an owner's nodes in turn. Each node is asked for the records still missing.
+//! One request for records, sent to an owner's nodes in turn.
 
 use crate::{Ask, Given, LOST, NOT_HELD};
 
-/// A question that goes from one node of an owner to the next, each being asked for what those before it did not have. All of
-/// them hear what became of earlier records.
+/// A request that is sent to an owner's nodes in turn. Each node is asked only for the records that
+/// the previous nodes did not have, but every node gets all delivery acknowledgements.
 #[derive(Debug)]
 pub struct Round {
     ask: Ask,
@@ -12,32 +12,32 @@ pub struct Round {
     answered: usize,
 }
 
-/// What the nodes of an owner said.
+/// The combined replies of an owner's nodes.
 #[derive(Debug)]
 pub struct Answered {
-    /// The question.
+    /// The original request.
     pub ask: Ask,
-    /// In the order of its records.
+    /// One reply per record, in the order of the request.
     pub given: Vec<Given>,
-    /// Whether all that were asked have heard what they were told.
+    /// Whether every queried node replied, and so has received the delivery acknowledgements.
     pub heard: bool,
 }
 
 impl Round {
-    /// Nobody was asked yet.
+    /// Starts a round in which no node has been queried yet.
     pub fn new(ask: Ask) -> Round {
         let given = vec![Given::Nothing(NOT_HELD.into()); ask.records.len()];
         Round { ask, given, asked: 0, answered: 0 }
     }
 
-    /// What the next node is asked.
+    /// Returns the request for the next node, with only the records that are still missing.
     pub fn question(&self) -> Ask {
         let records = self.open().map(|at| self.ask.records[at]).collect();
         Ask { records, ..self.ask.clone() }
     }
 
-    /// The node that got the last [`question`](Round::question) answered, with as many as it was asked for; `None` if it did
-    /// not.
+    /// Records a node's reply to the last [`question`](Round::question): one item per requested
+    /// record, or `None` if the node did not reply.
     pub fn hear(&mut self, answer: Option<Vec<Given>>) {
         self.asked += 1;
         let Some(answer) = answer else { return };
@@ -50,13 +50,13 @@ impl Round {
         }
     }
 
-    /// What came of it; `None` if nobody answered.
+    /// Ends the round and returns the combined replies; `None` if no node replied.
     pub fn end(self) -> Option<Answered> {
         let Round { ask, given, asked, answered } = self;
         (answered > 0).then_some(Answered { ask, given, heard: answered == asked })
     }
 
-    /// Places of the records that nobody had so far.
+    /// Returns the indices of the records that no node has had so far.
     fn open(&self) -> impl Iterator<Item = usize> {
         let given = self.given.iter().enumerate();
         let open = given.filter(|(_, it)| it.is(NOT_HELD) || it.is(LOST));

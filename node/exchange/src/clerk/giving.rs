@@ -16,68 +16,76 @@ use crate::{
     Wanted, release::OVER_QUOTA,
 };
 
-/// How old the agreements may be by which a record is given: so long may it take until a suspension counts everywhere.
+/// Maximum age of the agreements on which a delivery is based. A suspension may take this long to
+/// apply on every node.
 const MAX_AGE: Duration = Duration::from_secs(1);
 
-/// An answer takes no further record once it has this many bytes: with the largest record it still fits into a frame.
+/// Size in bytes at which a reply accepts no more records. The reply then still fits into a frame,
+/// even if its last record has the maximum size.
 pub(super) const ANSWER_BYTES: usize = 512 * 1024;
 
-/// The largest record that stands in an answer, in bytes; a larger one is given in chunks.
+/// Maximum size of a record inside a reply, in bytes. A larger record is delivered in chunks.
 const MAX_ANSWERED_BYTES: usize = 1400 * 1024;
 
-/// The field of a control result that only one partner receives, and the field in it that names this partner.
+/// The field of a control result that only one partner receives, and the field in it that names
+/// this partner.
 const LINK: &str = "/prompted_by/";
 const LINKED_MEMBER: &str = "/prompted_by/member";
 
 /// The field of a scan that no partner receives.
 const FILE_NAME: &str = "/file_name";
 
-/// The author of a scan's first annotation. An agreement that withholds it also withholds the authors of the answers.
+/// The author of a scan's first annotation. An agreement that withholds it also withholds the
+/// authors of the answers.
 const ANNOTATOR: &str = "/annotations/0/author";
 
-/// When a node was last known to have executed all that was committed. Times are those of a clock that never jumps.
+/// The last time at which this node was known to have executed all committed blocks, on a monotonic
+/// clock.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct Confirmed(Option<Duration>);
 
 impl Confirmed {
-    /// It has executed all that was committed at this time: when it asked, not when it was told.
+    /// Records that the node has executed everything that was committed at `asked`. Pass the time
+    /// of the query, not the time of its reply.
     pub fn at(asked: Duration) -> Confirmed {
         Confirmed(Some(asked))
     }
 
-    /// Whether the node knows every agreement that was on the ledger a second ago: then it may give.
+    /// Whether the node knows every agreement that was on the ledger one second ago. Only then may
+    /// it deliver records.
     pub fn is_recent(&self, now: Duration) -> bool {
         let recent = |at| now.saturating_sub(at) < MAX_AGE;
         self.0.is_some_and(recent)
     }
 }
 
-/// What is answered to a question for records.
+/// The reply to a request for records.
 #[derive(Debug)]
 pub struct Delivery {
-    /// In the order of the question.
+    /// One reply per record, in the order of the request.
     pub given: Vec<Given>,
-    /// How many records are given; one that goes in chunks is none yet.
+    /// Number of delivered records, excluding those that must be fetched in chunks.
     pub records: usize,
-    /// Their size, in bytes.
+    /// Total size of the delivered records, in bytes.
     pub bytes: usize,
-    /// Records that are agreed and cannot be read, and why.
+    /// Records that the receiver may have but that cannot be read, each with its error.
     pub unreadable: Vec<(Wanted, VaultError)>,
 }
 
 impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
-    /// Gives a node of a member what it asks for, as far as that is agreed, and notes it and what the node says of earlier
-    /// records. Nothing is given to one that `may_have_more` says has had enough.
+    /// Builds the reply to a node's request, as far as the agreements allow. Persists the
+    /// deliveries and the node's acknowledgements of earlier ones. Delivers nothing if
+    /// `may_have_more` is false, which means that the member has used up its quota.
     ///
     /// # Errors
-    /// Those of ledger and store. Nothing may be given then.
+    /// Any error of the ledger or the store. Nothing may be sent in that case.
     pub fn give(
         &self,
         (member, node): (&MemberId, NodeId),
         ask: Ask,
         may_have_more: bool,
     ) -> Result<Delivery, L::Error> {
-        // Texts of any length would fill this disk.
+        // Accept only error codes: text of unlimited length could fill this node's disk.
         let is_noted = |it: &Receipt| it.fault.as_ref().is_none_or(|it| is_code(it.as_bytes()));
         let receipts = ask.receipts.into_iter().filter(is_noted).collect();
         let others = self.store.note_answers((member, node), receipts, self.now_ms)?;
@@ -93,7 +101,8 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
             let (given, grant) = match self.choose(member, &record)? {
                 Ok(grant) => match self.content(member, &record, grant.map(|it| it.share)) {
                     Ok(given) => (given, grant),
-                    // The others must not wait for it, and another node of the member may have it.
+                    // Do not block the other records. Another node of this member may have a
+                    // readable copy.
                     Err(error) => {
                         delivery.unreadable.push((record, error));
                         (Given::Nothing(NOT_HELD.into()), None)
@@ -107,7 +116,7 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
             }
             releases.push(self.release(record, (member, node), grant));
             let size = cbor::encode(&given).len();
-            // The next one must wait, also after one that goes another way: it takes time to make.
+            // A record that will be sent in chunks counts too, because building it took time.
             made += size;
             if size > MAX_ANSWERED_BYTES {
                 delivery.given.push(Given::InChunks);
@@ -121,8 +130,10 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
         Ok(delivery)
     }
 
-    /// What is noted of records that a node says it got, and not from this one: another node of the owner gave them, or they came
-    /// with the vault of the node before it. Only of what it may have now, or it could fill this disk.
+    /// Builds log entries for acknowledged records that this node did not deliver. Either another
+    /// node of the owner delivered them, or the receiver inherited them with its predecessor's
+    /// vault. Skips records that the receiver may not have now, so that it cannot fill this node's
+    /// disk.
     fn told(
         &self,
         (member, node): (&MemberId, NodeId),
@@ -137,7 +148,7 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
         Ok(releases)
     }
 
-    /// What is noted of a record that is given.
+    /// Builds the log entry for the delivery of a record.
     pub fn release(
         &self,
         record: Wanted,
@@ -154,11 +165,11 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
         }
     }
 
-    /// Under which agreement a member gets a record of this node's; `None` for nodes of the own member, which need none.
-    /// Or why it does not: a stable code.
+    /// Returns the agreement under which `member` gets a record of this node's member, or a stable
+    /// code for the refusal. The agreement is `None` for nodes of the same member, which need none.
     ///
     /// # Errors
-    /// Those of the ledger.
+    /// Any error of the ledger.
     pub fn choose(
         &self,
         member: &MemberId,
@@ -167,10 +178,11 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
         Ok(self.deliverable(self.member, member, wanted)?.map(|(_, grant)| grant))
     }
 
-    /// Returns the part of a record that `receiver` gets under a share, however large it is; all, if there is no share.
+    /// Returns the part of a record that `receiver` gets under `share`, regardless of its size.
+    /// Without a share, returns the whole record.
     ///
     /// # Errors
-    /// Those of the store.
+    /// Any error of the store.
     pub fn content(
         &self,
         receiver: &str,
@@ -180,7 +192,7 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
         let not_held = || Ok(Given::Nothing(NOT_HELD.into()));
         let Some(entry) = self.store.get(&wanted.commitment)? else { return not_held() };
         let Opening::Secret(secret) = entry.opening else { return not_held() };
-        // Most documents need not be parsed. JSON has no other way to spell a letter than `\u`.
+        // Most documents need no parsing: in JSON, `\u` is the only other way to write a letter.
         let may_hide =
             [LINK, FILE_NAME, "\\u"].iter().any(|it| entry.text.contains(it.trim_matches('/')));
         let Some(share) = share.filter(|share| may_hide || !share.withheld.is_empty()) else {
@@ -191,7 +203,8 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
         let names_another =
             |it: &Field| it.pointer == LINKED_MEMBER && it.value != Value::Text(receiver.into());
         let hides_link = record.fields().iter().any(names_another);
-        // These fields are not listed as withheld: no agreement would make the receiver's request for them succeed.
+        // These fields are not listed as withheld: no agreement would make the receiver's request
+        // for them succeed.
         let is_reserved = |it: &str| it == FILE_NAME || (hides_link && it.starts_with(LINK));
         if share.withheld.is_empty() && !record.fields().iter().any(|it| is_reserved(&it.pointer)) {
             return Ok(Given::Whole { text: entry.text, secret });

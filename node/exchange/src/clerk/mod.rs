@@ -1,4 +1,5 @@
-//! The exchange rules ([`Clerk`]). They use no threads, sockets or clock, so nodes and the simulator decide alike.
+//! The exchange rules ([`Clerk`]). They use no threads, sockets or clock, so nodes and the
+//! simulator decide alike.
 
 mod giving;
 mod returning;
@@ -19,23 +20,25 @@ use precinto_protocol::{
 
 use crate::{Ledger, Store, Wanted, release::SUPERSEDED};
 
-/// A record's newest version with the agreement under which it is delivered, or the code of the obstacle.
+/// A record's newest version with the agreement under which it is delivered, or the code of the
+/// obstacle.
 type Deliverable<'a, F> = Result<(Version<F>, Option<Grant<'a>>), &'static str>;
 
-/// Decides in one state of the ledger, and at one time.
+/// The exchange rules, applied to one state of the ledger at one point in time.
 pub struct Clerk<'a, L, S> {
-    /// The member that the node is of.
+    /// The member that this node belongs to.
     pub member: &'a MemberId,
-    /// What is agreed and notarized.
+    /// The agreements and the notarized versions.
     pub ledger: &'a L,
-    /// Where the node's records lie.
+    /// The storage of this node's records.
     pub store: &'a S,
-    /// The node's time, milliseconds since 1970.
+    /// The node's time, as Unix time in milliseconds.
     pub now_ms: u64,
 }
 
 impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
-    /// Under which agreement a version of a record comes to a member; `None` for its own, which need none.
+    /// Returns the agreement under which `receiver` gets a version, or the obstacle. The agreement
+    /// is `None` for the receiver's own records, which need none.
     fn granted(
         &self,
         receiver: &MemberId,

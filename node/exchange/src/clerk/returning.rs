@@ -45,7 +45,7 @@ impl<L: Ledger, S: Store> Clerk<'_, L, S> {
     /// Replies to as many of a member's first queries as fit into one message.
     ///
     /// # Errors
-    /// Those of ledger and store.
+    /// Any error of the ledger or the store.
     pub fn give_back(
         &self,
         owner: &MemberId,
@@ -70,10 +70,11 @@ impl<L: Ledger, S: Store> Clerk<'_, L, S> {
         Ok(replies)
     }
 
-    /// Returns this node's copy of a version if it belongs to `owner`, and whether the copy may be returned.
+    /// Returns this node's copy of a version if it belongs to `owner`, and whether the copy may be
+    /// returned.
     ///
     /// # Errors
-    /// Those of ledger and store.
+    /// Any error of the ledger or the store.
     pub fn copy_of(
         &self,
         owner: &MemberId,

@@ -11,49 +11,51 @@ use precinto_protocol::{
 use super::Clerk;
 use crate::{Answered, Entry, Given, Ledger, Receipt, Store, Wanted, release::WRONG_COMMITMENT};
 
-/// What is to be done about a record, as its newest version stands.
+/// The action that a record's newest version requires of this node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Due {
-    /// Nothing.
+    /// No action is required.
     Nothing,
-    /// It is to be had from its owner: all of it, or more than is here.
+    /// Fetch the record from its owner: it is missing, or the stored copy lacks fields that are now
+    /// shared.
     Fetch(Wanted),
-    /// Its owner has taken it back, or the time is over for which it is shared: all versions are to be destroyed.
+    /// Erase all versions: the retention period has ended, or the member must not hold the record
+    /// (a withdrawal on grounds of rights, an erasure order or a missing consent).
     Destroy,
 }
 
-/// What was given and is the notarized record. Whether it is a valid one is still to be seen.
+/// Delivered content that matches the notarized commitment. It has not been validated yet.
 pub enum Proven {
-    /// All of it.
+    /// The whole record.
     Whole {
         /// The document.
         text: String,
         /// The secret of its commitment.
         secret: [u8; 32],
     },
-    /// Some of its fields.
+    /// Some of the record's fields.
     Part(Disclosure),
 }
 
-/// What became of an answer.
+/// The result of processing a reply.
 #[derive(Debug)]
 pub struct Taken {
-    /// The records that were given: taken, or why not.
+    /// One acknowledgement per checked record: accepted, or rejected with an error code.
     pub checked: Vec<Receipt>,
-    /// Records that need not be asked for once more.
+    /// Records that need not be requested again.
     pub done: Vec<Wanted>,
-    /// Whether the answer was of any use, or the same would only be asked again.
+    /// Whether the reply made progress. If not, the next request would be the same.
     pub useful: bool,
-    /// The receipts that this adds to what the owner is to hear. `None`: what it was told this time is still among that,
-    /// because not all of its nodes have heard it.
+    /// The new acknowledgements to send to the owner. `None` if not all of the owner's nodes
+    /// replied, so that the acknowledgements of this request are still pending too.
     pub owed: Option<Vec<Receipt>>,
 }
 
 impl<L: Ledger, S: Store> Clerk<'_, L, S> {
-    /// What is to be done about the newest version of a record.
+    /// Returns the action that the newest version of a record requires.
     ///
     /// # Errors
-    /// Those of ledger and store.
+    /// Any error of the ledger or the store.
     pub fn due(
         &self,
         record_type: RecordType,
@@ -77,11 +79,12 @@ impl<L: Ledger, S: Store> Clerk<'_, L, S> {
         }
     }
 
-    /// Keeps what an owner has given: only what is agreed in this state of the ledger, is the notarized record, and is one
-    /// that `read` can make an entry of. `read` answers with a stable code where it cannot.
+    /// Stores the records that an owner delivered. A record is accepted only if an agreement covers
+    /// it in this state of the ledger, it matches the notarized commitment, and `read` can build an
+    /// entry from it. `read` returns a stable error code if it cannot.
     ///
     /// # Errors
-    /// Those of ledger and store. Nothing was taken then.
+    /// Any error of the ledger or the store. No record is stored in that case.
     pub fn take(
         &self,
         owner: &MemberId,
@@ -100,9 +103,10 @@ impl<L: Ledger, S: Store> Clerk<'_, L, S> {
             entries.extend(opened);
             checked.push(Receipt { record: *wanted, fault });
         }
-        // Nodes of one member owe each other no receipts.
+        // Nodes of the same member send each other no acknowledgements.
         let receipts = if owner == self.member { Vec::new() } else { checked.clone() };
-        // Those that were heard go first: new ones, about later versions of the same records, take their places.
+        // Delete the sent acknowledgements first: a new one for a later version of the same record
+        // is stored under the same key.
         if heard {
             self.store.forget_receipts(owner, &ask.receipts)?;
         }
@@ -111,7 +115,8 @@ impl<L: Ledger, S: Store> Clerk<'_, L, S> {
         Ok(Taken { checked, done, useful, owed: heard.then_some(receipts) })
     }
 
-    /// What was given as the vault keeps it, or what is wrong with it; `None` if there is nothing to keep.
+    /// Converts a delivered record into a vault entry, or returns its error code; `None` if there
+    /// is nothing to store.
     fn open(
         &self,
         owner: &MemberId,
@@ -119,16 +124,17 @@ impl<L: Ledger, S: Store> Clerk<'_, L, S> {
         given: Given,
         read: impl Fn(&Wanted, &Version<L::Facts>, Proven) -> Result<Entry, &'static str>,
     ) -> Result<Option<Result<Entry, &'static str>>, L::Error> {
-        // It may have been corrected, or an agreement suspended, while it was on its way.
+        // The record may have been corrected, or the agreement suspended, during the transfer.
         let Ok((version, grant)) = self.deliverable(owner, self.member, wanted)? else {
             return Ok(None);
         };
-        // Its owner may have gone by another agreement than is in force here by now.
+        // Use the sender's list: the sender may have applied a different agreement from the one
+        // that is now in force here.
         let mut withheld = match &given {
             Given::Part { withheld, .. } => withheld.clone(),
             _ => Vec::new(),
         };
-        // An owner with a release before 0.6 takes the choice of photos for a field.
+        // An owner that runs a release before 0.6 lists the photo option as a withheld field.
         withheld.retain(|it| it != Share::WITH_PHOTOS);
         let kept_ms = grant.and_then(|grant| grant.agreement.terms.kept_ms());
         let proven = match prove(wanted, &version.schema, given) {
@@ -144,7 +150,7 @@ impl<L: Ledger, S: Store> Clerk<'_, L, S> {
     }
 }
 
-/// Whether what was given is what the ledger has a commitment of; `None` if nothing was.
+/// Verifies delivered content against the commitment; `None` if the reply has no content.
 pub(super) fn prove(
     wanted: &Wanted,
     schema: &Hash,

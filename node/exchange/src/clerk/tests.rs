@@ -16,7 +16,7 @@ use crate::{
 const TYPE: RecordType = RecordType::ControlResult;
 const SCHEMA: Hash = Hash([9; 32]);
 
-/// Agreements and records as a ledger has them.
+/// A test ledger with agreements and record versions.
 #[derive(Default)]
 struct Book {
     agreements: Vec<Agreement>,
@@ -121,7 +121,7 @@ fn read(wanted: &Wanted, _: &Version<()>, proven: Proven) -> Result<Entry, &'sta
     })
 }
 
-/// The node of a member, which asks or is asked.
+/// Returns the exchange rules of a member's node, as sender or receiver.
 fn clerk<'a>(
     member: &'a MemberId,
     ledger: &'a Book,
@@ -130,13 +130,14 @@ fn clerk<'a>(
     Clerk { member, ledger, store, now_ms: 5 }
 }
 
-/// What `br` asks for, and tells.
+/// Builds a request from `br`, with its pending acknowledgements.
 fn ask(records: Vec<Wanted>, br: &MemoryStore) -> Ask {
     let receipts = br.receipts(&"uy".into(), 9).unwrap();
     Ask { records, receipts, height: 0 }
 }
 
-/// Node 2 of `br` asks the one of `uy`, which decides by `book`; the answer arrives when `later` holds.
+/// Runs one request from node 2 of `br` to `uy`. The sender decides by the ledger `book`, and the
+/// receiver checks the reply against the ledger `later`.
 fn travel(
     records: Vec<Wanted>,
     (book, later): (&Book, &Book),
@@ -156,7 +157,7 @@ fn an_owner_hears_of_each_version_that_has_come() {
     book.agree(&[]);
     for text in [r#"{"a":1}"#, r#"{"a":2}"#] {
         let wanted = book.file(&uy, text);
-        // The receipt of the first version goes with the question for the second.
+        // The request for the second version carries the acknowledgement of the first.
         let taken = travel(vec![wanted], (&book, &book), (&uy, &br));
         assert_eq!(taken.checked, [Receipt { record: wanted, fault: None }]);
         assert_eq!(br.receipts(&"uy".into(), 9).unwrap(), taken.checked);
@@ -294,7 +295,7 @@ fn what_came_for_longer_than_is_agreed_now_is_destroyed() {
     assert_eq!(due, Due::Destroy);
 }
 
-/// The vault and its twin note the same.
+/// The vault and the in-memory store keep the same delivery bookkeeping.
 #[test]
 fn both_stores_keep_what_is_noted() {
     let directory = tempdir().unwrap();

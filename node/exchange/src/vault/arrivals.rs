@@ -1,4 +1,5 @@
-//! The numbered log of partners' records in their order of arrival, for events and for readers of changes.
+//! The numbered log of partners' records in their order of arrival, for events and for readers of
+//! changes.
 
 use std::sync::{MutexGuard, PoisonError};
 
@@ -9,27 +10,28 @@ use rocksdb::{DB, Direction, IteratorMode, WriteBatch};
 use super::{ARRIVALS, Vault, VaultError, decode};
 use crate::Wanted;
 
-/// How many are remembered, some 60 MB: who has not been told of more than these looks for the records themselves.
+/// Number of retained arrivals, about 60 MB. A consumer that falls further behind must search for
+/// the records instead.
 const MAX_ARRIVALS: u64 = 1_000_000;
 
-/// A record of another member that was verified and put in.
+/// A record of another member that was verified and stored.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Arrival {
-    /// Its number in this vault, from 1.
+    /// Sequence number in this vault, from 1.
     #[n(0)]
     pub number: u64,
-    /// Whose it is.
+    /// The member that owns the record.
     #[n(1)]
     pub owner: MemberId,
-    /// The version that came.
+    /// The version that arrived.
     #[n(2)]
     pub record: Wanted,
-    /// When, milliseconds since 1970.
+    /// Time of arrival, as Unix time in milliseconds.
     #[n(3)]
     pub arrived_ms: u64,
 }
 
-/// The number of the newest; 0 if none has come.
+/// Reads the number of the newest arrival from the database; 0 if there is none.
 pub(super) fn newest(db: &DB) -> Result<u64, VaultError> {
     let table = db.cf_handle(ARRIVALS).expect("the vault is opened with all of its tables");
     let last = db.iterator_cf(table, IteratorMode::End).next().transpose()?;
@@ -38,12 +40,12 @@ pub(super) fn newest(db: &DB) -> Result<u64, VaultError> {
 }
 
 impl Vault {
-    /// The number of the newest arrival; 0 if none has come.
+    /// Returns the number of the newest arrival; 0 if there is none.
     pub fn newest_arrival(&self) -> u64 {
         *self.last_arrival()
     }
 
-    /// Arrivals from a number on, at most `limit`.
+    /// Returns at most `limit` arrivals, starting at the number `from`.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -59,8 +61,8 @@ impl Vault {
         Ok(arrivals)
     }
 
-    /// Numbers records that come, in `batch`. What is given back is held until that is written: so nobody sees a later one
-    /// before an earlier one.
+    /// Numbers arriving records and adds their rows to `batch`. The caller holds the returned guard
+    /// until the batch is written, so that arrivals become visible in order.
     pub(super) fn number<'r>(
         &self,
         owner: &MemberId,
@@ -94,7 +96,7 @@ pub(super) struct Numbered<'v> {
 }
 
 impl Numbered<'_> {
-    /// They are on disk.
+    /// Advances the newest number and releases the lock. Call this once the batch is on disk.
     pub(super) fn written(mut self) {
         *self.last = self.number;
     }

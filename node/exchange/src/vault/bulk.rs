@@ -11,7 +11,8 @@ use super::{Entry, KEYS, Place, RECORDS, Vault, VaultError, seal::Sealer};
 /// Number of steps of an iterator that cost about as much as one seek.
 const STEPS_PER_SEEK: usize = 8;
 
-/// Returns the options for reading sealed records. Their keys are random, so a cached block is hardly ever read again.
+/// Returns the options for reading encrypted records. Their keys are random, so a cached block is
+/// hardly ever read again.
 pub(super) fn uncached() -> ReadOptions {
     // RocksDB otherwise counts every comparison of keys on this thread.
     set_perf_stats(PerfStatsLevel::Disable);
@@ -21,8 +22,8 @@ pub(super) fn uncached() -> ReadOptions {
 }
 
 impl Vault {
-    /// Returns the records at the places that [`Vault::places`] found, in order. A record that cannot be read
-    /// yields the error of [`Vault::get`].
+    /// Returns the records at the positions that [`Vault::places`] found, in order. A record that
+    /// cannot be read yields the error of [`Vault::get`].
     pub fn entries_at(&self, places: &[Place]) -> Vec<Result<Entry, VaultError>> {
         let uncached = uncached();
         let mut keys = self.db.raw_iterator_cf(self.table(KEYS));
@@ -34,7 +35,7 @@ impl Vault {
             }
             match self.at(*place) {
                 Ok(here) => entries.extend(here.iter().filter_map(|it| self.get(it).transpose())),
-                // The damage hides which record was at this place.
+                // The damage hides which record was at this position.
                 Err(error) if error.is_damage() => {}
                 Err(error) => entries.push(Err(error)),
             }
@@ -42,7 +43,7 @@ impl Vault {
         entries
     }
 
-    /// Reads the usual case, one intact record at a place. Returns `None` in every other case.
+    /// Reads the usual case, one intact record at a position. Returns `None` in every other case.
     fn only_entry_at(
         &self,
         Place { head, .. }: &Place,
@@ -53,7 +54,7 @@ impl Vault {
         let entry = {
             let (name, wrapped) = keys.item().filter(|(name, _)| name.starts_with(head))?;
             let key = self.ring().unwrap(name, wrapped)?;
-            // Not from the iterator's snapshot: a record that was erased meanwhile is absent.
+            // Bypass the iterator's snapshot, so that a record erased meanwhile is not returned.
             let sealed = self.db.get_pinned_cf_opt(self.table(RECORDS), name, options).ok()??;
             Entry::unpack(&Sealer::new(&key).open(name, &sealed)?)?
         };

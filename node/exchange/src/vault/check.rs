@@ -38,7 +38,7 @@ pub struct Defect {
     pub table: &'static str,
     /// Key of the row; empty if the whole table is affected.
     pub key: Vec<u8>,
-    /// Description for people.
+    /// Human-readable description.
     pub detail: String,
 }
 

@@ -24,14 +24,14 @@ impl Vault {
         self.db.path()
     }
 
-    /// Creates a copy in the new directory `to`, on the vault's file system. Table files and contents are hard links. A file
-    /// that is partly uploaded has no chunks in the copy.
+    /// Creates a copy in the new directory `to`, on the vault's file system. Table files and
+    /// contents are hard links. A file that is partly uploaded has no chunks in the copy.
     ///
     /// # Errors
     /// [`VaultError::Full`], [`VaultError::Storage`], [`VaultError::File`].
     pub fn copy_to(&self, to: &Path) -> Result<(), VaultError> {
         self.db.check_room()?;
-        // No content is removed between the checkpoint and its link.
+        // The lock prevents the removal of a file's content between the checkpoint and its link.
         let _held = self.references.lock().unwrap_or_else(PoisonError::into_inner);
         Checkpoint::new(&*self.db)?.create_checkpoint(to)?;
         fs::create_dir(to.join(CONTENTS))?;
@@ -45,7 +45,8 @@ impl Vault {
             // Only complete contents are immutable.
             if decode::<Row>(FILES, &value)?.complete {
                 match fs::hard_link(self.files.join(&name), to.join(CONTENTS).join(&name)) {
-                    // The copy lacks what the vault lacks, and `check` reports it in both.
+                    // Content missing from the vault is missing from the copy too, and `check`
+                    // reports it in both.
                     Err(error) if error.kind() == io::ErrorKind::NotFound => {}
                     linked => linked?,
                 }
@@ -54,8 +55,9 @@ impl Vault {
         Ok(())
     }
 
-    /// Takes RocksDB's lock on a vault without opening the vault, so that no other process can open it for writing. Returns
-    /// `None` if another process has the lock. Closing any handle of the file `LOCK` in this process releases the lock.
+    /// Takes RocksDB's lock on a vault without opening the vault, so that no other process can open
+    /// it for writing. Returns `None` if another process has the lock. Closing any handle of the
+    /// file `LOCK` in this process releases the lock.
     ///
     /// # Errors
     /// If the lock file cannot be opened.

@@ -1,7 +1,8 @@
-//! The vault's RocksDB database, wrapped so that a write starts only if there is enough free disk space.
+//! The vault's RocksDB database, wrapped so that a write starts only if there is enough free disk
+//! space.
 //!
-//! RocksDB recovers from a flush or a compaction that fails on a full disk, but not from a failed write: the next write
-//! ends the process with an assertion in the library.
+//! RocksDB recovers from a flush or a compaction that fails on a full disk, but not from a failed
+//! write: the next write ends the process with an assertion in the library.
 
 use std::{ops::Deref, path::Path};
 
@@ -15,21 +16,23 @@ use rustix::fs::statvfs;
 
 use super::{KEYS, PARTS, RECORDS, RELEASES, TABLES, TERMS, VaultError};
 
-/// Bytes that are free when a write begins: far more than any takes, and less than nodes keep in reserve, so that what they
-/// must note when they take no records any more still finds room.
+/// Free disk space that a write requires, in bytes. It is far more than any write needs. It is less
+/// than a node's reserve, so a node that has stopped accepting records can still write its
+/// bookkeeping.
 const ROOM_BYTES: u64 = 32 * 1024 * 1024;
 
-/// Unflushed writes, over all tables. Keys are random, so each compaction of new files rewrites the whole next level: a
-/// smaller buffer multiplies that work.
+/// Limit on unflushed writes, over all tables. Keys are random, so each compaction of new files
+/// rewrites the whole next level: a smaller buffer multiplies that work.
 const WRITE_BUFFER_BYTES: usize = 48 * 1024 * 1024;
 
-/// New files that start a compaction: twice RocksDB's default, for the same reason.
+/// Number of new files that starts a compaction: twice RocksDB's default, for the same reason.
 const LEVEL_ZERO_FILES: i32 = 8;
 
-/// Open files; RocksDB reopens others on demand.
+/// Maximum number of open files. RocksDB reopens others on demand.
 const OPEN_FILES: i32 = 256;
 
-/// Size of the Bloom filters of the tables by commitment or id: one look-up in a hundred reads a file in vain.
+/// Size of the Bloom filters for tables keyed by commitment or id. It gives about 1% false
+/// positives.
 const BLOOM_BITS_PER_KEY: f64 = 10.0;
 
 /// The vault's RocksDB instance.
@@ -46,12 +49,12 @@ pub(super) enum Durability {
     Synced,
 }
 
-/// Why something was not written.
+/// The reason why a write failed.
 #[derive(Debug)]
 pub(super) enum NotWritten {
-    /// There is no room.
+    /// There is not enough free disk space.
     Full,
-    /// RocksDB refused it.
+    /// RocksDB returned an error.
     Failed(rocksdb::Error),
 }
 
@@ -77,8 +80,9 @@ fn options() -> Options {
     options.set_db_write_buffer_size(WRITE_BUFFER_BYTES);
     options.set_max_open_files(OPEN_FILES);
     options.set_keep_log_file_num(2);
-    // The manifest names the first and the last key of every table file that it has ever listed, and the info log names keys
-    // too. Such a key may be a search token of an erased record, so each change starts a new manifest.
+    // The manifest names the first and the last key of every table file that it has ever listed,
+    // and the info log names keys too. Such a key may be a search token of an erased record, so
+    // each change starts a new manifest.
     options.set_max_manifest_file_size(1);
     options.set_log_level(LogLevel::Warn);
     options
@@ -97,11 +101,12 @@ fn tables() -> [(&'static str, Options); TABLES.len()] {
         let sealed = [KEYS, RECORDS].contains(&name);
         let mut blocks = portable_blocks();
         if sealed || [PARTS, RELEASES].contains(&name) {
-            // Commitments and ids are random, so the key range of every new file contains each of them.
+            // Commitments and ids are random, so the key range of every new file contains each of
+            // them.
             blocks.set_bloom_filter(BLOOM_BITS_PER_KEY, false);
         }
         let mut table = table_options(&blocks);
-        // What is sealed does not become smaller.
+        // Encrypted data does not compress.
         let compression = if sealed { DBCompressionType::None } else { DBCompressionType::Lz4 };
         table.set_compression_type(compression);
         if sealed || [PARTS, TERMS].contains(&name) {
@@ -112,8 +117,8 @@ fn tables() -> [(&'static str, Options); TABLES.len()] {
 }
 
 impl Database {
-    /// Opens or creates the database. Recovery stops at the first bad record of the write-ahead log, so the caller checks for
-    /// lost writes first.
+    /// Opens or creates the database. Recovery stops at the first bad record of the write-ahead
+    /// log, so the caller checks for lost writes first.
     pub(super) fn open(path: &Path) -> Result<Database, rocksdb::Error> {
         let mut options = options();
         options.create_if_missing(true);
@@ -129,7 +134,8 @@ impl Database {
         Ok(Database { db, watermark: None })
     }
 
-    /// Whether anything can be written. Where the file system does not say: yes.
+    /// Checks that there is enough free disk space for a write. Succeeds if the file system does
+    /// not report its free space.
     pub(super) fn check_room(&self) -> Result<(), NotWritten> {
         let free =
             statvfs(self.db.path()).map_or(u64::MAX, |it| it.f_bavail.saturating_mul(it.f_frsize));
@@ -146,7 +152,7 @@ impl Database {
         durability: Durability,
     ) -> Result<(), NotWritten> {
         self.check_room()?;
-        // Else it counts every comparison of keys, for nobody.
+        // RocksDB otherwise counts every key comparison, and nothing reads that count.
         set_perf_stats(PerfStatsLevel::Disable);
         let written = match (durability, &self.watermark) {
             (Durability::Synced, Some(watermark)) => watermark.write_synced(&self.db, batch),

@@ -11,7 +11,7 @@ use precinto_protocol::{
 };
 use zeroize::Zeroizing;
 
-/// Level of DEFLATE (RFC 1951): higher ones hardly make a record of a kilobyte smaller.
+/// DEFLATE (RFC 1951) level. Higher levels hardly shrink a record of one kilobyte any further.
 const COMPRESSION: i32 = 1;
 
 /// One version of a record.
@@ -29,57 +29,62 @@ pub struct Entry {
     /// Its id on the ledger.
     #[n(3)]
     pub id: RecordId,
-    /// What shows that the document is what the commitment is of.
+    /// The proof that the document matches the commitment.
     #[n(4)]
     pub opening: Opening,
     /// Hash of the schema under which it is valid.
     #[n(5)]
     pub schema: Hash,
-    /// The JSON document as its author wrote it; of a record that was given in part, the fields that were.
+    /// The JSON document as its author wrote it. A partially delivered record has only the
+    /// disclosed fields.
     #[n(6)]
     pub text: String,
-    /// What it is about happened then, milliseconds since 1970. Searches go by it.
+    /// Time of the event that the record describes, as Unix time in milliseconds. Searches filter
+    /// and sort by it.
     #[n(7)]
     pub time_ms: u64,
-    /// Under what it is found, at most [`super::MAX_TERMS`]; sorted, each once.
+    /// Search terms, at most [`super::MAX_TERMS`], sorted and without duplicates.
     #[n(8)]
     pub terms: Vec<String>,
-    /// SHA-256 of the files that belong to it; each once.
+    /// SHA-256 digests of the record's files, without duplicates.
     #[n(9)]
     pub files: Vec<Hash>,
-    /// Of a record that was given in part, the fields that were not, as its agreement names them.
+    /// The fields that a partial delivery withheld, as its agreement names them.
     #[n(10)]
     pub withheld: Vec<String>,
-    /// When it is to be destroyed, milliseconds since 1970, if it was given for a time.
+    /// End of the retention period, as Unix time in milliseconds; `None` if there is no limit. The
+    /// copy must be erased at that time.
     #[n(11)]
     pub keep_until_ms: Option<u64>,
 }
 
-/// What shows that a document is what a commitment is of.
+/// The proof that a document matches a commitment.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 pub enum Opening {
     /// The secret of a whole document.
     #[n(0)]
     Secret(#[cbor(n(0), with = "minicbor::bytes")] [u8; 32]),
-    /// Some of its fields, with their salts.
+    /// The disclosed fields of a document, with their salts.
     #[n(1)]
     Part(#[n(0)] Disclosure),
 }
 
 impl std::fmt::Debug for Entry {
-    /// Leaves out what is private.
+    /// Omits the private content.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "Entry({} {} {})", self.kind, self.id, self.commitment.short())
     }
 }
 
 impl Entry {
-    /// Whether it was given for a time that is over: it is about to be destroyed, and nobody may read it any more.
+    /// Whether the retention period has ended. The copy is then about to be erased, and must not be
+    /// read any more.
     pub fn is_over(&self, now_ms: u64) -> bool {
         self.keep_until_ms.is_some_and(|end_ms| end_ms <= now_ms)
     }
 
-    /// Whether the document, or its disclosed part, is the one that the commitment was computed from.
+    /// Whether the document, or its disclosed part, is the one that the commitment was computed
+    /// from.
     pub(super) fn opens_commitment(&self) -> bool {
         match (&self.opening, self.kind.parse()) {
             (Opening::Secret(secret), Ok(kind)) => Record::read(kind, self.schema, &self.text)
@@ -89,13 +94,14 @@ impl Entry {
         }
     }
 
-    /// Takes what a [`Packer`] made.
+    /// Decompresses and decodes the output of a [`Packer`].
     pub(super) fn unpack(packed: &[u8]) -> Option<Entry> {
         let (mut unpacker, mut room) = (Decompressor::new(), 4 * packed.len().max(64));
         loop {
             let mut content = Zeroizing::new(vec![0; room]);
             match unpacker.deflate_decompress(packed, &mut content) {
-                // The seal shows that this vault encoded it, so the check for a canonical form would only cost time.
+                // Authenticated decryption proves that this vault encoded the entry, so a check for
+                // canonical form would only cost time.
                 Ok(size) => return minicbor::decode(&content[..size]).ok(),
                 Err(DecompressionError::InsufficientSpace) => room *= 2,
                 Err(DecompressionError::BadData) => return None,
@@ -104,7 +110,8 @@ impl Entry {
     }
 }
 
-/// Makes of entries what is sealed: compressed, as much of them is said twice, in words and as terms.
+/// Encodes and compresses entries before encryption. Much of an entry appears twice: in the
+/// document and in the search terms.
 pub(super) struct Packer(Compressor);
 
 impl Packer {

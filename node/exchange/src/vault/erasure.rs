@@ -1,9 +1,9 @@
-//! Erasure: deleting records, and wiping their keys and search tokens from the files of the database.
+//! Erasure: deleting records, and wiping their keys and search tokens from the database files.
 //!
-//! A deleted row stays in the write-ahead log and in table files until RocksDB rewrites them. Erasure therefore has two
-//! steps. [`Vault::destroy_all`] deletes the rows and, in the same batch, the marker `wiped`. [`Vault::wipe`] rewrites the
-//! files and then restores the marker. A vault without the marker needs a wipe: it was interrupted, or an earlier release
-//! wrote the vault.
+//! A deleted row stays in the write-ahead log and in table files until RocksDB rewrites them.
+//! Erasure therefore has two steps. [`Vault::destroy_all`] deletes the rows and, in the same batch,
+//! the marker `wiped`. [`Vault::wipe`] rewrites the files and then restores the marker. A vault
+//! without the marker needs a wipe: it was interrupted, or an earlier release wrote the vault.
 
 use std::{
     collections::BTreeSet,
@@ -32,7 +32,8 @@ const WIPING: &[u8] = b"wiping";
 /// Tables with secrets: the key ring, the wrapped keys and the search tokens.
 const SECRET_TABLES: [&str; 3] = [DEFAULT_COLUMN_FAMILY_NAME, KEYS, TERMS];
 
-/// Time in which RocksDB must delete a replaced file. It keeps the file while a search still reads it.
+/// Time in which RocksDB must delete a replaced file. It keeps the file while a search still reads
+/// it.
 const DELETED_WITHIN: Duration = Duration::from_secs(30);
 
 impl Vault {
@@ -44,8 +45,8 @@ impl Vault {
         Ok(self.destroy_all(std::slice::from_ref(commitment))? > 0)
     }
 
-    /// Deletes records, and the files that belong to no other record. Returns how many records the vault had. Their keys
-    /// stay recoverable from the disk until [`Vault::wipe`] has succeeded.
+    /// Deletes records, and the files that belong to no other record. Returns how many records the
+    /// vault had. Their keys stay recoverable from the disk until [`Vault::wipe`] has succeeded.
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::File`].
@@ -78,7 +79,8 @@ impl Vault {
         Ok(count)
     }
 
-    /// Adds the deletion of a record's rows to a batch. Returns the files that the record refers to.
+    /// Adds the deletion of a record's rows to a batch. Returns the files that the record refers
+    /// to.
     fn remove(&self, commitment: &Hash, batch: &mut WriteBatch) -> Result<Vec<Hash>, VaultError> {
         for table in [KEYS, RECORDS, PARTS] {
             batch.delete_cf(self.table(table), commitment.as_bytes());
@@ -111,25 +113,27 @@ impl Vault {
         own.map(|it| Ok(it?.0)).collect()
     }
 
-    /// Writes a batch that deletes or replaces secrets. The caller holds the ring.
+    /// Writes a batch that deletes or replaces secrets. The caller holds the ring's lock.
     pub(super) fn write_erasure(&self, mut batch: WriteBatch) -> Result<(), VaultError> {
         batch.delete(WIPED);
         self.erasures.fetch_add(1, Ordering::SeqCst);
         Ok(self.db.write_opt(batch, Synced)?)
     }
 
-    /// Removes every key and search token that was deleted before the call from all files of the vault. Returns at once if
-    /// there is none; otherwise the time grows with the size of the index.
+    /// Removes every key and search token that was deleted before the call from all files of the
+    /// vault. Returns immediately if there is none; otherwise the time grows with the size of the
+    /// index.
     ///
     /// # Errors
-    /// [`VaultError::NotWiped`], [`VaultError::Full`], [`VaultError::Storage`]. The next call starts again.
+    /// [`VaultError::NotWiped`], [`VaultError::Full`], [`VaultError::Storage`]. The next call
+    /// starts again.
     pub fn wipe(&self) -> Result<(), VaultError> {
         let _wiping = self.wiping.lock().unwrap_or_else(PoisonError::into_inner);
         if self.db.get(WIPED)?.is_some() {
             return Ok(());
         }
         let erasures = {
-            // No erasure is between its count and its write while the ring is locked.
+            // While the ring is locked exclusively, every counted erasure has finished its write.
             let _ring = self.ring_alone();
             self.erasures.load(Ordering::SeqCst)
         };
@@ -137,7 +141,8 @@ impl Vault {
         let mut replaced = self.files_named(|name| name.ends_with(".log"))?;
         self.flush()?;
         self.rewrite_secret_tables()?;
-        // A new manifest starts with the state before its first change, so the next one is the first without old keys.
+        // A new manifest starts with the state before its first change, so the next one is the
+        // first without old keys.
         replaced.extend(self.files_named(|it| it.ends_with(".sst") || it.starts_with("MANIFEST"))?);
         self.flush()?;
         self.wait_until_deleted(replaced)?;
@@ -148,8 +153,8 @@ impl Vault {
         Ok(())
     }
 
-    /// Deletes the tokens that lead to no record: those of a record that was damaged when it was erased, and those of a copy
-    /// that a copy with other fields had replaced.
+    /// Deletes the tokens that lead to no record. They remain from a record that was damaged when
+    /// it was erased, or from a copy that was replaced by a copy with different fields.
     fn delete_stray_tokens(&self) -> Result<(), VaultError> {
         let tokens = self.db.iterator_cf(self.table(TERMS), IteratorMode::Start);
         let mut heads: Vec<[u8; 8]> = Vec::new();
@@ -196,7 +201,8 @@ impl Vault {
         }
     }
 
-    /// Waits until each of these files is deleted, is empty, or is a table file that the database uses.
+    /// Waits until each of these files is deleted, is empty, or is a table file that the database
+    /// uses.
     fn wait_until_deleted(&self, mut files: BTreeSet<String>) -> Result<(), VaultError> {
         let tables = [&TABLES[..], &[DEFAULT_COLUMN_FAMILY_NAME]].concat();
         let deadline = Instant::now() + DELETED_WITHIN;

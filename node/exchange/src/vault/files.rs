@@ -1,8 +1,8 @@
 //! Files that records refer to by digest, such as X-ray images.
 //!
-//! A file arrives in chunks, in order, and is stored under its SHA-256. Each chunk is encrypted with the file's own
-//! key. The file is complete once all chunks are present and match the digest. It is retained while a record refers to
-//! it.
+//! A file arrives in chunks, in order, and is stored under its SHA-256. Each chunk is encrypted
+//! with the file's own key. The file is complete once all chunks are present and match the digest.
+//! It is retained while a record refers to it.
 
 use std::{
     collections::BTreeMap,
@@ -22,27 +22,28 @@ use super::{
     seal::{OVERHEAD_BYTES, Sealer, random},
 };
 
-/// Content of a chunk, in bytes; the last one of a file may have fewer. Small enough that what nodes say to each
-/// other beside it is not held up on a slow link.
+/// Size of a chunk's content, in bytes. The last chunk of a file may be shorter. Chunks are small
+/// enough not to delay other peer messages on a slow link.
 pub const CHUNK_BYTES: usize = 256 * 1024;
 
-/// The largest file, in bytes: a tomography of a container.
+/// Maximum size of a file, in bytes: enough for a CT scan of a container.
 pub const MAX_FILE_BYTES: u64 = 16 * 1024 * 1024 * 1024;
 
-/// In the default table, before a digest: this node received the file as a common table.
+/// Key prefix in the default table, followed by a digest: this node received the file as a common
+/// table.
 const COMMON: &[u8] = b"common/";
 
-/// A file that a record has the digest of, and the record's commitment.
+/// The digest of a file, and the commitment of a record that refers to it.
 pub type Reference = (Hash, Hash);
 
-/// What is here of a file.
+/// The storage state of a file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct FileState {
     /// Size of the whole file.
     pub bytes: u64,
-    /// Chunks that are here, from the first on.
+    /// Number of stored chunks, counted from the first.
     pub chunks: u32,
-    /// Whether all of it is here, and has the digest that it is known by.
+    /// Whether all chunks are stored and match the file's digest.
     pub complete: bool,
 }
 
@@ -53,13 +54,14 @@ pub(super) struct Row {
     bytes: u64,
     #[n(1)]
     pub(super) complete: bool,
-    /// The owner for whose record every chunk was fetched; `None` for an upload, or for chunks of several sources.
+    /// The owner for whose record every chunk was fetched; `None` for an upload, or for chunks of
+    /// several sources.
     #[n(2)]
     origin: Option<String>,
 }
 
 impl Row {
-    /// How many chunks the whole file has.
+    /// Returns the number of chunks in the whole file.
     fn chunks(&self) -> u32 {
         chunks_of(self.bytes)
     }
@@ -69,7 +71,7 @@ fn chunks_of(bytes: u64) -> u32 {
     bytes.div_ceil(CHUNK_BYTES as u64) as u32
 }
 
-/// A file that is being written, with the digest of what is there.
+/// A file that is being written, with the running digest of the chunks so far.
 struct Writing {
     file: File,
     chunks: u32,
@@ -90,7 +92,7 @@ impl Writing {
 pub(super) struct Unfinished(Mutex<BTreeMap<Hash, Arc<Mutex<Option<Writing>>>>>);
 
 impl Vault {
-    /// What is here of the file with this SHA-256.
+    /// Returns the storage state of the file with this SHA-256.
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::File`].
@@ -102,7 +104,8 @@ impl Vault {
         let length = fs::metadata(self.path(digest)).map_or(0, |it| it.len());
         let chunks = match row.complete {
             true => row.chunks(),
-            // The last one is asked for again, should the node have stopped before it had checked the whole.
+            // Never count the last chunk: if the node stopped before it verified the digest, that
+            // chunk must be requested again.
             false => {
                 ((length / (CHUNK_BYTES + OVERHEAD_BYTES) as u64) as u32).min(row.chunks() - 1)
             }
@@ -110,11 +113,13 @@ impl Vault {
         Ok(Some(FileState { bytes: row.bytes, chunks, complete: row.complete }))
     }
 
-    /// Adds a chunk of a file of `bytes` bytes; one that is here already changes nothing.
+    /// Adds a chunk to a file whose total size is `bytes`. Adding a stored chunk again has no
+    /// effect.
     ///
     /// # Errors
-    /// [`VaultError::Chunk`] if it is not the next one, or not as long as it must be; [`VaultError::Digest`] if
-    /// it is the last one and the file is another than it should be: all of it is gone then. [`VaultError::Full`].
+    /// [`VaultError::Chunk`] if the chunk is not the next one or has the wrong length;
+    /// [`VaultError::Digest`] if it is the last one and the file does not match `digest`, which
+    /// deletes the whole file; [`VaultError::Full`].
     pub fn add_chunk(
         &self,
         digest: &Hash,
@@ -144,7 +149,7 @@ impl Vault {
             let mut unfinished = self.unfinished.0.lock().unwrap_or_else(PoisonError::into_inner);
             unfinished.entry(*digest).or_default().clone()
         };
-        // Who writes the same file at the same time waits here, and finds the chunk in its place.
+        // A concurrent writer of the same file waits here, and then finds the chunk already stored.
         let mut writing = writing.lock().unwrap_or_else(PoisonError::into_inner);
         let mut row = self.row_of(digest, origin, bytes, &mut writing)?;
         if row.complete {
@@ -166,7 +171,8 @@ impl Vault {
                 ));
             }
             if let Err(error) = open.add(&key.seal(&name(digest, index), content), content) {
-                // Half of it may be there. The next attempt opens the file anew, at the end of its last whole chunk.
+                // The chunk may be partly written. The next attempt reopens the file at the end of
+                // its last whole chunk.
                 *writing = None;
                 return Err(error.into());
             }
@@ -179,11 +185,11 @@ impl Vault {
         Ok(state)
     }
 
-    /// A chunk; `None` if it is not here.
+    /// Returns a decrypted chunk; `None` if it is not stored.
     ///
     /// # Errors
-    /// [`VaultError::MissingFile`]: the file then counts as not stored, and can be added again from its first chunk.
-    /// [`VaultError::File`], [`VaultError::Damaged`].
+    /// [`VaultError::MissingFile`]: the file then counts as not stored, and can be added again from
+    /// its first chunk. [`VaultError::File`], [`VaultError::Damaged`].
     pub fn chunk(&self, digest: &Hash, index: u32) -> Result<Option<Vec<u8>>, VaultError> {
         let lost = || {
             self.damaged().insert(*digest);
@@ -205,15 +211,16 @@ impl Vault {
         Ok(Some(key.open(&name(digest, index), &sealed).ok_or_else(lost)?.to_vec()))
     }
 
-    /// Whether the content of a file was found damaged, or was complete and no longer has its length.
+    /// Whether the content of a file was found damaged, or was complete and now has the wrong
+    /// length.
     fn is_content_lost(&self, digest: &Hash, row: &Row) -> bool {
         let length = row.bytes + u64::from(row.chunks()) * OVERHEAD_BYTES as u64;
         let has_length = || fs::metadata(self.path(digest)).is_ok_and(|it| it.len() == length);
         self.is_damaged(digest) || (row.complete && !has_length())
     }
 
-    /// Adds a chunk of a file that was fetched for a record of `owner`. None is kept if no record refers to the file any more: it may have
-    /// been destroyed while the chunk was on its way.
+    /// Adds a chunk of a file that was fetched for a record of `owner`. Discards the chunk if no
+    /// record refers to the file any more: the record may have been erased during the transfer.
     ///
     /// # Errors
     /// As [`Vault::add_chunk`].
@@ -232,7 +239,8 @@ impl Vault {
         Ok(())
     }
 
-    /// Whether `owner` delivered every chunk of a file. A record can list any digest, so a reference does not show that.
+    /// Whether `owner` delivered every chunk of a file. A record can list any digest, so a
+    /// reference does not prove that.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -240,7 +248,8 @@ impl Vault {
         Ok(self.row(digest)?.is_some_and(|it| it.complete && it.origin.as_deref() == Some(owner)))
     }
 
-    /// Records that another node delivered the whole file as a common table, so that this node may pass the file on.
+    /// Records that another node delivered the whole file as a common table, so that this node may
+    /// pass the file on.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -256,7 +265,7 @@ impl Vault {
         Ok(self.db.get([COMMON, digest.as_bytes()].concat())?.is_some())
     }
 
-    /// Whether any record but these refers to a file.
+    /// Whether any record other than those in `but` refers to a file.
     pub(super) fn is_referred_to(&self, file: &Hash, but: &[Hash]) -> Result<bool, VaultError> {
         for commitment in self.referring(file) {
             if !but.contains(&commitment?) {
@@ -273,8 +282,8 @@ impl Vault {
         self.references_from(file.as_bytes()).take_while(of_file).map(|it| it.map(|it| it.1))
     }
 
-    /// What records refer to, from the first reference on that is greater than `after`, ascending; or
-    /// [`VaultError::Storage`].
+    /// Returns the references that are greater than the specified one, in ascending order. An item
+    /// may be a [`VaultError::Storage`].
     pub fn references(
         &self,
         (file, commitment): &Reference,
@@ -296,7 +305,7 @@ impl Vault {
         })
     }
 
-    /// Removes the content of a file that has no row any more; whoever writes it begins anew.
+    /// Removes the content of a file whose row is deleted. A concurrent writer must start again.
     pub(super) fn remove_content(&self, digest: &Hash) -> Result<(), VaultError> {
         let writing =
             self.unfinished.0.lock().unwrap_or_else(PoisonError::into_inner).remove(digest);
@@ -332,7 +341,8 @@ impl Vault {
         }
     }
 
-    /// The row of a file that is to have this size.
+    /// Returns the row of a file with this size. Starts the file again if the stored size differs
+    /// or the content is lost.
     fn row_of(
         &self,
         digest: &Hash,
@@ -342,7 +352,8 @@ impl Vault {
     ) -> Result<Row, VaultError> {
         match self.row(digest)? {
             Some(row) if row.bytes == bytes && !self.is_content_lost(digest, &row) => Ok(row),
-            // The content is lost, or one sender was wrong about the size, which the digest will show.
+            // The content is lost, or one sender was wrong about the size, which the digest will
+            // show.
             Some(_) => {
                 *writing = None;
                 self.unlink(digest)?;
@@ -416,7 +427,7 @@ impl Vault {
     }
 }
 
-/// What a chunk is sealed for: no other place, and no other file.
+/// Returns the associated data of a chunk's encryption, which binds it to its file and index.
 fn name(digest: &Hash, index: u32) -> Vec<u8> {
     [&digest.as_bytes()[..], &index.to_be_bytes()].concat()
 }

@@ -1,7 +1,8 @@
 //! Format version of the vault, and the checks before a vault is opened.
 //!
-//! The marker is a big-endian `u32` under the key `format` in the default table. Every future format must keep the marker
-//! there, so that older releases can read it. A vault without a marker has format 1.
+//! The marker is a big-endian `u32` under the key `format` in the default table. Every future
+//! format must keep the marker there, so that older releases can read it. A vault without a marker
+//! has format 1.
 
 use std::{fs, path::Path};
 
@@ -14,14 +15,14 @@ use super::{
     ring::RING,
 };
 
-/// Format that this release writes. Formats 2 to 4 have more search terms, which an earlier release would
-/// omit from the records that it adds.
+/// Format that this release writes. Formats 2 to 4 have more search terms, which an earlier release
+/// would omit from the records that it adds.
 pub const VERSION: u32 = 4;
 
 const MARKER: &[u8] = b"format";
 
-/// Refuses a vault of a newer format or with a damaged database, without writing to the directory. Returns whether the
-/// directory has a vault.
+/// Refuses a vault of a newer format or with a damaged database, without writing to the directory.
+/// Returns whether the directory has a vault.
 pub(super) fn check(directory: &Path) -> Result<bool, VaultError> {
     let damaged = |reason: &dyn ToString| VaultError::DamagedDatabase(reason.to_string());
     if !directory.join("CURRENT").exists() {
@@ -30,7 +31,8 @@ pub(super) fn check(directory: &Path) -> Result<bool, VaultError> {
         let has_data = files.any(|it| it.extension().is_some_and(|it| it == "sst" || it == "log"));
         return if has_data { Err(damaged(&"the file CURRENT is missing")) } else { Ok(false) };
     }
-    // A read-only open may leave out tables, so the unknown tables of a newer format do not hide the marker.
+    // A read-only open may leave out tables, so the unknown tables of a newer format do not hide
+    // the marker.
     let db = verify(directory)?;
     check_version(&db)?;
     // The key ring is the first row of every vault, so a vault without it was never used.

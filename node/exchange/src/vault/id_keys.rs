@@ -9,16 +9,19 @@ use super::{
 };
 use crate::IdKeys;
 
-/// In the default table: the encrypted keys. The row is empty in a new vault, and absent in one of an earlier release.
+/// Key in the default table for the encrypted id keys. The row is empty in a new vault, and absent
+/// in a vault of an earlier release.
 pub(super) const ID_KEYS: &[u8] = b"id-keys";
 
 impl Vault {
-    /// Returns the key that derives from the vault's first key, as introduced by `node` at `now_ms`.
+    /// Returns the id key that derives from the vault's first key, as introduced by `node` at
+    /// `now_ms`.
     pub fn own_id_key(&self, node: NodeId, now_ms: u64) -> IdKeys {
         IdKeys::new(node, now_ms, *self.ring().ids)
     }
 
-    /// Returns the stored keys; `None` for a vault of an earlier release, which used [`Vault::own_id_key`].
+    /// Returns the stored keys; `None` for a vault of an earlier release, which used
+    /// [`Vault::own_id_key`].
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::Undecodable`].
@@ -43,7 +46,7 @@ impl Vault {
         encrypt(&self.ring().seal, keys)
     }
 
-    /// Decrypts such a copy; `None` if it was encrypted with another vault key.
+    /// Decrypts a copy from outside the vault; `None` if it was encrypted with another vault key.
     pub fn decrypt_id_keys(&self, copy: &[u8]) -> Option<IdKeys> {
         decrypt(&self.ring().seal, copy)
     }

@@ -1,8 +1,9 @@
 //! The search index, which finds records without storing their terms in plaintext.
 //!
-//! A keyed hash turns a term into an 8-byte token. An index row is a key without a value: the token, then the record's
-//! [`Place`] (its sort position, newest first). A record has the same position under all of its terms, so testing for
-//! another term takes one lookup. A record has a dozen terms or more, so every byte of a row counts that many times.
+//! A keyed hash turns a term into an 8-byte token. An index row is a key without a value: the
+//! token, then the record's [`Place`] (its sort position, newest first). A record has the same
+//! position under all of its terms, so testing for another term takes one lookup. A record has a
+//! dozen terms or more, so every byte of a row counts that many times.
 
 use std::collections::HashMap;
 
@@ -13,23 +14,24 @@ use zeroize::Zeroizing;
 
 use super::{Entry, TERMS, VaultError, seal::keyed};
 
-/// Two of a vault's terms in 2^64 are taken for one another.
+/// Length of a token. Two different terms get the same token with a probability of 1 in 2^64.
 pub(super) const TOKEN_BYTES: usize = 8;
 
-/// Milliseconds since 1970 until the year 10889.
+/// Length of a time: enough for Unix time in milliseconds until the year 10889.
 const TIME_BYTES: usize = 6;
 
 /// Length of a key: token, time, and the head of a commitment.
 const KEY_BYTES: usize = TOKEN_BYTES + TIME_BYTES + 8;
 
-/// The last time that has a place.
+/// The latest time that an index key can hold.
 const MAX_TIME_MS: u64 = (1 << (8 * TIME_BYTES)) - 1;
 
-/// Where a record stands among others: newest before older ones, then by their commitments. Who makes two records whose
-/// commitments begin alike, at 2^32 attempts, and gives them the same time, finds one with the other.
+/// A record's sort position: newest first, then by commitment. Two records share a position if they
+/// have the same time and their commitments start with the same 8 bytes, which takes about 2^32
+/// attempts to arrange. A search that finds one of them then also finds the other.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Place {
-    /// Time of the record, milliseconds since 1970.
+    /// Time of the record, as Unix time in milliseconds.
     pub time_ms: u64,
     /// The first 8 bytes of its commitment.
     pub head: [u8; 8],
@@ -49,7 +51,8 @@ impl Index {
         Index(key)
     }
 
-    /// What the keys of all records of a kind with this term begin with. The empty term is everybody's.
+    /// Returns the prefix of the index keys of all records that have this kind and term. Every
+    /// record has the empty term.
     pub(super) fn token(&self, kind: &str, term: &str) -> [u8; TOKEN_BYTES] {
         token(keyed(&self.0), kind, term)
     }
@@ -77,7 +80,7 @@ fn token(mac: Hmac<Sha256>, kind: &str, term: &str) -> [u8; TOKEN_BYTES] {
     *digest.first_chunk().expect("a digest is longer than a token")
 }
 
-/// Returns the term that all versions of a record have, and nothing else.
+/// Returns the term that all versions of a record have, and that no other record has.
 pub(super) fn record_term(member: &str, id: &RecordId) -> String {
     format!("{member} {id}")
 }
@@ -91,12 +94,12 @@ pub(super) fn key(token: &[u8; TOKEN_BYTES], place: &Place) -> [u8; KEY_BYTES] {
     key
 }
 
-/// Returns the smallest key after that of a place.
+/// Returns the smallest key that is greater than the key of `place`.
 pub(super) fn key_after(token: &[u8; TOKEN_BYTES], place: &Place) -> Vec<u8> {
     [&key(token, place)[..], &[0]].concat()
 }
 
-/// The place that a key ends in.
+/// Decodes the position at the end of an index key.
 pub(super) fn place(key: &[u8]) -> Result<Place, VaultError> {
     let parts = key.split_last_chunk().filter(|(rest, _)| rest.len() == TOKEN_BYTES + TIME_BYTES);
     let (rest, head) = parts.ok_or(VaultError::Undecodable(TERMS))?;

@@ -6,12 +6,13 @@ use rocksdb::{Direction, IteratorMode};
 use super::{Entry, RECORDS, Vault, VaultError};
 
 impl Vault {
-    /// Returns the commitments of all stored documents, of any owner. The iterator ends after a storage error.
+    /// Returns the commitments of all stored documents, of any owner. The iterator ends after a
+    /// storage error.
     pub fn commitments(&self) -> impl Iterator<Item = Result<Hash, VaultError>> {
         self.commitments_from(&Hash::ZERO)
     }
 
-    /// Returns the same, in ascending order from a commitment on.
+    /// Returns the commitments of the stored documents in ascending order, starting at `first`.
     pub fn commitments_from<'a>(
         &'a self,
         first: &Hash,

@@ -1,5 +1,5 @@
-//! Marks on the records whose newest version no node can deliver. A mark is stored, so that a lost record does not block
-//! exports again while its owner or a partner is offline.
+//! Marks on the records whose newest version no node can deliver. A mark is stored, so that a lost
+//! record does not block exports again while its owner or a partner is offline.
 
 use std::{
     collections::BTreeMap,
@@ -12,7 +12,8 @@ use rocksdb::{DEFAULT_COLUMN_FAMILY_NAME, Direction, IteratorMode, WriteBatch};
 use super::{Entry, Vault, VaultError, decode};
 use crate::{Store, Wanted};
 
-/// In the default table, before a record: the record and the commitment of its lost version.
+/// Key prefix in the default table, followed by a record. The row holds the record and the
+/// commitment of its lost version.
 const LOST: &[u8] = b"lost/";
 
 impl Vault {
@@ -31,7 +32,8 @@ impl Vault {
         Ok(())
     }
 
-    /// Marks versions as lost, unless the vault has them. Returns the records that were not marked before.
+    /// Marks versions as lost, unless the vault has them. Returns the records that were not marked
+    /// before.
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::Full`].

@@ -1,8 +1,9 @@
 //! The vault: an encrypted store of documents and their secrets, addressed by commitment.
 //!
-//! Each record has its own key, which a key of the vault's [`ring`] wraps. Three tables hold the records: wrapped keys,
-//! encrypted records, and the search [`index`]. Others hold [`files`], accesses at this node ([`reads`]) and at
-//! partners ([`readers`]), changes that await approval ([`proposals`]), and deliveries ([`trail`], [`arrivals`]).
+//! Each record has its own key, which a key of the vault's [`ring`] wraps. Three tables hold the
+//! records: wrapped keys, encrypted records, and the search [`index`]. Others hold [`files`],
+//! accesses at this node ([`reads`]) and at partners ([`readers`]), changes that await approval
+//! ([`proposals`]), and deliveries ([`trail`], [`arrivals`]).
 
 mod arrivals;
 mod bulk;
@@ -62,7 +63,7 @@ use self::{
     seal::random,
 };
 
-/// Terms of one record: what can be searched for in a long one.
+/// Maximum number of search terms per record. It limits how much of a long record is searchable.
 pub const MAX_TERMS: usize = 512;
 
 /// Wrapped keys, by the commitment of a record or the digest of a file.
@@ -71,25 +72,26 @@ const RECORDS: &str = "records";
 const TERMS: &str = "terms";
 /// [`crate::Release`]s by record and member.
 const RELEASES: &str = "releases";
-/// [`crate::Receipt`]s that owners have not heard yet.
+/// [`crate::Receipt`]s that the owners have not received yet.
 const RECEIPTS: &str = "receipts";
-/// Destroyed records, until that is declared.
+/// Erased records whose erasure is not declared yet.
 const DESTROYED: &str = "destroyed";
 /// Files by digest: [`files`].
 const FILES: &str = "files";
 /// Empty values by the digest of a file and the commitment of a record that refers to it.
 const REFERENCES: &str = "references";
-/// Reads of others' records here that are in no list yet.
+/// Local reads of other members' records that are not in an access report yet.
 const READS: &str = "reads";
-/// What owners are told of the reading here, by period: [`reads`].
+/// Access reports for the owners, by period: [`reads`].
 const LISTS: &str = "lists";
 /// [`Teller`]s by node.
 const TELLERS: &str = "tellers";
 /// [`Heard`] by transaction.
 const HEARD: &str = "heard";
-/// [`ReadBy`] of own records at other members', as [`crate::Release`]s, the newest first.
+/// [`ReadBy`] rows: reads of this member's records at other members. They are keyed like
+/// [`crate::Release`]s, then newest first.
 const READERS: &str = "readers";
-/// [`Entry::withheld`] of records that were given in part, by commitment.
+/// [`Entry::withheld`] of partially delivered records, by commitment.
 const PARTS: &str = "parts";
 /// Empty values by [`Entry::keep_until_ms`] and commitment.
 const ENDS: &str = "ends";
@@ -102,19 +104,19 @@ const TABLES: [&str; 17] = [
     HEARD, READERS, PARTS, ENDS, ARRIVALS, PROPOSALS,
 ];
 
-/// Directory of the files' contents, in that of the vault.
+/// Subdirectory of the vault that holds the contents of files.
 const CONTENTS: &str = "files";
 
-/// Why the vault did not do what was asked.
+/// An error of a vault operation.
 #[derive(Debug, thiserror::Error)]
 pub enum VaultError {
-    /// The disk, or the database on it.
+    /// The disk or the database failed.
     #[error("failed to read or write the vault: {0}")]
     Storage(#[from] rocksdb::Error),
-    /// There is no room for more on its disk. Nothing was written; it can be tried again.
+    /// The disk is full. Nothing was written, and the operation can be retried.
     #[error("the vault's disk is full: writes are refused until disk space is freed")]
     Full,
-    /// It was made under another key.
+    /// The vault was encrypted with a different key.
     #[error("the vault is encrypted with a different key: use the key that belongs to this vault")]
     WrongKey,
     /// A newer release wrote the vault.
@@ -132,13 +134,13 @@ pub enum VaultError {
         "failed to open the vault: the format marker is damaged; restore the vault from a backup"
     )]
     DamagedFormat,
-    /// The key that is to take the place of the present one is the present one.
+    /// The new key of a rotation is the same as the current key.
     #[error("the vault already uses this key")]
     SameKey,
-    /// The key was replaced a moment ago.
+    /// The previous key rotation has not finished yet.
     #[error("the previous key rotation is still re-wrapping the record keys")]
     Rewrapping,
-    /// Somebody or something changed what is on the disk.
+    /// The stored data of a record or file has been altered.
     #[error("the vault's data for {0} is damaged")]
     Damaged(Hash),
     /// The database has lost synced writes or a table, or its metadata is damaged.
@@ -156,16 +158,16 @@ pub enum VaultError {
     /// A file of a record cannot be read or written.
     #[error("failed to read or write a file of the vault: {0}")]
     File(#[from] std::io::Error),
-    /// A chunk is not the one that a file needs next.
+    /// A chunk is out of order or has the wrong length, or the file's size is invalid.
     #[error("{0}")]
     Chunk(&'static str),
-    /// A file is not the one that it should be.
+    /// The content of a file does not match its digest.
     #[error("the file does not match the digest {0}")]
     Digest(Hash),
 }
 
 impl VaultError {
-    /// Whether stored data is not what was written.
+    /// Whether the error means that stored data differs from what was written.
     pub fn is_damage(&self) -> bool {
         match self {
             VaultError::Damaged(_)
@@ -184,31 +186,33 @@ pub struct Vault {
     db: Database,
     ring: RwLock<Ring>,
     index: Index,
-    /// Where contents of files lie.
+    /// Directory of the files' contents.
     files: PathBuf,
     unfinished: Unfinished,
-    /// Held while records come or go that have files, so that none is removed that another one refers to.
+    /// Held while records with files are added and while records are erased, so that a file is
+    /// never removed while a record refers to it.
     references: Mutex<()>,
     /// Counts the writes that left secrets to wipe.
     erasures: AtomicU64,
     /// Held during a wipe.
     wiping: Mutex<()>,
-    /// Records and files that were found damaged since the start, and have not come again.
+    /// Records and files that were found damaged since the start and are not replaced yet.
     damaged: Mutex<BTreeSet<Hash>>,
     /// See [`losses`].
     losses: Mutex<BTreeMap<RecordRef, Hash>>,
-    /// Held while reads are counted, or listed for their owners.
+    /// Held while reads are counted or compiled into access reports.
     reading: Mutex<()>,
     /// Number of the newest arrival.
     last_arrival: Mutex<u64>,
 }
 
 impl Vault {
-    /// Opens the vault in a directory, or makes one if there is none.
+    /// Opens the vault in a directory, or creates one if there is none.
     ///
     /// # Errors
-    /// [`VaultError::WrongKey`], [`VaultError::NewerFormat`], [`VaultError::DamagedFormat`], [`VaultError::DamagedDatabase`];
-    /// [`VaultError::Storage`], also while another process has it open.
+    /// [`VaultError::WrongKey`], [`VaultError::NewerFormat`], [`VaultError::DamagedFormat`],
+    /// [`VaultError::DamagedDatabase`]; [`VaultError::Storage`], also while another process has the
+    /// vault open.
     pub fn open(directory: &Path, key: &[u8; 32]) -> Result<Vault, VaultError> {
         mark_headers(directory)?;
         format::check(directory)?;
@@ -219,7 +223,8 @@ impl Vault {
         Ok(vault)
     }
 
-    /// Opens the vault of a stopped node without changing a file. Returns `None` if the directory has no vault yet.
+    /// Opens the vault of a stopped node without changing a file. Returns `None` if the directory
+    /// has no vault yet.
     ///
     /// # Errors
     /// As [`Vault::open`].
@@ -228,8 +233,8 @@ impl Vault {
         exists.then(|| Vault::with(Database::open_read_only(directory)?, key)).transpose()
     }
 
-    /// Discards the write-ahead log from its first damaged record on, so that a vault that has lost writes opens again.
-    /// Returns false, and changes nothing, if the vault has not lost any.
+    /// Discards the write-ahead log from its first damaged record on, so that a vault that has lost
+    /// writes opens again. Returns false, and changes nothing, if the vault has not lost any.
     ///
     /// # Errors
     /// [`VaultError::Storage`] if the database is damaged in another way.
@@ -260,7 +265,7 @@ impl Vault {
         })
     }
 
-    /// Puts records in, all or none. They are on disk afterwards.
+    /// Stores records atomically. They are on disk when the call returns.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -271,7 +276,7 @@ impl Vault {
         self.write(entries, WriteBatch::default())
     }
 
-    /// Puts records in, with what else is in the batch.
+    /// Stores records atomically with the other writes in `batch`.
     fn write(&self, entries: &[Entry], mut batch: WriteBatch) -> Result<(), VaultError> {
         let with_files = entries.iter().any(|entry| !entry.files.is_empty());
         let _held =
@@ -306,8 +311,8 @@ impl Vault {
             }
             key.zeroize();
         }
-        // Records that come together have many terms in common. In order, each key is put beside the last one, not looked
-        // for in all there is.
+        // Records of one batch share many terms. In sorted order, RocksDB inserts each key next to
+        // the previous one and need not search for its position.
         let (mut terms, table) = (self.index.keys(entries), self.table(TERMS));
         terms.sort_unstable();
         terms.iter().for_each(|key| batch.put_cf(table, key, []));
@@ -321,7 +326,7 @@ impl Vault {
         Ok(self.db.get_pinned_cf(self.table(KEYS), commitment.as_bytes())?.is_some())
     }
 
-    /// Which fields a record lacks here; none if it is whole, or not here.
+    /// Returns the withheld fields of a stored record; empty if the record is whole or absent.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -329,7 +334,8 @@ impl Vault {
         Ok(self.read(PARTS, commitment.as_bytes())?.unwrap_or_default())
     }
 
-    /// Hands records whose time is over to `see`, at most `limit`. Who asks destroys them before asking for more.
+    /// Passes at most `limit` records whose retention period has ended to `see`. The caller must
+    /// erase them before it asks for more.
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::File`].
@@ -352,7 +358,7 @@ impl Vault {
                     see(entry);
                     continue;
                 }
-                // It came again since, with another end.
+                // Stale row: the record is gone, or was stored again with a different end time.
                 Ok(_) => {}
                 Err(VaultError::Damaged(_)) => drop(self.destroy(&commitment)?),
                 Err(error) => return Err(error),
@@ -362,7 +368,7 @@ impl Vault {
         Ok(())
     }
 
-    /// The record with this commitment.
+    /// Returns the record with this commitment.
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::Damaged`].
@@ -384,7 +390,7 @@ impl Vault {
         open().map(Some).ok_or(VaultError::Damaged(*commitment))
     }
 
-    /// Whether a record was found damaged: then all of it is lacking, and it can come again.
+    /// Whether a record was found damaged. It then counts as missing, and can be fetched again.
     pub(crate) fn is_damaged(&self, commitment: &Hash) -> bool {
         self.damaged().contains(commitment)
     }
@@ -393,7 +399,8 @@ impl Vault {
         self.damaged.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns the number of records and files that were found damaged since the start and are not replaced yet.
+    /// Returns the number of records and files that were found damaged since the start and are not
+    /// replaced yet.
     pub fn damaged_count(&self) -> usize {
         self.damaged().len()
     }

@@ -1,6 +1,7 @@
 //! Changes of records that await four-eyes approval, such as filings and withdrawals.
 //!
-//! The documents are stored with the other records. This table is plaintext: it holds only what the ledger will show.
+//! The documents are stored with the other records. This table is plaintext: it holds only what the
+//! ledger will show.
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::{
@@ -14,25 +15,26 @@ use rocksdb::{Direction, IteratorMode, WriteBatch};
 use super::{PROPOSALS, Synced, Vault, VaultError, decode};
 use crate::Wanted;
 
-/// What one person of the member asks for, and another one must approve.
+/// A change that one person of the member requests, and that a second person must approve.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Proposal {
-    /// The version that is to come, or the one that is to be withdrawn.
+    /// The version to file or to withdraw.
     #[n(0)]
     pub record: Wanted,
-    /// Why it is to be withdrawn; `None` if it is to be filed.
+    /// The reason for a withdrawal; `None` if the proposal is not a withdrawal.
     #[n(1)]
     pub withdrawal: Option<WithdrawalReason>,
-    /// Who asks for it.
+    /// The person who requests the change.
     #[n(2)]
     pub by: OnBehalf,
-    /// By the node's clock, milliseconds since 1970.
+    /// Time of the request by the node's clock, as Unix time in milliseconds.
     #[n(3)]
     pub proposed_ms: u64,
-    /// When another one approved it, by the same clock: from then on it may reach the ledger.
+    /// Time of the approval by the same clock. From then on, the change may reach the ledger.
     #[n(4)]
     pub approved_ms: Option<u64>,
-    /// The version on which the change is based, 0 for a new record; `None` if the change applies to any version.
+    /// The version on which the change is based, 0 for a new record; `None` if the change applies
+    /// to any version.
     #[n(5)]
     pub follows: Option<u32>,
     /// For an erasure of replaced versions: the number of the first version that stays.
@@ -48,7 +50,7 @@ impl Proposal {
 }
 
 impl Vault {
-    /// Notes proposals, each in place of what waited about the same record.
+    /// Stores proposals. Each replaces any pending proposal for the same record.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -64,7 +66,7 @@ impl Vault {
         Ok(self.db.write_opt(batch, Synced)?)
     }
 
-    /// What waits about a record.
+    /// Returns the pending proposal for a record.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -76,7 +78,8 @@ impl Vault {
         Ok(self.noted(PROPOSALS, &key(record_type, id), 1)?.pop())
     }
 
-    /// What waits about records of a type, by their ids, after one of them, at most `limit`.
+    /// Returns at most `limit` pending proposals for a record type, sorted by record id and
+    /// starting after `after`.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -100,7 +103,7 @@ impl Vault {
         Ok(found)
     }
 
-    /// Forgets what waited about a record: it was decided.
+    /// Deletes a record's proposal once it is decided.
     ///
     /// # Errors
     /// [`VaultError::Storage`].

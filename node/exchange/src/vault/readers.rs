@@ -13,41 +13,46 @@ use rocksdb::WriteBatch;
 
 use super::{HEARD, READERS, Synced, TELLERS, Vault, VaultError, trail::release_key};
 
-/// Reads of one record at one node that are shown: those of some months, if it is read every day.
+/// Maximum number of report entries returned for one record at one node. It covers several months
+/// of daily reads.
 const MAX_SHOWN: usize = 200;
 
-/// By how much a period must exceed the usual one to be noticed, and what is usual at least.
+/// A period raises an alarm if its reads exceed the usual count by this factor. The usual count is
+/// taken to be at least `USUAL`.
 const UNUSUAL: u64 = 10;
 const USUAL: u64 = 100;
 
-/// Training reads of one record in one period that raise no alarm. Each training run reads every
-/// record once, so the number of runs counts and the number of records does not.
+/// Maximum number of training reads of one record in one period that raises no alarm. Each training
+/// run reads every record once, so this limits runs and not records.
 const USUAL_TRAINING_RUNS: u32 = 50;
 
-/// How far another member's node has told who reads this member's records there.
+/// Progress in collecting access reports from one node of another member.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Encode, Decode)]
 pub struct Teller {
-    /// Of the periods that it has notarized, how many need not be asked about any more.
+    /// Number of the node's notarized periods that need no further request.
     #[n(0)]
     pub asked: u64,
-    /// Of these, periods of which it had no list, or another one than it has notarized.
+    /// Number of those periods for which the node had no report, or a report that differs from the
+    /// notarized one.
     #[n(1)]
     pub untold: u64,
-    /// End of the last period of which it told, ledger time in milliseconds since 1970; 0 before the first.
+    /// End of the last reported period, in ledger time (Unix time in milliseconds); 0 before the
+    /// first report.
     #[n(2)]
     pub told_ms: u64,
-    /// Reads of a usual period.
+    /// Moving average of the ordinary reads per period.
     #[n(3)]
     usual: u64,
 }
 
 impl Teller {
-    /// A node that is asked about what it notarizes from now on; it has notarized so many periods before.
+    /// Starts tracking a node that has already notarized `notarized` periods. Only the reports of
+    /// later periods are requested.
     pub fn new(notarized: u64) -> Teller {
         Teller { asked: notarized, ..Teller::default() }
     }
 
-    /// It has told what was read in a period. Whether that is far more than usual.
+    /// Records the report of a period. Returns whether it has far more reads than usual.
     pub fn told(&mut self, until_ms: u64, reads: &[Reads]) -> bool {
         let ordinary = reads.iter().filter(|it| !it.is_training());
         let count: u64 = ordinary.map(|it| u64::from(it.count)).sum();
@@ -59,46 +64,49 @@ impl Teller {
         is_unusual
     }
 
-    /// It had no list of a period, or another one than it has notarized.
+    /// Records a period for which the node had no report, or a report that differs from the
+    /// notarized one.
     pub fn told_nothing(&mut self) {
         self.asked += 1;
         self.untold += 1;
     }
 }
 
-/// What a node has told of its reading in a period. With it an owner can show others what was notarized.
+/// A node's access report for one period. With it, an owner can prove to others what the node
+/// notarized.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Heard {
-    /// Whose node it is.
+    /// The member that the reporting node belongs to.
     #[n(0)]
     pub member: MemberId,
-    /// What the ledger has.
+    /// The period and root hash, as notarized on the ledger.
     #[n(1)]
     pub reading: Reading,
-    /// The transaction that put it there.
+    /// The transaction that notarized the period.
     #[n(2)]
     pub transaction: TransactionId,
-    /// What was read of this member's records.
+    /// The reads of this member's records.
     #[n(3)]
     pub list: ToldList,
 }
 
-/// Reads of one of this member's records at another one's node.
+/// Reads of one of this member's records at another member's node.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ReadBy {
-    /// Who read, for what and how often.
+    /// The roles of the readers, their purposes and the number of reads.
     #[n(0)]
     pub reads: Reads,
-    /// End of the period after which this was told, ledger time in milliseconds since 1970.
+    /// End of the period whose report had these reads, in ledger time (Unix time in milliseconds).
     #[n(1)]
     pub until_ms: u64,
-    /// The transaction that notarized it.
+    /// The transaction that notarized the report.
     #[n(2)]
     pub transaction: TransactionId,
 }
 
 impl Vault {
-    /// How far a node has told of its reading; `None` if it was never asked.
+    /// Returns the progress in collecting a node's access reports; `None` if none was ever
+    /// requested.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -106,7 +114,7 @@ impl Vault {
         self.read(TELLERS, node.to_be_bytes())
     }
 
-    /// Notes how far a node has told of its reading.
+    /// Stores the progress in collecting a node's access reports.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -114,8 +122,8 @@ impl Vault {
         Ok(self.db.put_cf(self.table(TELLERS), node.to_be_bytes(), cbor::encode(teller))?)
     }
 
-    /// Keeps what a node has told, and finds it again under each record that was given to its member. `reads` is what is in the list.
-    /// It is on disk afterwards.
+    /// Stores a node's access report, and indexes it under each record that was delivered to the
+    /// node's member. `reads` is the content of the report. The write is synced.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -135,7 +143,7 @@ impl Vault {
                 continue;
             }
             let at = release_key(reads.record_type, &reads.id, (member, node));
-            // The newest first.
+            // The time is inverted, so that the newest period sorts first.
             let key = [at, (!until_ms).to_be_bytes().into(), cbor::encode(&reads)].concat();
             let read_by = ReadBy { reads, until_ms, transaction: *transaction };
             batch.put_cf(self.table(READERS), key, cbor::encode(&read_by));
@@ -143,7 +151,8 @@ impl Vault {
         Ok(self.db.write_opt(batch, Synced)?)
     }
 
-    /// What was notarized in a transaction, if its node has told it.
+    /// Returns the access report that a transaction notarized, if its node has delivered the
+    /// report.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -151,7 +160,7 @@ impl Vault {
         self.read(HEARD, transaction.0.as_bytes())
     }
 
-    /// Who has read a record at a member's node, as far as that has told; the newest first.
+    /// Returns the reported reads of a record at a member's node, newest first.
     ///
     /// # Errors
     /// [`VaultError::Storage`].

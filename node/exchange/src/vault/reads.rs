@@ -1,4 +1,5 @@
-//! Reads of partners' records at this node. At the end of a period, they become an access report for each owner.
+//! Reads of partners' records at this node. At the end of a period, they become an access report
+//! for each owner.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -16,16 +17,17 @@ use rocksdb::{Direction, IteratorMode, WriteBatch};
 
 use super::{LISTS, READS, Synced, Vault, VaultError, decode, seal::random, trail::owner_key};
 
-/// Reads of one list: it must fit into a message between nodes. What has no room is in the next one.
+/// Maximum number of entries in an access report, which must fit into a peer message. The rest go
+/// into the next report.
 const MAX_LISTED: usize = 20_000;
 
-/// For how long owners can ask for a list, in milliseconds: 30 days.
+/// Time for which owners can request an access report, in milliseconds: 30 days.
 const KEPT_MS: u64 = 30 * 24 * 60 * 60 * 1000;
 
-/// Reads that are in no list yet.
+/// Reads that are not in an access report yet.
 #[derive(Encode, Decode)]
 pub(super) struct Unlisted {
-    /// When the first of them was, milliseconds since 1970.
+    /// Time of the first of these reads, as Unix time in milliseconds.
     #[n(0)]
     since_ms: u64,
     #[n(1)]
@@ -33,7 +35,7 @@ pub(super) struct Unlisted {
 }
 
 impl Vault {
-    /// Notes reads of records, each with its owner.
+    /// Counts reads of records. Each item names the record's owner.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -50,8 +52,8 @@ impl Vault {
         Ok(self.db.write(batch)?)
     }
 
-    /// Ends a period: lists what was read of each owner's records and is in no list yet. The lists are on disk afterwards; the root
-    /// over them is to be notarized.
+    /// Ends a period: builds an access report for each owner from the unreported reads, and syncs
+    /// the reports to disk. Returns the root hash over the reports, which the caller must notarize.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -81,7 +83,7 @@ impl Vault {
         Ok(root)
     }
 
-    /// End of the newest period that was listed, and the root over its lists.
+    /// Returns the end of the newest period that has access reports, and their root hash.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -92,7 +94,7 @@ impl Vault {
         Ok(self.read(LISTS, period)?.map(|root| (u64::from_be_bytes(period), root)))
     }
 
-    /// What an owner is told of the period that ended then, if that is here.
+    /// Returns an owner's access report for the period that ended at `until_ms`, if it is stored.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -100,8 +102,8 @@ impl Vault {
         self.read(LISTS, list_key(until_ms, owner))
     }
 
-    /// Reads of an owner's records that have waited longest, so that none waits for ever. Ordinary reads come first: a
-    /// large training run must not delay their report.
+    /// Returns the oldest unreported reads of an owner's records, so that every read is eventually
+    /// reported. Ordinary reads come first: a large training run must not delay their report.
     fn longest_unlisted(&self, owner: &MemberId) -> Result<Vec<Reads>, VaultError> {
         let (mut longest, prefix) = (BTreeMap::new(), owner_key(owner));
         let from = IteratorMode::From(&prefix, Direction::Forward);

@@ -1,8 +1,9 @@
 //! Adds the search terms of the current format to the records that an earlier release stored.
 //!
-//! Each step writes its records, their tokens and its position in one batch, so a crash only repeats steps. The terms
-//! also go into the encrypted record, where erasure finds the tokens to delete. A new kind of term needs a new pass:
-//! raise `format::VERSION`, give `POSITION` a new key, and list the old and the new key in `POSITIONS`.
+//! Each step writes its records, their tokens and its position in one batch, so a crash only
+//! repeats steps. The terms also go into the encrypted record, where erasure finds the tokens to
+//! delete. A new kind of term needs a new pass: raise `format::VERSION`, give `POSITION` a new key,
+//! and list the old and the new key in `POSITIONS`.
 
 use std::sync::PoisonError;
 
@@ -10,14 +11,14 @@ use rocksdb::{Direction, IteratorMode, WriteBatch};
 
 use super::{Entry, KEYS, Packer, RECORDS, Sealer, TERMS, Vault, VaultError, format};
 
-/// In the default table, for each format with new terms: the key at which indexing continues. Empty when indexing is
-/// complete, absent before it starts.
+/// Keys in the default table, one per format with new terms. Each row holds the key at which
+/// indexing continues. It is empty when indexing is complete, and absent before it starts.
 const POSITIONS: [(u32, &[u8]); 3] = [(2, b"reindexed"), (3, b"reindexed-3"), (4, POSITION)];
 
 /// The entry of [`POSITIONS`] that this release advances.
 const POSITION: &[u8] = b"reindexed-4";
 
-/// Records of one step, during which the vault serves nobody else.
+/// Number of records per step. A step blocks all other reads and writes of records.
 const STEP: usize = 64;
 
 impl Vault {
@@ -42,7 +43,8 @@ impl Vault {
         if self.indexed_format()? == format::VERSION {
             return Ok(true);
         }
-        // These locks exclude erasures and writes: the batch must not bring back an erased or replaced record.
+        // These locks exclude erasures and writes: the batch must not bring back an erased or
+        // replaced record.
         let _held = self.references.lock().unwrap_or_else(PoisonError::into_inner);
         let ring = self.ring_alone();
         let from = self.db.get(POSITION)?.unwrap_or_default();

@@ -3,9 +3,9 @@
 //! ```text
 //! the node's key --encrypts--> ring --wraps--> key of a record or file --encrypts--> its content
 //! ```
-//! Replacing the node's key takes one write ([`Vault::rotate`]), which also adds a new wrapping key to the ring.
-//! [`Vault::rewrap`] then re-wraps all keys with it. The old key and an old copy of the disk therefore cannot decrypt
-//! anything that is stored later.
+//! Replacing the node's key takes one write ([`Vault::rotate`]), which also adds a new wrapping key
+//! to the ring. [`Vault::rewrap`] then re-wraps all keys with it. The old key and an old copy of
+//! the disk therefore cannot decrypt anything that is stored later.
 
 use std::sync::{PoisonError, RwLockReadGuard, RwLockWriteGuard};
 
@@ -20,28 +20,29 @@ use super::{
     seal::{Sealer, derive, random},
 };
 
-/// In the default table: the ring, sealed.
+/// Key in the default table for the encrypted ring.
 pub(super) const RING: &[u8] = b"ring";
 
-/// Keys that are wrapped anew at once: nobody else writes in these few milliseconds.
+/// Number of keys that are re-wrapped per batch. A batch blocks other access to records for a few
+/// milliseconds.
 const REWRAPPED_AT_ONCE: usize = 1000;
 
 type Key = Zeroizing<[u8; 32]>;
 
-/// See the module.
+/// The vault's keys for wrapping record keys, hashing search terms and deriving record ids.
 pub(super) struct Ring {
-    /// Made of the node's key.
+    /// The cipher that encrypts the ring, derived from the node's key.
     pub(super) seal: Sealer,
     wrapping: Key,
-    /// Has wrapped some that are not wrapped anew yet.
+    /// The previous wrapping key, retained until all keys are re-wrapped.
     before: Option<Key>,
     terms: Key,
     pub(super) ids: Key,
 }
 
 impl Ring {
-    /// The ring of a new vault. It is made of the node's key, so that a member that has lost a vault, but not its key, finds
-    /// its records on the ledger under the same ids.
+    /// Creates the ring of a new vault. It derives from the node's key, so a member that has lost
+    /// its vault but not its key finds its records on the ledger under the same ids.
     fn new(key: &[u8; 32]) -> Ring {
         Ring {
             seal: sealer(key),
@@ -71,19 +72,19 @@ impl Ring {
         self.seal.seal(RING, &keys)
     }
 
-    /// Wraps the key of what has this name.
+    /// Wraps the key of the record or file with this name.
     pub(super) fn wrap(&self, name: &[u8], key: &[u8; 32]) -> Vec<u8> {
         Sealer::new(&self.wrapping).seal(name, key)
     }
 
-    /// The wrapped key; `None` if it is damaged.
+    /// Unwraps the key of a record or file; `None` if the wrapped key is damaged.
     pub(super) fn unwrap(&self, name: &[u8], wrapped: &[u8]) -> Option<Key> {
         let open = |key: &Key| Sealer::new(key).open(name, wrapped);
         let key = open(&self.wrapping).or_else(|| self.before.as_ref().and_then(open))?;
         Some(Zeroizing::new(key.as_slice().try_into().ok()?))
     }
 
-    /// Makes tokens of terms.
+    /// Returns the key that hashes search terms into tokens.
     pub(super) fn terms(&self) -> Key {
         self.terms.clone()
     }
@@ -93,7 +94,7 @@ fn sealer(key: &[u8; 32]) -> Sealer {
     Sealer::new(&derive(key, "precinto/vault-ring"))
 }
 
-/// The ring of a vault, or a new one.
+/// Loads the ring of a vault, or creates and stores one if there is none.
 pub(super) fn open(db: &Database, key: &[u8; 32]) -> Result<Ring, VaultError> {
     match db.get(RING)? {
         Some(sealed) => Ring::open(key, &sealed).ok_or(VaultError::WrongKey),
@@ -109,8 +110,8 @@ pub(super) fn open(db: &Database, key: &[u8; 32]) -> Result<Ring, VaultError> {
 }
 
 impl Vault {
-    /// Puts another key in the place of the one that the vault was opened with: from now on it opens with this one alone.
-    /// Afterwards [`Vault::rewrap`] has work to do.
+    /// Replaces the vault's key. From now on, the vault opens only with the new key. Call
+    /// [`Vault::rewrap`] afterwards.
     ///
     /// # Errors
     /// [`VaultError::SameKey`], [`VaultError::Rewrapping`], [`VaultError::Storage`].
@@ -134,8 +135,9 @@ impl Vault {
         Ok(())
     }
 
-    /// Wraps anew what was wrapped before the last rotation, if there is anything left, and says how many keys that were.
-    /// Takes a while, in which the vault can be used. If it is interrupted, the next call does the rest.
+    /// Re-wraps the keys after a rotation, and returns the number of keys visited; 0 if no rotation
+    /// is pending. This takes a while, and the vault stays usable meanwhile. After an interruption,
+    /// the next call completes the work.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -171,7 +173,8 @@ impl Vault {
         let ring = self.ring_alone();
         let mut batch = WriteBatch::default();
         for name in names {
-            // One that was destroyed meanwhile must not come back. A damaged one stays what it is.
+            // Read the key again, so that a key erased meanwhile is not restored. A damaged key
+            // stays unchanged.
             let wrapped = self.db.get_cf(self.table(KEYS), name)?;
             let key = wrapped.and_then(|wrapped| ring.unwrap(name, &wrapped));
             if let Some(key) = key {
@@ -181,7 +184,7 @@ impl Vault {
         Ok(self.db.write(batch)?)
     }
 
-    /// The key of a record or file; `None` if there is none of this name.
+    /// Returns the cipher of a record or file; `None` if no key has this name.
     pub(super) fn key(&self, name: &Hash) -> Result<Option<Sealer>, VaultError> {
         let ring = self.ring();
         let Some(wrapped) = self.db.get_cf(self.table(KEYS), name.as_bytes())? else {
@@ -191,9 +194,11 @@ impl Vault {
         Ok(Some(Sealer::new(&key)))
     }
 
-    /// Held by whoever adds or removes wrapped keys until that is written: so each is wrapped anew, or is not there any more.
+    /// Locks the ring for reading. A caller that adds or removes wrapped keys holds the lock until
+    /// its batch is written, so that a rotation neither misses a new key nor restores an erased
+    /// one.
     pub(super) fn ring(&self) -> RwLockReadGuard<'_, Ring> {
-        // Whoever panicked while changing it left a whole one.
+        // A panic during an update still leaves a consistent ring.
         self.ring.read().unwrap_or_else(PoisonError::into_inner)
     }
 

@@ -10,10 +10,11 @@ use zeroize::Zeroizing;
 
 const NONCE_BYTES: usize = 24;
 
-/// By how much sealed content is longer: a nonce before it, and a tag of 16 bytes after it.
+/// Bytes that encryption adds: a nonce before the ciphertext, and a 16-byte tag after it.
 pub(super) const OVERHEAD_BYTES: usize = NONCE_BYTES + 16;
 
-/// Seals under one key. What is sealed belongs to a name and opens under no other.
+/// Authenticated encryption under one key. Each ciphertext is bound to a name (the associated
+/// data), and decrypts only under that name.
 pub(crate) struct Sealer(XChaCha20Poly1305);
 
 impl Sealer {
@@ -21,7 +22,8 @@ impl Sealer {
         Sealer(XChaCha20Poly1305::new(key.into()))
     }
 
-    /// A fresh nonce, and what it makes of `content`.
+    /// Encrypts `content` with a random nonce. Returns the nonce, followed by the ciphertext and
+    /// tag.
     pub(crate) fn seal(&self, name: &[u8], content: &[u8]) -> Vec<u8> {
         let nonce: [u8; NONCE_BYTES] = random();
         let payload = Payload { msg: content, aad: name };
@@ -30,7 +32,7 @@ impl Sealer {
             .concat()
     }
 
-    /// What was sealed under this name; `None` if it was another key or name, or was changed.
+    /// Decrypts `sealed`; `None` if the key or name is wrong, or the data was altered.
     pub(crate) fn open(&self, name: &[u8], sealed: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
         let (nonce, sealed) = sealed.split_first_chunk::<NONCE_BYTES>()?;
         let payload = Payload { msg: sealed, aad: name };
@@ -38,7 +40,7 @@ impl Sealer {
     }
 }
 
-/// A key for one purpose, made of the vault's.
+/// Derives a key for one purpose from `key`.
 pub(super) fn derive(key: &[u8; 32], purpose: &str) -> Zeroizing<[u8; 32]> {
     Zeroizing::new(keyed(key).chain_update(purpose).finalize().into_bytes().into())
 }

@@ -8,43 +8,45 @@ use super::{
     index::{self, Place, TOKEN_BYTES, record_term},
 };
 
-/// Records of one answer.
+/// Maximum number of records in one page of results.
 pub const MAX_FOUND: usize = 1000;
 
-/// Places that one search looks at, so that a rare combination of frequent terms does not hold a thread for long:
-/// about a tenth of a second.
+/// Maximum number of index rows that one search scans, which takes about a tenth of a second.
+/// Without the limit, a rare combination of frequent terms would block a thread for a long time.
 const MAX_STEPS: usize = 50_000;
 
-/// What is looked for.
+/// A search query.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Search {
     /// Name of the record type.
     pub kind: String,
-    /// Terms that a record must have, all of them; the rarest should stand first. Empty: all records.
+    /// Terms that a record must all have. Put the rarest first. An empty list matches all records.
     pub terms: Vec<String>,
-    /// Not before this time, milliseconds since 1970.
+    /// Earliest record time, inclusive, as Unix time in milliseconds.
     pub from_ms: u64,
-    /// Not after this time.
+    /// Latest record time, inclusive.
     pub until_ms: u64,
-    /// Only what comes after this place.
+    /// Cursor: the search continues after this position.
     pub after: Option<Place>,
-    /// At most this many: 1 to [`MAX_FOUND`].
+    /// Maximum number of results: 1 to [`MAX_FOUND`].
     pub limit: usize,
     /// Whether the order is reversed.
     pub oldest_first: bool,
 }
 
-/// A page of records, the newest first unless the search reverses the order. Not every one needs to be on the ledger.
+/// A page of records, newest first unless the search reverses the order. It may include records
+/// that are not on the ledger.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Found {
-    /// Their commitments.
+    /// The commitments of the records.
     pub commitments: Vec<Hash>,
-    /// Go on after this place; `None` if there is no more.
+    /// Cursor for the next page; `None` if there are no more results.
     pub next: Option<Place>,
 }
 
 impl Vault {
-    /// All that is here of a record: its versions, and what was to become one and did not.
+    /// Returns the commitments of all stored versions of a record, including versions that never
+    /// reached the ledger.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -58,7 +60,8 @@ impl Vault {
         let mut versions = Vec::new();
         for item in self.scan(&token, &token) {
             for commitment in self.at(index::place(&item?.0)?)? {
-                // Only this record's: who asks may be about to destroy them.
+                // Skip other records that share the position: the caller may be about to erase the
+                // results.
                 match self.get(&commitment) {
                     Ok(Some(entry)) if (&*entry.member, &entry.id) != (member, id) => {}
                     Ok(_) | Err(VaultError::Damaged(_)) => versions.push(commitment),
@@ -77,7 +80,7 @@ impl Vault {
         let mut commitments = Vec::new();
         let next = self.each_match(search, |place| {
             match self.at(place) {
-                // Which record it was, nobody can tell.
+                // The damage hides which record was at this position.
                 Err(error) if error.is_damage() => {}
                 here => commitments.extend(here?),
             }
@@ -86,8 +89,8 @@ impl Vault {
         Ok(Found { commitments, next })
     }
 
-    /// Like [`Vault::find`], but reads only the index. Returns the places for [`Vault::entries_at`], and the place after
-    /// which the search continues.
+    /// Like [`Vault::find`], but reads only the index. Returns the positions for
+    /// [`Vault::entries_at`], and the position after which the search continues.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -100,7 +103,8 @@ impl Vault {
         Ok((places, next))
     }
 
-    /// Like [`Vault::places`], for the records that have all terms of any of the `lookups` instead of [`Search::terms`].
+    /// Like [`Vault::places`], for the records that have all terms of any of the `lookups` instead
+    /// of [`Search::terms`].
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -128,7 +132,8 @@ impl Vault {
         Ok((places, next))
     }
 
-    /// Passes the matching places to `see`, which returns the number of results so far. Returns [`Found::next`].
+    /// Passes the matching positions to `see`, which returns the number of results so far. Returns
+    /// [`Found::next`].
     fn each_match(
         &self,
         search: &Search,
@@ -170,7 +175,8 @@ impl Vault {
         Ok(None)
     }
 
-    /// The records at a place: one, but for what [`Place`] says.
+    /// Returns the commitments at a position: usually one, unless they collide as [`Place`]
+    /// describes.
     pub(super) fn at(&self, Place { head, .. }: Place) -> Result<Vec<Hash>, VaultError> {
         let from = IteratorMode::From(&head, Direction::Forward);
         let mut commitments = Vec::new();
@@ -184,12 +190,13 @@ impl Vault {
         Ok(commitments)
     }
 
-    /// All keys of a record in the index.
+    /// Returns all index keys of a record.
     pub(super) fn index_keys(&self, entry: &Entry) -> impl Iterator<Item = Vec<u8>> {
         self.index.keys(std::slice::from_ref(entry)).into_iter().map(Vec::from)
     }
 
-    /// Returns the index under a token in reverse, from the last key that is smaller than `before`.
+    /// Iterates backwards over a token's index rows, from the last key that is smaller than
+    /// `before`.
     fn scan_back(&self, token: &[u8; TOKEN_BYTES], before: Vec<u8>) -> DBIterator<'_> {
         let mut options = ReadOptions::default();
         options.set_iterate_lower_bound(token.to_vec());
@@ -197,7 +204,7 @@ impl Vault {
         self.db.iterator_cf_opt(self.table(TERMS), options, IteratorMode::End)
     }
 
-    /// The index under a token, from a key on.
+    /// Iterates over a token's index rows, starting at the key `from`.
     fn scan(&self, token: &[u8; TOKEN_BYTES], from: &[u8]) -> DBIterator<'_> {
         let mut options = ReadOptions::default();
         let last = Place { time_ms: 0, head: [0xff; 8] };

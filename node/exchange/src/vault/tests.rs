@@ -76,7 +76,7 @@ fn on_disk(directory: &Path, bytes: &[u8]) -> bool {
         if path.is_dir() {
             return on_disk(&path, bytes);
         }
-        // The database removes files whenever it has no use for them any more.
+        // RocksDB may delete an obsolete file at any time.
         let content = fs::read(path).unwrap_or_default();
         content.windows(bytes.len()).any(|window| window == bytes)
     })
@@ -142,7 +142,7 @@ fn nothing_private_is_on_the_disk_and_what_was_destroyed_is_gone_for_ever() {
     }
     assert!(on_disk(directory.path(), &wrapped), "the test would see it");
     for private in [&b"evaporator"[..], b"cocaine", b"drugs", &[2; 32][..31]] {
-        // The commitment, thirty-two times 2, is public and a key of the tables.
+        // The commitment (32 bytes of value 2) is public, and is a key in the tables.
         assert_eq!(on_disk(directory.path(), private), private[0] == 2);
     }
     assert!(vault.destroy(&Hash([2; 32])).unwrap());
@@ -164,7 +164,7 @@ fn a_damaged_record_is_told_from_a_missing_one() {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 24, ..ProptestConfig::default() })]
 
-    /// Every search, read page by page, gives what a look at all records gives.
+    /// Every search, read page by page, returns the same records as a full scan.
     #[test]
     fn searches_find_what_has_all_terms_and_the_right_time(
         records in vec((0..20_u64, vec(0..4_usize, 0..4)), 1..30),
@@ -226,14 +226,14 @@ fn an_owner_knows_who_has_a_record_and_what_became_of_it() {
         answer: None,
     };
     let mut given = [release(1, "br-rfb"), release(1, "br-rfb"), release(2, "br-rfb")];
-    // Another node of the same member has its own copy, and answers for itself.
+    // Another node of the same member has its own copy, and acknowledges it separately.
     given[1].node = 7;
     vault.note_given(&given).unwrap();
     let receipt = |number, fault: Option<&str>| Receipt {
         record: wanted(number),
         fault: fault.map(str::to_owned),
     };
-    // What it never got, and an older version, say nothing.
+    // Acknowledgements of an undelivered record and of an older version have no effect.
     let older = Receipt { record: Wanted { commitment: Hash::ZERO, ..wanted(2) }, fault: None };
     let receipts = vec![receipt(1, Some("wrong-commitment")), receipt(3, None), older];
     vault.note_answers((&"br-rfb".into(), 2), receipts, 5).unwrap();
@@ -479,7 +479,7 @@ fn all_that_is_here_of_a_record_is_found_and_what_was_given_for_a_time_ends() {
     };
     assert_eq!(ended(8), []);
     assert_eq!(ended(9), [attempt.commitment]);
-    // It comes again, for longer.
+    // The record is delivered again, with a longer retention period.
     vault.put(&[Entry { keep_until_ms: Some(20), ..attempt.clone() }]).unwrap();
     assert_eq!(ended(19), []);
     assert_eq!(ended(20), [attempt.commitment]);

@@ -1,6 +1,7 @@
 //! Delivery bookkeeping: delivered records, acknowledgements to send, and erasures to declare.
 //!
-//! These tables are plaintext. Beyond what the ledger shows, they reveal only which member received which record.
+//! These tables are plaintext. Beyond what the ledger shows, they reveal only which member received
+//! which record.
 
 use precinto_protocol::{
     agreements::RecordRef,
@@ -16,15 +17,16 @@ use super::{
 };
 use crate::release::{Answer, Receipt, Release, Wanted};
 
-/// In the default table: the node that owners were told about.
+/// Key in the default table for the id of the node that last queued acknowledgements for the whole
+/// vault.
 const NODE: &[u8] = b"node";
 
-/// Receipts that are made at once: some hundred kilobytes.
+/// Number of acknowledgements that are queued per batch: a few hundred kilobytes.
 const OWED_AT_ONCE: usize = 1000;
 
 impl Vault {
-    /// Notes that records were given, in place of what was noted about older versions; what was said of the same version
-    /// stays. It is on disk afterwards, and so is what was noted before.
+    /// Records deliveries, replacing the entries for older versions. An existing acknowledgement of
+    /// the same version is preserved. The write is synced, which also makes earlier writes durable.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -41,8 +43,8 @@ impl Vault {
         Ok(self.db.write_opt(batch, Synced)?)
     }
 
-    /// Notes what a member's node said about records that were given to it, and gives back what it said about others. It is on
-    /// disk after the next [`Vault::note_given`].
+    /// Records a node's acknowledgements of deliveries, and returns those that match no recorded
+    /// delivery. The write becomes durable with the next [`Vault::note_given`].
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -66,12 +68,12 @@ impl Vault {
         Ok(others)
     }
 
-    /// What is noted under a key, if it is about this version.
+    /// Returns the delivery stored under `key`, if it is a delivery of this version.
     fn release(&self, key: &[u8], record: &Wanted) -> Result<Option<Release>, VaultError> {
         Ok(self.read::<Release>(RELEASES, key)?.filter(|it| it.record == *record))
     }
 
-    /// To whom a record was given.
+    /// Returns the deliveries of a record, one per receiving node.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -83,8 +85,9 @@ impl Vault {
         self.noted(RELEASES, &record_key(record_type, id), usize::MAX)
     }
 
-    /// Puts records of others in, and with them the receipts that their owners are owed, also of records that
-    /// were not taken. What a receipt says is good has arrived ([`Vault::arrivals`]). All or nothing is on disk afterwards.
+    /// Stores delivered records, and queues the acknowledgements for their owner, including those
+    /// of rejected records. Each positive acknowledgement also adds an arrival
+    /// ([`Vault::arrivals`]). The write is atomic and synced.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -106,7 +109,7 @@ impl Vault {
         Ok(())
     }
 
-    /// Receipts that an owner has not answered yet, at most `limit`.
+    /// Returns at most `limit` acknowledgements that an owner has not confirmed yet.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -114,8 +117,9 @@ impl Vault {
         self.noted(RECEIPTS, &owner_key(owner), limit)
     }
 
-    /// Owes the owners of all that is here a receipt of this node, unless the last ones were its own: each node speaks for its own
-    /// copy, and a successor may have been given the vault of the one before it.
+    /// Queues an acknowledgement for every record in the arrival log that is still stored, unless
+    /// `node` has already done so. Each node acknowledges its own copy, and a successor may have
+    /// inherited its predecessor's vault.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -141,7 +145,7 @@ impl Vault {
         Ok(self.db.put_opt(NODE, own, Synced)?)
     }
 
-    /// Forgets receipts that their owner has heard.
+    /// Deletes acknowledgements that the owner has received.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -150,12 +154,12 @@ impl Vault {
         for receipt in heard {
             batch.delete_cf(self.table(RECEIPTS), receipt_key(owner, receipt));
         }
-        // Said twice does no harm: it need not be on disk.
+        // No sync is needed: sending an acknowledgement twice is harmless.
         Ok(self.db.write(batch)?)
     }
 
-    /// Notes that records are destroyed, which their owners are to learn: each with the time when that was declared before, if
-    /// it was, for the record may have come again since.
+    /// Records erasures that must be declared to the owners. Each item has the time of the record's
+    /// previous declaration, if any, because the record may have been delivered again since.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -167,7 +171,8 @@ impl Vault {
         Ok(self.db.write_opt(batch, Synced)?)
     }
 
-    /// Destroyed records of which that is not declared yet, each with the declaration before.
+    /// Returns the erased records whose erasure is not declared yet, each with the time of its
+    /// previous declaration.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -183,7 +188,7 @@ impl Vault {
         Ok(self.db.get_pinned_cf(self.table(DESTROYED), cbor::encode(record))?.is_some())
     }
 
-    /// Forgets a destroyed record: it is declared.
+    /// Removes a pending erasure once it is declared.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
@@ -191,7 +196,7 @@ impl Vault {
         Ok(self.db.delete_cf(self.table(DESTROYED), cbor::encode(record))?)
     }
 
-    /// What stands under a prefix of a table's keys, at most `limit`.
+    /// Decodes at most `limit` rows of a table whose keys start with `prefix`.
     pub(super) fn noted<T: Stored>(
         &self,
         table: &'static str,
@@ -215,7 +220,7 @@ fn record_key(record_type: RecordType, id: &RecordId) -> Vec<u8> {
     [&[record_type as u8], &id.0[..]].concat()
 }
 
-/// Of what is noted about a record and a node that it was given to.
+/// Returns the key of a record's delivery to one node.
 pub(super) fn release_key(
     record_type: RecordType,
     id: &RecordId,
@@ -228,7 +233,7 @@ fn receipt_key(owner: &MemberId, receipt: &Receipt) -> Vec<u8> {
     [&owner_key(owner)[..], &[receipt.record.record_type as u8], &receipt.record.id.0].concat()
 }
 
-/// Ids of members have no zero byte.
+/// Returns a member's key prefix. Member ids contain no zero byte, so one can terminate the id.
 pub(super) fn owner_key(owner: &MemberId) -> Vec<u8> {
     [owner.as_bytes(), &[0]].concat()
 }

@@ -1,4 +1,5 @@
-//! Files that no record names. Their age is the modification time of their content, so a restore starts it again.
+//! Files that no record refers to. Their age counts from the modification time of their content, so
+//! a restore resets it.
 
 use std::{
     fs::{self, File},
@@ -11,7 +12,7 @@ use rocksdb::{Direction, IteratorMode, WriteBatch};
 
 use super::{FILES, KEYS, Synced, Vault, VaultError};
 
-/// In the default table: the time from which uploads expire in this vault.
+/// Key in the default table for the time from which uploads expire in this vault.
 const EXPIRING_SINCE: &[u8] = b"uploads-since";
 
 impl Vault {
@@ -30,7 +31,8 @@ impl Vault {
         files.filter_map(Result::transpose)
     }
 
-    /// Returns the time of a file's last upload, as Unix time in milliseconds; 0 if its content is missing.
+    /// Returns the time of a file's last upload, as Unix time in milliseconds; 0 if its content is
+    /// missing.
     pub fn uploaded_ms(&self, file: &Hash) -> u64 {
         let modified =
             fs::metadata(self.path(file)).and_then(|it| it.modified()).unwrap_or(UNIX_EPOCH);
@@ -45,7 +47,8 @@ impl Vault {
         }
     }
 
-    /// Returns the time of the first call. The uploads of an earlier release get their whole period from then on.
+    /// Returns the time of the first call on this vault. The expiry period of an earlier release's
+    /// uploads starts at that time.
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::Full`].
@@ -57,7 +60,8 @@ impl Vault {
         Ok(now_ms)
     }
 
-    /// Deletes a file unless a document names it, and returns whether it did. [`Vault::wipe`] then removes the file's key.
+    /// Deletes a file unless a document names it, and returns whether it did. [`Vault::wipe`] then
+    /// removes the file's key.
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::File`].

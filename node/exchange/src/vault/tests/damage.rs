@@ -1,4 +1,4 @@
-//! Damage is refused or reported, and never taken for absence.
+//! Damage is refused or reported, and never mistaken for missing data.
 
 use precinto_protocol::commitment::{Record, Secret};
 
@@ -7,7 +7,7 @@ use super::{
     *,
 };
 
-/// A record that opens its commitment.
+/// Returns a record that matches its commitment.
 fn genuine(number: u8) -> Entry {
     let entry = entry(number, 5, &["drugs"]);
     let record = Record::read(RecordType::ControlResult, entry.schema, &entry.text).unwrap();

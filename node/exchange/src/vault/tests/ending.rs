@@ -44,7 +44,7 @@ fn a_record_that_was_found_damaged_is_lacking_until_it_comes_again() {
     assert!(is_here());
 }
 
-/// The database itself refuses to read a block that has changed.
+/// RocksDB itself refuses to read a corrupted block.
 #[test]
 fn searches_pass_over_what_the_disk_has_changed() {
     let (directory, vault) = new_vault();

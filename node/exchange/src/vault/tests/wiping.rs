@@ -2,13 +2,15 @@
 
 use super::{versions::raw, *};
 
-/// Returns byte strings that betray a record on disk: its wrapped key, and the end that all its search tokens share.
+/// Returns byte strings that reveal a record on disk: its wrapped key, and the suffix that all its
+/// index keys share.
 fn traces(vault: &Vault, entry: &Entry) -> [Vec<u8>; 2] {
     let wrapped = vault.db.get_cf(vault.table(KEYS), entry.commitment.as_bytes()).unwrap();
     [wrapped.unwrap(), vault.index_keys(entry).next().unwrap()[8..].to_vec()]
 }
 
-/// A record whose commitment does not compress, so that its tokens are visible in table files.
+/// Returns a record whose commitment does not compress, so that its tokens are visible in table
+/// files.
 fn record(number: u8) -> Entry {
     let time_ms = 1_790_000_000_000 + 7_654_321 * u64::from(number);
     Entry { commitment: sha256(&[&[number]]), ..entry(number, time_ms, &["drugs", "cocaine"]) }
@@ -61,7 +63,8 @@ fn a_vault_of_an_earlier_release_is_wiped_once() {
     vault.put(&[record(1)]).unwrap();
     let traces = traces(&vault, &record(1));
     drop(vault);
-    // Earlier releases left the deleted key in a table file, and the tokens of a damaged record in the index.
+    // Earlier releases left the deleted key in a table file, and the tokens of a damaged record in
+    // the index.
     let db = raw(directory.path());
     for table in [KEYS, RECORDS] {
         db.delete_cf(db.cf_handle(table).unwrap(), record(1).commitment.as_bytes()).unwrap();
@@ -121,7 +124,7 @@ fn indexing_resumes_after_a_restart_and_erasure_wipes_the_added_tokens() {
     drop(vault);
     let vault = Vault::open(directory.path(), &KEY).unwrap();
     assert_eq!(vault.indexed_format().unwrap(), 1);
-    // The mark of a release of format 2 does not end the indexing.
+    // The completion marker of format 2 does not end the indexing.
     vault.db.put_opt(b"reindexed", [], Synced).unwrap();
     assert_eq!(vault.indexed_format().unwrap(), 2);
     vault.db.put_opt(b"reindexed-3", [], Synced).unwrap();
