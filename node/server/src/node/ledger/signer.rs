@@ -12,8 +12,8 @@ use precinto_protocol::{
 
 use crate::{keyfile, node::health::clock::wall_clock_ms};
 
-/// Lifetime of a signed call. It is at most half of the lifetime that a channel allows, so that
-/// calls from a node whose clock is ahead are not refused.
+/// Lifetime of a signed call: half of a channel's default `max-expiry-ms`, and a minute below its
+/// minimum. The margin keeps calls from being refused when this node's clock is ahead.
 const EXPIRES_AFTER_MS: u64 = 5 * 60 * 1000;
 
 /// The node's identity key.
