@@ -11,20 +11,20 @@ use precinto_storage::{BlockBatch, Ledger, RecordLogAppend, StorageError};
 
 use crate::{StatePort, ports};
 
-/// A ledger, and the blocks after it.
+/// A ledger, with the executed blocks that are not yet written to it.
 pub(crate) struct Ahead {
     pub(crate) ledger: Ledger,
-    /// Oldest first. Some of them may be in the ledger by now, which changes nothing.
+    /// Oldest first. Some blocks may already be in the ledger, which does not affect reads.
     blocks: VecDeque<Arc<BlockBatch>>,
 }
 
 impl Ahead {
-    /// What is in `ledger`.
+    /// Starts at the state of `ledger`, with no further blocks.
     pub(crate) fn new(ledger: Ledger) -> Ahead {
         Ahead { ledger, blocks: VecDeque::new() }
     }
 
-    /// Adds the next block, and forgets those that are in the ledger by now.
+    /// Adds the next block, and drops the blocks that have been written to the ledger.
     pub(crate) fn push(&mut self, block: Arc<BlockBatch>) -> Result<(), StorageError> {
         let written = self.ledger.view().head()?.map(|head| head.block.height);
         while self.blocks.front().is_some_and(|block| Some(block.summary.height) <= written) {
@@ -34,33 +34,34 @@ impl Ahead {
         Ok(())
     }
 
-    /// The state after all of them.
+    /// Returns the state after the newest block.
     pub(crate) fn state(&self) -> AheadState<'_> {
         AheadState { ledger: StatePort(self.ledger.view()), blocks: &self.blocks }
     }
 }
 
-/// The state after the newest of these blocks.
+/// A view of the ledger's state with the changes of `blocks` applied.
 pub(crate) struct AheadState<'a> {
     ledger: StatePort,
     blocks: &'a VecDeque<Arc<BlockBatch>>,
 }
 
 impl AheadState<'_> {
-    /// What the newest block that changes something has of it.
+    /// Returns the result of `find` for the newest block that has one.
     fn newest<'a, T>(&'a self, find: impl Fn(&'a BlockBatch) -> Option<T>) -> Option<T> {
         self.blocks.iter().rev().find_map(|block| find(block))
     }
 }
 
-/// What a block makes of a plain key: its value, or nothing any more.
+/// Returns the block's write to a plain key, if any. The inner `None` means that the key is
+/// deleted.
 fn write<'a>(block: &'a BlockBatch, key: &StateKey) -> Option<&'a Option<Vec<u8>>> {
     let writes = &block.state_writes;
     let at = writes.binary_search_by(|(written, _)| written.as_slice().cmp(key.as_bytes())).ok()?;
     Some(&writes[at].1)
 }
 
-/// What a block appends to a record log.
+/// Returns the entries that the block appends to a record log, if any.
 fn growth<'a>(block: &'a BlockBatch, key: &StateKey) -> Option<&'a RecordLogAppend> {
     let logs = &block.record_logs;
     let at = logs.binary_search_by(|log| log.key.as_slice().cmp(key.as_bytes())).ok()?;
@@ -93,7 +94,8 @@ impl StateView for AheadState<'_> {
                 }
             }
         }
-        // So many more that enough are left whatever was removed.
+        // Read one extra item for each changed key, so that `limit` items remain even if all
+        // changes are deletions.
         let found = self.ledger.scan(prefix, after, limit + changed.len())?;
         let mut found: BTreeMap<StateKey, Vec<u8>> = found.into_iter().collect();
         for (key, value) in changed {
@@ -128,7 +130,7 @@ mod tests {
 
     use super::*;
 
-    /// Plain keys that are set or removed, and entries of record logs, in one block.
+    /// The changes of one block: writes and deletions of plain keys, and entries of record logs.
     type Changes = (BTreeMap<u8, Option<u8>>, BTreeMap<u8, u8>);
 
     fn plain(number: u8) -> StateKey {
@@ -193,7 +195,7 @@ mod tests {
     }
 
     proptest! {
-        /// However many blocks are written already, it reads as if all were.
+        /// Reads give the same results however many of the blocks are already written.
         #[test]
         fn the_state_is_the_same_whatever_is_written(
             blocks in prop::collection::vec((changes(), 0..4_u64), 1..8),

@@ -45,7 +45,7 @@ impl fmt::Debug for Job {
 }
 
 enum What {
-    /// No block: what a new leader appends.
+    /// An empty entry, which a new leader appends.
     Nothing,
     Change(MembershipChange),
     Block {
@@ -54,11 +54,11 @@ enum What {
     },
 }
 
-/// Decodes a committed entry and has its items checked by `check`, which may use several threads:
-/// a check depends on nothing but the item.
+/// Decodes a committed entry, and prechecks its items with `check`. `check` may use several
+/// threads, because each check depends only on its item.
 ///
 /// # Panics
-/// If the entry's block cannot be decoded: it was checked before it was appended.
+/// If the entry's block cannot be decoded. Every block is checked before it is appended.
 pub fn prepare(entry: Committed, check: impl FnOnce(&[ByteVec]) -> Vec<Prechecked>) -> Job {
     let Committed { index, term, block: bytes, change } = entry;
     let what = match change {
@@ -73,19 +73,20 @@ pub fn prepare(entry: Committed, check: impl FnOnce(&[ByteVec]) -> Vec<Prechecke
     Job { index, term, what }
 }
 
-/// Why an entry cannot be executed. The node must end: another one may find the same.
+/// The reason why an entry cannot be executed. Except after `MissingCode`, the node must stop.
+/// Other nodes may fail in the same way.
 #[derive(Debug, thiserror::Error)]
 pub enum ApplyError {
-    /// Execution cannot go on.
+    /// Execution cannot continue.
     #[error("failed to execute entry {index}: {error}")]
     Execution {
         /// Raft index.
         index: u64,
-        /// Why.
+        /// The cause.
         error: Fatal,
     },
-    /// The entry needs a module that this node lacks. The only error after which the node can continue: it fetches the
-    /// module, and applies the job again.
+    /// The entry needs a module that this node lacks. This is the only error after which the node
+    /// can continue: it fetches the module, and applies the job again.
     #[error("entry {} needs module {hash}, which is missing on this node", job.index)]
     MissingCode {
         /// The module's code hash.
@@ -93,21 +94,23 @@ pub enum ApplyError {
         /// The entry.
         job: Job,
     },
-    /// The ledger takes no writes.
+    /// The ledger cannot be written.
     #[error("failed to write the ledger: {0}")]
     Storage(#[from] StorageError),
-    /// What was just written cannot be read.
+    /// The registry cannot be read after the write.
     #[error("failed to read the registry: {0}")]
     Registry(#[from] ViewError),
 }
 
-/// What became of a job: to be told, in this order, now that it is on record.
+/// The result of a job that is now in the ledger. The caller reports its parts in the order of the
+/// fields.
 pub struct Done {
-    /// The registry's nodes, if the job may have changed them. The replica is told first.
+    /// The registry's nodes, if the job may have changed them. The replica receives them first.
     pub nodes: Option<Vec<Node>>,
     /// The active protocol version, if the job may have changed it.
     protocol: Option<u32>,
-    /// The effects of a block, without those that went into the ledger: writes, leaves, log nodes.
+    /// The effects of a block, without the parts that moved into the ledger: writes, leaves and log
+    /// nodes.
     pub effects: Option<BlockEffects>,
     /// Ledger time.
     pub time_ms: u64,
@@ -116,16 +119,16 @@ pub struct Done {
     /// A change of the Raft group that was executed, and whether it took effect.
     pub change: Option<(MembershipChange, bool)>,
     applied: Option<Input>,
-    /// The ledger that a snapshot brought.
+    /// A view of the new ledger, if a snapshot was installed.
     installed: Option<LedgerView>,
 }
 
 impl Done {
-    /// Takes what ended out of the table of pending transactions; returns it. To be done before
-    /// anything is told.
+    /// Removes the transactions that ended from the pending table, and returns their ids. Call this
+    /// before reporting any result of the job.
     ///
     /// # Errors
-    /// Those of storage.
+    /// Any storage error.
     pub fn settle(&self, pending: &Pending) -> Result<Vec<TransactionId>, StorageError> {
         let Some(view) = &self.installed else {
             let mut ended: Vec<_> = self.finished().collect();
@@ -137,24 +140,24 @@ impl Done {
         })
     }
 
-    /// What the replica is told, in this order.
+    /// Returns the inputs for the replica, in the order in which it must receive them.
     pub fn inputs(&self) -> impl Iterator<Item = Input> + use<> {
         let members = self.nodes.clone().map(Input::Members);
         members.into_iter().chain(self.protocol.map(Input::Protocol)).chain(self.applied.clone())
     }
 
-    /// The transactions that the job finished.
+    /// Returns the transactions that the job finished.
     fn finished(&self) -> impl Iterator<Item = TransactionId> + '_ {
         let fates = self.effects.iter().flat_map(|effects| &effects.fates);
         fates.filter_map(|fate| match fate {
             ItemFate::Executed(id) | ItemFate::Duplicate(id) => Some(*id),
-            // Void items end by their expiry; expired ones by ledger time.
+            // Void and expired items stay pending until ledger time passes their expiry.
             ItemFate::Void(_) | ItemFate::Expired(_) => None,
         })
     }
 }
 
-/// Executes and commits.
+/// Executes committed entries, and writes their effects to the ledger.
 pub struct Applier {
     executor: Executor,
     ledger: LedgerCell,
@@ -164,8 +167,8 @@ pub struct Applier {
 }
 
 impl Applier {
-    /// Goes on where `ledger` is, to which `executor` has been brought. `provable` gets to know every
-    /// state.
+    /// Resumes from the head of `ledger`, which `executor` must match. `provable` receives the
+    /// current state and every later one.
     ///
     /// # Panics
     /// If the ledger has no genesis.
@@ -177,25 +180,26 @@ impl Applier {
         Applier { executor, ledger, provable, last, height }
     }
 
-    /// The last entry that was executed.
+    /// Returns the last executed entry.
     pub fn last(&self) -> Applied {
         self.last
     }
 
-    /// The ledger in use.
+    /// Returns the ledger in use.
     pub fn ledger(&self) -> Ledger {
         self.ledger.get()
     }
 
-    /// The Raft group as of that entry.
+    /// Returns the Raft group as of the last executed entry.
     pub fn membership(&self) -> &Membership {
         self.executor.membership()
     }
 
-    /// Executes the next entry and commits what it changes.
+    /// Executes the next entry, and commits its changes.
     ///
     /// # Errors
-    /// See [`ApplyError`]. The ledger is as it was, but nothing may be applied any more.
+    /// See [`ApplyError`]. The ledger never holds a part of an entry. Except after `MissingCode`,
+    /// nothing more may be applied.
     pub fn apply(&mut self, job: Job) -> Result<Done, ApplyError> {
         let Job { index, term, what } = job;
         match what {
@@ -208,8 +212,8 @@ impl Applier {
         }
     }
 
-    /// Goes on with a ledger that a snapshot put in the old one's place. The replica is told of
-    /// the nodes alone: it knows the snapshot.
+    /// Switches to the ledger of an installed snapshot. The result gives the replica only the nodes
+    /// and the protocol version, because the replica already knows the snapshot's position.
     ///
     /// # Errors
     /// See [`ApplyError`].
@@ -253,15 +257,16 @@ impl Applier {
         let changed = self.executor.change_members(change, &view);
         let changed = changed.map_err(|error| ApplyError::Execution { index, error })?;
         self.advance(index, term)?;
-        // Synced, unlike blocks: a commit alone is not written, so a node that forgot the change at a
-        // crash would go on asking voters for their votes that may be gone for good since.
+        // Sync here, unlike for blocks. The Raft log does not persist a commit index on its own, so
+        // a crash could make the node forget the change. The node would then keep requesting votes
+        // from former voters that may be permanently gone.
         self.ledger.get().sync()?;
         let membership = self.executor.membership().clone();
         let done = self.done(Input::Changed { applied: self.last, membership });
         Ok(Done { change: Some((change, changed)), ..done })
     }
 
-    /// Notes an entry that is no block.
+    /// Records an entry without a block as applied.
     fn advance(&mut self, index: u64, term: u64) -> Result<(), ApplyError> {
         let applied = precinto_storage::Applied { index, term, commit: index };
         let membership = cbor::encode(self.executor.membership());
@@ -315,7 +320,7 @@ impl Applier {
     }
 }
 
-/// What a block changes, for the ledger. Writes, leaves and log nodes move out of `effects`.
+/// Builds the ledger's write batch for a block. Writes, leaves and log nodes move out of `effects`.
 pub(crate) fn batch(
     entry: (u64, u64),
     bytes: Vec<u8>,
@@ -339,7 +344,8 @@ pub(crate) fn batch(
     }
 }
 
-/// What it makes of the state alone: the writes move out of `effects`.
+/// Builds a write batch with the block's state changes, but without its history. The writes move
+/// out of `effects`.
 pub(crate) fn state_batch(
     (index, term): (u64, u64),
     effects: &mut BlockEffects,

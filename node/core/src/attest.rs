@@ -1,20 +1,23 @@
-//! Attestation: a node signs checkpoints of its own ledger, and compares them with the checkpoints of its peers.
+//! Attestation: a node signs checkpoints of its own ledger, and compares them with the checkpoints
+//! of its peers.
 //!
-//! A checkpoint is at a block boundary. All nodes choose the same boundaries without coordination, so that one proof
-//! can carry many signatures. Ledger time is divided into slots of [`SLOT_MS`]. A node signs the first block of each
-//! slot, and the newest block if no other follows. An idle network thus signs every block immediately, and a loaded
-//! network one block per slot. A signed block is committed and executed, and therefore synced in this node's Raft log.
-//! A [`Draft`] releases the signature only after the checkpoint itself is synced. Storage refuses a checkpoint that is
-//! smaller than one signed before, or that conflicts with it.
+//! A checkpoint is at a block boundary. All nodes choose the same boundaries without coordination,
+//! so that one proof can carry many signatures. Ledger time is divided into slots of [`SLOT_MS`]. A
+//! node signs the first block of each slot, and the newest block if no other follows. An idle
+//! network thus signs every block immediately, and a loaded network one block per slot. A signed
+//! block is committed and executed, and therefore synced in this node's Raft log. A [`Draft`]
+//! releases the signature only after the checkpoint itself is synced. Storage refuses a checkpoint
+//! that is smaller than one signed before, or that conflicts with it.
 //!
-//! If a peer's checkpoint contradicts this node's log, the node stores it, raises an alarm and forwards it, because the
-//! peer may have sent other nodes a different one. The peer's signatures no longer count. A conflicting checkpoint of
-//! the same peer, or the checkpoints of a majority, turn it into [evidence](crate::evidence) that anyone can verify.
+//! If a peer's checkpoint contradicts this node's log, the node stores it, raises an alarm and
+//! forwards it, because the peer may have sent other nodes a different one. The peer's signatures
+//! no longer count. A conflicting checkpoint of the same peer, or the checkpoints of a majority,
+//! turn it into [evidence](crate::evidence) that anyone can verify.
 //!
 //! The node's own reaction depends on how many members contradict it at any one log size:
 //! * Fewer than half: the node continues.
-//! * Half: the node stops signing until a majority agrees with it again, or until the replacement of a node leaves
-//!   fewer than half that contradict it.
+//! * Half: the node stops signing until a majority agrees with it again, or until the replacement
+//!   of a node leaves fewer than half that contradict it.
 //! * More than half: the node halts.
 //!
 //! A majority is not evidence against a node that executed different blocks: see [`Dispute`].
@@ -46,13 +49,14 @@ use crate::{
     provable::{Provable, signer_set},
 };
 
-/// Checkpoints kept per node.
+/// Minimum number of checkpoints per node that remain after pruning.
 const KEEP: usize = 64;
 
-/// Of so many checkpoints, one has it looked how many there are.
+/// Counting reads every checkpoint, so only about one in this many triggers pruning.
 const LOOK_EVERY: u8 = 16;
 
-/// Ledger time between two checkpoints under load, milliseconds: each costs every node an fsync.
+/// Ledger time between two checkpoints under load, in milliseconds. Each checkpoint costs every
+/// node an fsync.
 pub const SLOT_MS: u64 = 50;
 
 /// Whether `block`, which came after `before`, is the first of a slot.
@@ -60,47 +64,49 @@ pub(crate) fn opens_slot(before: &BlockSummary, block: &BlockSummary) -> bool {
     before.time_ms / SLOT_MS != block.time_ms / SLOT_MS
 }
 
-/// Who attests what.
+/// The identity, key and ledger with which a node attests.
 pub struct Attester {
     /// This node.
     pub node: NodeId,
     /// This node's member.
     pub member: MemberId,
-    /// Ledger and epoch.
+    /// The channel and the epoch.
     pub origin: Origin,
     /// This node's attestation key.
     pub key: SigningKey,
-    /// What is attested.
+    /// The ledger that this node attests.
     pub ledger: LedgerCell,
-    /// Told who signed what.
+    /// The retained versions, which receive the signatures that agree with the ledger.
     pub provable: Provable,
 }
 
 impl Attester {
-    /// Excludes another node's signatures from proofs. A node always counts its own, which agree with its ledger.
+    /// Excludes another node's signatures from proofs. A node always counts its own, which agree
+    /// with its ledger.
     fn distrust(&self, node: NodeId) -> Result<(), StorageError> {
         if node == self.node { Ok(()) } else { self.provable.distrust(node) }
     }
 }
 
-/// What the owner has to tell or do.
+/// An event that the caller must report or act on.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Notice {
     /// A peer's checkpoint was dropped.
     Dropped {
-        /// Stable kebab-case kind.
+        /// The reason, as a stable kebab-case code.
         kind: &'static str,
         /// The peer.
         node: NodeId,
     },
-    /// A node signed another history than this node computed.
+    /// A node signed a history that differs from the one that this node computed.
     Contradiction {
-        /// What it signed.
+        /// The contradicting checkpoint.
         signed: SignedCheckpoint,
-        /// Whether it never did so before. Then all nodes are to hear of it.
+        /// Whether this is the node's first contradiction. If so, the caller forwards the
+        /// checkpoint to all nodes.
         first: bool,
     },
-    /// Half of the members contradict this node: nothing is signed, and no writes should be taken.
+    /// Half of the members contradict this node. The node stops signing, and should refuse writes.
     Split {
         /// Leaves in the log.
         size: u64,
@@ -113,7 +119,7 @@ pub enum Notice {
     LostBlocks,
 }
 
-/// A checkpoint that is signed and not yet safe.
+/// A checkpoint that is signed, but not yet durable.
 pub struct Draft {
     signed: SignedCheckpoint,
     block: BlockSummary,
@@ -121,11 +127,11 @@ pub struct Draft {
 }
 
 impl Draft {
-    /// Makes it safe. Costs an fsync.
+    /// Persists the checkpoint. Costs an fsync.
     ///
     /// # Errors
-    /// Those of storage; [`StorageError::ContradictsSigned`] if this node signed something else
-    /// before.
+    /// Any storage error; [`StorageError::ContradictsSigned`] if the checkpoint conflicts with one
+    /// that this node signed before.
     pub fn save(self) -> Result<Saved, StorageError> {
         let stored = stored(&self.signed);
         self.ledger.save_own_checkpoint(&stored)?;
@@ -134,10 +140,10 @@ impl Draft {
     }
 }
 
-/// A checkpoint of this node that no power failure can make it forget.
+/// A checkpoint of this node that is durable, and so survives a power failure.
 pub struct Saved(SignedCheckpoint, BlockSummary);
 
-/// Attestation under way.
+/// The state of a node's attestation: its newest checkpoint, and the comparison with its peers.
 pub struct Attestation {
     parts: Attester,
     nodes: Arc<Vec<Node>>,
@@ -145,21 +151,22 @@ pub struct Attestation {
     keys: BTreeMap<NodeId, PublicKey>,
     compare: Compare,
     inquiries: dispute::Inquiries,
-    /// What this node signed last, perhaps before a restart.
+    /// The checkpoint that this node signed last, possibly before a restart.
     newest: Option<SignedCheckpoint>,
     /// The block of `newest`, unless that was signed before a restart.
     newest_block: Option<BlockSummary>,
-    /// Nothing is signed while no majority can form on either side.
+    /// Whether signing is suspended, because neither side of a dispute has a majority.
     suspended: bool,
     halted: bool,
     notices: Vec<Notice>,
 }
 
 impl Attestation {
-    /// Goes on where the ledger says that this node was, among the registry's `nodes`.
+    /// Resumes from the checkpoints and the evidence that the ledger stores. `nodes` are the
+    /// registry's nodes.
     ///
     /// # Errors
-    /// Those of storage.
+    /// Any storage error.
     pub fn new(parts: Attester, nodes: Arc<Vec<Node>>) -> Result<Attestation, StorageError> {
         let mut compare = Compare::new(parts.member.clone(), &nodes);
         let newest = recall(&parts, &nodes, &mut compare)?;
@@ -177,7 +184,7 @@ impl Attestation {
         })
     }
 
-    /// These are the registry's nodes from now on. A dispute may be over when a node is replaced.
+    /// Updates the registry's nodes. The replacement of a node may end a dispute.
     pub fn set_nodes(&mut self, nodes: Arc<Vec<Node>>) {
         self.compare.set_nodes(&nodes);
         self.keys = attestation_keys(&nodes);
@@ -185,23 +192,26 @@ impl Attestation {
         self.judge();
     }
 
-    /// What this node signed last and may tell at any time.
+    /// Returns the checkpoint that this node signed last. It is durable, so it may be sent at any
+    /// time.
     pub fn newest(&self) -> Option<&SignedCheckpoint> {
         self.newest.as_ref()
     }
 
-    /// What there is to tell or do since the last call.
+    /// Returns the notices since the last call.
     pub fn take_notices(&mut self) -> Vec<Notice> {
         mem::take(&mut self.notices)
     }
 
-    /// Signs the newest block that is to be signed, unless it is signed already or this node must
-    /// not: the first of its slot or, if no other block followed for a while (`quiet`), the newest of
-    /// all. `time_s` is the signature's, seconds since 1970. To be saved, and then reported with
-    /// [`Attestation::saved`], before the next one is drafted.
+    /// Signs the first block of the newest slot or, if no block has followed for a while (`quiet`),
+    /// the newest block. Returns `None` if that block is already signed, or if this node must not
+    /// sign. `time_s` is the signature's Unix time in seconds.
+    ///
+    /// The caller must save the draft and report the result with [`Attestation::saved`] before it
+    /// drafts the next checkpoint.
     ///
     /// # Errors
-    /// Those of storage.
+    /// Any storage error.
     pub fn draft(&self, quiet: bool, time_s: u64) -> Result<Option<Draft>, StorageError> {
         if self.suspended || self.halted || !self.is_registered() {
             return Ok(None);
@@ -210,7 +220,7 @@ impl Attestation {
         let Some(Head { mut block, .. }) = ledger.head() else { return Ok(None) };
         if !quiet {
             let view = ledger.view();
-            // The slot is signed already, unless another ledger has taken this one's place since.
+            // The slot is already signed, unless the ledger has been replaced since.
             if let Some(signed) = &self.newest_block
                 && !opens_slot(signed, &block)
                 && view.summary(signed.height)?.as_ref() == Some(signed)
@@ -223,38 +233,40 @@ impl Attestation {
             block = ledger.view().summary(block.height.saturating_sub(2))?.unwrap_or(block);
         }
         let checkpoint = self.checkpoint(&block);
-        // The empty log needs no signature. A smaller one than was signed is a finding, unless a later
-        // block of the same slot was signed when it seemed to be the last.
+        // The empty log needs no signature. A checkpoint below the last signed one indicates a
+        // fault, so it is drafted and storage refuses it. The exception is a slot's first block: a
+        // later block of that slot may have been signed when it seemed to be the last.
         let done = self.newest.map_or(checkpoint.size == 0, |newest| {
             newest.checkpoint == checkpoint || !quiet && checkpoint.size < newest.checkpoint.size
         });
         Ok((!done).then(|| Draft { signed: self.sign(checkpoint, time_s), block, ledger }))
     }
 
-    /// Leaves of the log that are attested: that as many members signed as the channel asks for.
+    /// Returns the attested log size: the number of leaves that as many members have signed as the
+    /// channel requires.
     ///
     /// # Errors
-    /// Those of storage.
+    /// Any storage error.
     pub fn attested(&self) -> Result<u64, StorageError> {
         let signers = signer_set(&self.parts.ledger.view())?;
         let own = self.newest.map_or(0, |newest| newest.checkpoint.size);
         Ok(self.compare.attested(&signers, (self.parts.node, own)))
     }
 
-    /// Leaves of the log that more than half of the members signed, as a proof requires.
+    /// Returns the log size that more than half of the members have signed, as a proof requires.
     ///
     /// # Errors
-    /// Those of storage.
+    /// Any storage error.
     pub fn signed_by_majority(&self) -> Result<u64, StorageError> {
         let signers = signer_set(&self.parts.ledger.view())?;
         let own = self.newest.map_or(0, |newest| newest.checkpoint.size);
         Ok(self.compare.signed_by(signers.majority(), &signers, (self.parts.node, own)))
     }
 
-    /// What became of a draft; returns the checkpoint that may be told.
+    /// Handles the result of saving a draft. Returns the checkpoint if it may now be sent to peers.
     ///
     /// # Errors
-    /// Those of storage, after which the node must end.
+    /// Any storage error, after which the node must stop.
     pub fn saved(
         &mut self,
         saved: Result<Saved, StorageError>,
@@ -271,10 +283,11 @@ impl Attestation {
         Ok(Some(signed))
     }
 
-    /// Hears a checkpoint from the peer `from`: its own, or another's that it passes on.
+    /// Receives a checkpoint from the peer `from`, which either signed it or forwards it for
+    /// another node.
     ///
     /// # Errors
-    /// Those of storage, after which the node must end.
+    /// Any storage error, after which the node must stop.
     pub fn hear(&mut self, signed: SignedCheckpoint, from: NodeId) -> Result<(), StorageError> {
         let key = self.keys.get(&signed.node);
         let ours = self.is_ours(&signed.checkpoint);
@@ -290,7 +303,8 @@ impl Attestation {
         self.check(signed)
     }
 
-    /// What to send to others when a checkpoint of `size` contradicts this node: its own block there.
+    /// Returns the header of this node's block at log size `size`. The caller sends it to the peers
+    /// when a checkpoint of that size contradicts this node.
     ///
     /// # Errors
     /// As [`Attestation::hear_block`].
@@ -298,17 +312,17 @@ impl Attestation {
         evidence::block_around(&self.parts.ledger.view(), size)
     }
 
-    /// Compares what had to wait until this node was as far.
+    /// Compares the waiting checkpoints whose size this node's log has now reached.
     ///
     /// # Errors
-    /// Those of storage, after which the node must end.
+    /// Any storage error, after which the node must stop.
     pub fn check_waiting(&mut self) -> Result<(), StorageError> {
         let size = self.parts.ledger.view().head()?.map_or(0, |head| head.block.log_size);
         let waiting = self.compare.take_waiting(size);
         waiting.into_iter().try_for_each(|signed| self.check(signed))
     }
 
-    /// Height of the newest state that can be proven; 0 if none can.
+    /// Returns the height of the newest state that can be proven; 0 if there is none.
     pub fn proven(&self) -> u64 {
         self.parts.provable.proven().map_or(0, |proven| proven.version.block.height)
     }
@@ -322,7 +336,7 @@ impl Attestation {
         }
     }
 
-    /// Whether the checkpoint is of this ledger and epoch.
+    /// Whether the checkpoint belongs to this channel and epoch.
     fn is_ours(&self, checkpoint: &Checkpoint) -> bool {
         let Origin { channel, epoch } = self.parts.origin;
         checkpoint.genesis == channel && checkpoint.epoch == u64::from(epoch)
@@ -332,7 +346,8 @@ impl Attestation {
         SignedCheckpoint::sign(checkpoint, self.parts.node, time_s, &self.parts.key)
     }
 
-    /// Whether this node's signature counts: one that joins may not have got there yet.
+    /// Whether this node is active in the registry, so that its signature counts. A joining node
+    /// may not have reached its own registration yet.
     fn is_registered(&self) -> bool {
         self.nodes.iter().any(|node| node.id == self.parts.node && node.is_active())
     }
@@ -345,7 +360,8 @@ impl Attestation {
             }
             Boundary::At(_) => self.contradicted(theirs)?,
             Boundary::Ahead => self.compare.wait(theirs),
-            // No honest node signs there; but if what it signed is true, it misleads nobody.
+            // No honest node signs inside a block, but such a checkpoint misleads nobody if its
+            // root is correct.
             Boundary::Within => match root_at(&view, theirs.checkpoint.size)? {
                 Some(root) if root != theirs.checkpoint.root => self.contradicted(theirs)?,
                 _ => self.dropped("checkpoint-within-block", theirs.node),
@@ -372,7 +388,7 @@ impl Attestation {
     fn contradicted(&mut self, theirs: SignedCheckpoint) -> Result<(), StorageError> {
         let (node, size) = (theirs.node, theirs.checkpoint.size);
         if let Some(before) = self.compare.contradiction(node, size).copied() {
-            // The node repeats itself, or it tells everybody something else.
+            // The node either repeated its checkpoint, or signed different roots for the same size.
             return match before.checkpoint.conflicts_with(&theirs.checkpoint) {
                 true => self.convict(before, theirs),
                 false => Ok(()),
@@ -387,13 +403,14 @@ impl Attestation {
         Ok(())
     }
 
-    /// Looks whom a checkpoint that agrees with this node's log helps to convict.
+    /// Uses a checkpoint that agrees with this node's log to strengthen the evidence against
+    /// contradicting nodes.
     fn prove_with(&mut self, agreeing: &SignedCheckpoint) -> Result<(), StorageError> {
         let open = self.compare.to_be_proven(agreeing.node, agreeing.checkpoint.size);
         open.iter().try_for_each(|signed| self.prove(signed))
     }
 
-    /// Keeps what there is against the signer of `signed`, which contradicts this node.
+    /// Builds and stores evidence against the signer of `signed`, which contradicts this node.
     fn prove(&mut self, signed: &SignedCheckpoint) -> Result<(), StorageError> {
         let view = self.parts.ledger.view();
         let evidence =
@@ -401,7 +418,8 @@ impl Attestation {
         evidence.map_or(Ok(()), |evidence| self.keep(&evidence))
     }
 
-    /// Both checkpoints are false, and contradict each other.
+    /// Stores evidence that one node signed two checkpoints that conflict with each other. Both
+    /// also contradict this node's log.
     fn convict(
         &mut self,
         first: SignedCheckpoint,
@@ -414,7 +432,7 @@ impl Attestation {
         self.keep(&Evidence { node: accused.id, key: accused.attestation_key, misconduct })
     }
 
-    /// Keeps evidence if it is better than what there is.
+    /// Stores evidence if it is stronger than the existing evidence against the same node.
     fn keep(&mut self, evidence: &Evidence) -> Result<(), StorageError> {
         if self.compare.case(evidence.node) == Some(Case::Convicted) {
             return Ok(());
@@ -466,7 +484,7 @@ fn attestation_keys(nodes: &[Node]) -> BTreeMap<NodeId, PublicKey> {
     nodes.iter().filter(|node| node.is_active()).filter_map(key).collect()
 }
 
-/// The first block of the slot of `block`, as far back as the ledger goes.
+/// Returns the first stored block in the slot of `block`.
 fn first_of_slot(view: &LedgerView, mut block: BlockSummary) -> Result<BlockSummary, StorageError> {
     while let Some(before) = block.height.checked_sub(1).map(|it| view.summary(it)).transpose()?
         && let Some(before) = before
@@ -477,7 +495,7 @@ fn first_of_slot(view: &LedgerView, mut block: BlockSummary) -> Result<BlockSumm
     Ok(block)
 }
 
-/// How far this evidence brings the case against its node.
+/// Returns the strength of this evidence against the accused node.
 fn case(evidence: &Evidence, channel: &Hash, nodes: &[Node]) -> Case {
     match (evidence.verify(channel, nodes), &evidence.misconduct) {
         (Err(_), _) => Case::Open,
@@ -486,7 +504,7 @@ fn case(evidence: &Evidence, channel: &Hash, nodes: &[Node]) -> Case {
     }
 }
 
-/// Reads what was signed, heard and kept as evidence before; returns what this node signed last.
+/// Loads the stored checkpoints and evidence. Returns the checkpoint that this node signed last.
 fn recall(
     parts: &Attester,
     nodes: &[Node],
@@ -495,7 +513,7 @@ fn recall(
     let view = parts.ledger.view();
     for evidence in evidence::kept(&view)? {
         match &evidence.misconduct {
-            // What a leader ordered says nothing of the history that it signed.
+            // Misconduct as a leader does not discredit the checkpoints that a node signed.
             Misconduct::TwoBlocks { .. } | Misconduct::BadItem { .. } => continue,
             Misconduct::TwoHistories { .. } => {}
             Misconduct::Outvoted { checkpoint, .. } => {
@@ -530,8 +548,9 @@ fn recall(
     Ok(own)
 }
 
-/// What was written. `None` if the ledger takes no writes any more: a snapshot is taking its place,
-/// and its height comes next; or a write failed, and whose it was ends the node.
+/// Returns the result of a write, or `None` if the ledger no longer accepts writes. In that case
+/// either a snapshot is replacing the ledger, and the snapshot's height is reported next; or an
+/// earlier write failed, and the caller of that write stops the node.
 fn written<T>(result: Result<T, StorageError>) -> Result<Option<T>, StorageError> {
     match result {
         Ok(written) => Ok(Some(written)),
@@ -540,7 +559,7 @@ fn written<T>(result: Result<T, StorageError>) -> Result<Option<T>, StorageError
     }
 }
 
-/// A checkpoint as storage keeps it.
+/// Converts a signed checkpoint to its stored format.
 pub fn stored(signed: &SignedCheckpoint) -> StoredCheckpoint {
     StoredCheckpoint {
         node: signed.node,
@@ -550,8 +569,9 @@ pub fn stored(signed: &SignedCheckpoint) -> StoredCheckpoint {
     }
 }
 
-/// Drops all but some [`KEEP`] of the node's newest checkpoints, once there are twice as many. To count is to read them all:
-/// that is done now and then, as the last byte of a root falls.
+/// Deletes the signer's oldest [`KEEP`] checkpoints once at least twice as many are stored.
+/// Counting reads them all, so it runs only occasionally: the last byte of the newest root serves
+/// as the random choice.
 fn prune(ledger: &Ledger, newest: &StoredCheckpoint) -> Result<(), StorageError> {
     if !newest.root.0[31].is_multiple_of(LOOK_EVERY) {
         return Ok(());

@@ -1,10 +1,11 @@
-//! Audits a ledger without trusting any node: checks and re-executes every block, and compares the results with the
-//! checkpoints that the members' nodes signed.
+//! Audits a ledger without trusting any node: checks and re-executes every block, and compares the
+//! results with the checkpoints that the members' nodes signed.
 //!
-//! This module checks that a registered node signed each block, and that the block's position in the Raft log follows
-//! that of the previous block. Execution checks the rest, as on any node: channel, epoch, link to the previous block,
-//! increasing time and protocol version; and for each transaction, the author's signature, the endorsements and the
-//! other rules under "What becomes of an item" in docs/assurance/FORMATS.md.
+//! This module checks that a registered node signed each block, and that the block's position in
+//! the Raft log follows that of the previous block. Execution checks the rest, as on any node:
+//! channel, epoch, link to the previous block, increasing time and protocol version; and for each
+//! transaction, the author's signature, the endorsements and the other rules under
+//! "What becomes of an item" in docs/assurance/FORMATS.md.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -28,33 +29,33 @@ use crate::{
     replay::{Executed, Replay, ReplayError},
 };
 
-/// Why a block is not the next one of this ledger.
+/// The reason why a block is not a valid next block of this ledger.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Refusal {
-    /// It does not decode, or its signature is wrong.
+    /// The block cannot be decoded, or its signature is invalid.
     #[error(transparent)]
     Invalid(#[from] BlockError),
     /// No node with this key is registered.
     #[error("signed by {0}, which is not the key of a registered node")]
     UnknownLeader(KeyId),
-    /// Raft orders otherwise.
+    /// The block's Raft index or term does not follow the previous block's.
     #[error("the block's position in the Raft log is not after the previous block's")]
     OutOfOrder,
-    /// It does not follow the last block.
+    /// The block does not continue the previous block.
     #[error("{0}")]
     Discontinuous(&'static str),
-    /// Its recovery statement does not fit the ledger.
+    /// The block's recovery statement does not match the ledger.
     #[error("invalid recovery: {0}")]
     Recovery(String),
 }
 
-/// Why a block was not executed.
+/// The reason why a block was not executed.
 #[derive(Debug, thiserror::Error)]
 pub enum AuditError {
-    /// The block's fault.
+    /// The block is invalid.
     #[error(transparent)]
     Refused(#[from] Refusal),
-    /// Not the block's fault: the audit can go on from its ledger another time.
+    /// The audit failed for a reason other than the block. It can resume from its ledger later.
     #[error(transparent)]
     Failed(#[from] ReplayError),
 }
@@ -65,41 +66,45 @@ impl From<ViewError> for AuditError {
     }
 }
 
-/// What a node's checkpoint says of the auditor's ledger.
+/// The result of comparing a node's checkpoint with the auditor's ledger.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Compared {
     /// The node computed the same log up to this block.
     Same(BlockSummary),
-    /// The node signed another log.
+    /// The node signed a different log.
     Differs {
-        /// What it signed.
+        /// The checkpoint that the node signed.
         signed: Checkpoint,
-        /// The auditor's block at that size of the log; `None` if none ends there.
+        /// The auditor's block that ends at the checkpoint's log size; `None` if no block ends
+        /// there.
         block: Option<BlockSummary>,
     },
-    /// It is of a longer log than the auditor has.
+    /// The checkpoint covers a longer log than the auditor has.
     Ahead,
-    /// It is no checkpoint of this channel that the node signed.
+    /// The note is not a checkpoint of this channel with a valid signature of the node.
     NotSigned,
 }
 
-/// An audit under way. Its ledger has the state and the summaries of all blocks, not the blocks.
+/// An audit in progress. Its ledger needs only the state and the summaries of all blocks, not the
+/// blocks themselves.
 pub struct Audit {
     replay: Replay,
     ledger: Ledger,
-    /// Nodes that are or were registered, by the id of the key that signs their blocks; one that is not
-    /// here may be registered by now.
+    /// Cache of the current and retired nodes, by the id of their block-signing key. A missing node
+    /// may have been registered since the cache was filled.
     leaders: BTreeMap<KeyId, Node>,
 }
 
 impl Audit {
-    /// Goes on where `ledger`, the auditor's own, is; an empty one gets the genesis first.
+    /// Resumes the audit from the head of `ledger`, the auditor's own ledger. Writes the genesis
+    /// first if the ledger is empty.
     ///
     /// # Errors
     /// See [`OpenError`].
     pub fn open(ledger: Ledger, genesis: &Genesis, tools: &Tools) -> Result<Audit, OpenError> {
         let replay = Replay::begin(ledger.clone(), genesis, tools)?;
-        // Nodes sign most transactions: so those of the first blocks are checked ahead of execution, too.
+        // Nodes sign most transactions. Cache their keys now, so that the signatures in the first
+        // blocks can also be checked ahead of execution.
         let nodes = Registry::new(&StatePort(ledger.view())).nodes().map_err(Fatal::from)?;
         for node in nodes {
             tools.keys.resolve(&KeyId::of(&node.identity_key), &node.identity_key);
@@ -107,7 +112,7 @@ impl Audit {
         Ok(Audit { replay, ledger, leaders: BTreeMap::new() })
     }
 
-    /// The auditor's ledger.
+    /// Returns the auditor's ledger.
     pub fn ledger(&self) -> &Ledger {
         &self.ledger
     }
@@ -117,15 +122,16 @@ impl Audit {
         &self.replay
     }
 
-    /// Checks and executes the next block; see [`Audit::go_on`]. `said` is the state root that it led to
-    /// by the word of who handed it out: a hint, see [`crate::replay`]. Whether execution gives the same
-    /// is for the caller to compare.
+    /// Checks and executes the next block; [`Audit::go_on`] then advances past it. `said` is the
+    /// state root that the block's supplier claims. It is only a hint (see [`crate::replay`]), and
+    /// the caller must compare it with the computed root.
     ///
     /// # Errors
     /// See [`AuditError`].
     pub fn execute(&mut self, block: &PreparedBlock, said: Hash) -> Result<Executed, AuditError> {
         let header = &block.block().header;
-        // A recovery block has no leader. Execution lets nothing follow it but the root signatures that authorize it.
+        // A recovery block has no leader. Execution accepts nothing after it except the root
+        // signatures that authorize it.
         if !header.is_recovery() {
             let leader =
                 self.leader(&header.leader)?.ok_or(Refusal::UnknownLeader(header.leader))?;
@@ -144,11 +150,12 @@ impl Audit {
         })
     }
 
-    /// Goes on from an executed block. The state after it is for the caller to put into the ledger, in order
-    /// ([`Ledger::commit_state`]), while the next blocks are executed or before.
+    /// Advances past an executed block, and returns its state changes. The caller must write them
+    /// to the ledger in order ([`Ledger::commit_state`]), before or while the next blocks are
+    /// executed.
     ///
     /// # Errors
-    /// Those of storage. The audit can then not go on.
+    /// Any storage error. The audit cannot continue afterwards.
     pub fn go_on(&mut self, executed: Executed) -> Result<Arc<BlockBatch>, StorageError> {
         self.replay.go_on(executed)
     }
@@ -162,8 +169,8 @@ impl Audit {
         self.replay.commit(executed, bytes)
     }
 
-    /// The node that signs blocks with this key. Its keys never change, and it keeps its entry when it
-    /// retires.
+    /// Returns the node that signs blocks with this key. A node's keys never change, and a retired
+    /// node stays in the registry.
     ///
     /// # Errors
     /// If the registry cannot be read.
@@ -176,20 +183,20 @@ impl Audit {
         Ok(self.leaders.get(key))
     }
 
-    /// Whose checkpoints count as of the newest block.
+    /// Returns the signer set in force after the newest stored block.
     ///
     /// # Errors
-    /// Those of storage.
+    /// Any storage error.
     pub fn signers(&self) -> Result<SignerSet, StorageError> {
         let set = self.ledger.view().state(RegistryKey::signer_set().as_bytes())?;
         let set = set.and_then(|bytes| cbor::decode(&bytes).ok());
         Ok(set.expect("execution keeps a signer set"))
     }
 
-    /// Compares a checkpoint that `node` signed with its attestation key `key`.
+    /// Compares the ledger with a checkpoint that `node` signed with its attestation key `key`.
     ///
     /// # Errors
-    /// Those of storage.
+    /// Any storage error.
     pub fn compare(
         &self,
         note: &str,
@@ -212,7 +219,8 @@ impl Audit {
         let signed = SignedCheckpoint::from_note(&note, node, key).ok()??;
         let Checkpoint { genesis, epoch, .. } = signed.checkpoint;
         let origin = self.replay.origin();
-        // A survivor's newest checkpoint may be from before the recovery; the log continues across epochs.
+        // A survivor's newest checkpoint may be from before the recovery; the log continues across
+        // epochs.
         let ours = genesis == origin.channel && epoch <= u64::from(origin.epoch);
         let key = PublicKey::from_bytes(key).ok()?;
         (ours && signed.verify(&key)).then_some(signed.checkpoint)

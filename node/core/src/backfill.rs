@@ -1,14 +1,18 @@
 //! Completing the history of a ledger that started from a snapshot.
 //!
 //! ```text
-//! peers, archive --blocks--> audit --> replay segment --same log root at the base?--> the ledger in use, newest block first
-//!                                      a ledger that a snapshot replaced ----------->
+//! peers, archive --blocks--> audit --> replay segment --+--> same log root at the base?
+//!                   a ledger that a snapshot replaced --+         | yes
+//!                                                                 v
+//!                                                  the ledger in use, newest block first
 //! ```
-//! Sources supply only blocks. The node executes them as an auditor does, from the genesis or from the end of a replaced ledger,
-//! so outcomes and events are its own. Nothing reaches the ledger in use before the replay has that ledger's log root.
+//! Sources supply only blocks. The node executes them as an auditor does, from the genesis or from
+//! the end of a replaced ledger, so it computes the outcomes and events itself. Nothing is copied
+//! to the ledger in use until the replay reaches that ledger's log root.
 //!
-//! A registered node can sign a false history, which shows only at the end of the replay, or when no source continues it. The
-//! replay then starts again with other sources. All progress is in the segments, so a restart loses only the order of sources.
+//! A registered node can sign a false history. The backfill detects that only at the end of the
+//! replay, or when no source continues the history. The replay then starts again with other
+//! sources. All progress is stored in the segments, so a restart loses only the order of sources.
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
@@ -33,7 +37,8 @@ use crate::{
     whole_blocks,
 };
 
-/// Failures after which the node doubts its own data: a replay that no source continues, or a replaced ledger.
+/// Number of failures after which the node suspects its own data: a replay that no source
+/// continues, or a replaced ledger.
 const DOUBT_AFTER: u32 = 3;
 
 /// The reachable peers, each with its [`LedgerView::history_from`].
@@ -110,7 +115,8 @@ struct Work {
     ledger: Ledger,
     /// The base of the ledger in use, which a snapshot changes.
     target: u64,
-    /// Opened for the first block, because it holds a second state tree in memory.
+    /// Opened only when the first block is executed, because it holds a second state tree in
+    /// memory.
     audit: Option<Audit>,
     /// The source of `blocks`.
     source: Source,
@@ -119,7 +125,7 @@ struct Work {
     suppliers: Vec<Source>,
     /// Sources that failed to supply the next block in this round.
     failed: BTreeSet<Source>,
-    /// Well-formed blocks that were refused at the next height.
+    /// Number of well-formed blocks that were refused at the next height.
     contradictions: u32,
 }
 
@@ -133,7 +139,7 @@ pub struct Backfill {
     archive: Option<Option<LedgerView>>,
     /// Sources that have failed, the most recent last. The others are preferred.
     demoted: Vec<Source>,
-    /// Attempts that were given up since the history last grew.
+    /// Number of abandoned attempts since the history last grew.
     setbacks: u32,
 }
 
@@ -156,8 +162,8 @@ impl Backfill {
         self.work.as_ref().map_or(0, |work| height(&work.ledger))
     }
 
-    /// Opens a segment, executes one block, or copies one batch into `ledger`, the ledger in use. Adds no data while
-    /// `has_room` is false.
+    /// Opens a segment, executes one block, or copies one batch into `ledger`, the ledger in use.
+    /// Adds no data while `has_room` returns false.
     ///
     /// # Errors
     /// See [`BackfillError`].
@@ -184,7 +190,8 @@ impl Backfill {
             Error::Storage(error) => matches!(error, Storage::Corrupt { .. }),
             Error::Segment(error) => !matches!(error, OpenError::Execution(Fatal::Runtime(_))),
             Error::OtherHistory(suppliers) => {
-                // Later suppliers may have continued a false start in good faith.
+                // Demote the first supplier furthest: later ones may have continued its false
+                // history in good faith.
                 suppliers.iter().rev().for_each(|it| self.demote(*it));
                 true
             }
@@ -197,7 +204,8 @@ impl Backfill {
         Err(error)
     }
 
-    /// Takes the reply to [`Step::Fetch`]. Without blocks, the next step turns to another source.
+    /// Receives the reply to [`Step::Fetch`]. If `blocks` is empty, the next step tries another
+    /// source.
     pub fn receive(&mut self, blocks: Vec<ExecutedBlock>) {
         let Some(work) = &mut self.work else { return };
         work.blocks = blocks.into();
@@ -256,7 +264,7 @@ impl Backfill {
     /// Removes the segments and the archive whose blocks are all in the ledger.
     fn remove_covered(&mut self, ledger: &Ledger, base: u64) -> Result<(), BackfillError> {
         for segment in self.directory.segments()?.iter().filter(|it| it.base >= base) {
-            // This fails if `ledger` has become a segment itself.
+            // This fails if a snapshot has replaced `ledger`, which is then a segment itself.
             ledger.sync()?;
             self.directory.remove_segment(segment)?;
         }
@@ -272,7 +280,8 @@ impl Backfill {
         Ok(())
     }
 
-    /// Returns the archive, which an operator may add at any time. An unusable one is reported once.
+    /// Returns the archive, which an operator may add at any time. Reports an unusable archive only
+    /// once.
     fn archive(&mut self) -> Result<Option<LedgerView>, BackfillError> {
         if !self.directory.has_archive() {
             self.archive = None;
@@ -284,7 +293,8 @@ impl Backfill {
         Ok(self.archive.clone().flatten())
     }
 
-    /// Opens the newest replaced ledger if it reaches `base`, otherwise the replay that continues it or the genesis.
+    /// Opens the newest replaced ledger if it reaches `base`. Otherwise opens a replay that starts
+    /// at the end of that ledger, or at the genesis.
     fn plan(
         &self,
         ledger: &Ledger,
@@ -341,7 +351,7 @@ impl Backfill {
             }
             work.failed.clear();
             if work.contradictions == 0 && self.setbacks >= DOUBT_AFTER {
-                // A replaced ledger that was in doubt may be the only source after all.
+                // Plan again: a suspected replaced ledger may be the only source after all.
                 (self.work, self.setbacks) = (None, 0);
             }
             return Ok(Step::Waiting("no reachable node or archive supplies the next block"));
@@ -350,7 +360,8 @@ impl Backfill {
         if let Source::Peer(peer) = source {
             return Ok(Step::Fetch { peer, from });
         }
-        // One block at a time, so that a peer can take over before blocks that a recovery cut off.
+        // Read one block at a time, so that a peer can take over when the archive reaches blocks
+        // that a recovery cut off.
         match archive.map(|it| whole_blocks(&it, from, 0)).transpose() {
             Ok(Some(Whole::Here(range))) if !range.blocks.is_empty() => {
                 self.receive(range.blocks);

@@ -5,22 +5,22 @@ use precinto_storage::{BlockSummary, LedgerView, StorageError};
 
 use crate::log_path;
 
-/// Where a log size stands in a ledger.
+/// The position of a log size relative to a ledger's blocks.
 pub enum Boundary {
-    /// After this block.
+    /// At the end of this block.
     At(BlockSummary),
     /// Beyond the newest block.
     Ahead,
     /// Between the leaves of one block.
     Within,
-    /// Below the snapshot that this ledger came by.
+    /// Before the snapshot from which this ledger started.
     Unknown,
 }
 
 /// Finds the block after which the log had `size` leaves.
 ///
 /// # Errors
-/// Those of storage.
+/// Any storage error.
 pub fn boundary(view: &LedgerView, size: u64) -> Result<Boundary, StorageError> {
     let Some(block) = first_block(view, |block| block.log_size >= size)? else {
         return Ok(Boundary::Ahead);
@@ -32,7 +32,8 @@ pub fn boundary(view: &LedgerView, size: u64) -> Result<Boundary, StorageError> 
     Ok(if before.flatten().is_some() { Boundary::Within } else { Boundary::Unknown })
 }
 
-/// The first block that `reaches` something that grows with heights, of those that this ledger has.
+/// Returns the first stored block for which `reaches` is true. `reaches` must be monotonic: once
+/// true, it stays true at greater heights.
 pub(crate) fn first_block(
     view: &LedgerView,
     reaches: impl Fn(&BlockSummary) -> bool,
@@ -45,18 +46,18 @@ pub(crate) fn first_block(
         step = step.saturating_mul(2);
         match view.summary(middle)? {
             Some(block) if reaches(&block) => first = block,
-            // A ledger that came by snapshot lacks the oldest blocks.
+            // A ledger that started from a snapshot lacks the oldest blocks.
             Some(_) | None => low = middle + 1,
         }
     }
     Ok(Some(first))
 }
 
-/// The root of the log when it had `size` leaves, also between those of one block. `None` if this ledger is
-/// not as long or cannot tell.
+/// Returns the log's root at `size` leaves, even if that size is inside a block. Returns `None` if
+/// this ledger is shorter, or lacks that part of the history.
 ///
 /// # Errors
-/// Those of storage.
+/// Any storage error.
 pub(crate) fn root_at(view: &LedgerView, size: u64) -> Result<Option<Hash>, StorageError> {
     match boundary(view, size)? {
         Boundary::At(block) => Ok(Some(block.log_root)),

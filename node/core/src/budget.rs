@@ -1,8 +1,9 @@
 //! Rate limits for each member (*shares* in the code): transactions and bytes per second.
 //!
-//! The limits are channel parameters, but each node counts separately, outside execution. The node that receives a
-//! client's request applies them, and the leader applies them again to forwarded transactions. A member that floods the
-//! network therefore slows no other member, even through a node that does not enforce the limits.
+//! The limits are channel parameters, but each node counts separately, outside execution. The node
+//! that receives a client's request applies them, and the leader applies them again to forwarded
+//! transactions. A member that floods the network therefore slows no other member, even through a
+//! node that does not enforce the limits.
 
 use std::{
     collections::BTreeMap,
@@ -13,32 +14,32 @@ use std::{
 use precinto_execution::{Registry, ViewError};
 use precinto_protocol::{identity::MemberId, registry::parameter};
 
-/// Transactions per second where the parameter does not say: above what two cores order in all
-/// (some 6,000), so that a share is felt only where a network sets one.
+/// Default limit of transactions per second. It exceeds the total throughput of two cores (about
+/// 6,000), so the limit has an effect only if a network sets the parameter.
 const DEFAULT_TRANSACTIONS: u64 = 20_000;
 
-/// Bytes per second where the parameter does not say: the same transactions at a kilobyte and a half.
+/// Default limit of bytes per second: the default transaction rate at about 1.5 kB each.
 const DEFAULT_BYTES: u64 = 32 * 1024 * 1024;
 
-/// Unfinished transactions where the parameter does not say: half of what a node notes in all, so
-/// that no member fills it alone.
+/// Default limit of pending transactions: half of a node's pending table, so that no single member
+/// can fill it.
 const DEFAULT_PENDING: u64 = crate::pending::MAX_PENDING as u64 / 2;
 
-/// A member may send at once what its share is in this time. Two seconds: forwarded transactions
-/// arrive at the leader in bursts of up to a second after they were counted by who forwards them.
+/// Burst size, as time at the member's rate limit. It is two seconds because forwarded transactions
+/// reach the leader in bursts, up to one second after the forwarding node counted them.
 const BURST: Duration = Duration::from_secs(2);
 
-/// Shares of one member, from the channel's parameters.
+/// The limits for each member, from the channel's parameters.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Shares {
     transactions: u64,
     bytes: u64,
-    /// Transactions of one member that may be unfinished at this node.
+    /// Maximum number of one member's transactions that may be pending at this node.
     pub(crate) pending: usize,
 }
 
 impl Shares {
-    /// Those in force.
+    /// Reads the limits in force.
     pub(crate) fn read(registry: &Registry<'_>) -> Result<Shares, ViewError> {
         let read = |name, default| Ok(registry.parameter(name)?.unwrap_or(default));
         let pending = read(parameter::MEMBER_PENDING_MAX, DEFAULT_PENDING)?;
@@ -50,15 +51,15 @@ impl Shares {
     }
 }
 
-/// What a member may still send: token buckets, filled by time, in millionths: a share per second
-/// is as many per microsecond.
+/// The token buckets of one member. They count millionths of a transaction or byte, so a limit of N
+/// per second adds N tokens per microsecond.
 struct Balance {
     transactions: i128,
     bytes: i128,
     at: Duration,
 }
 
-/// One transaction or byte.
+/// Tokens for one transaction or one byte.
 const ONE: i128 = 1_000_000;
 
 impl Balance {
@@ -76,24 +77,26 @@ impl Balance {
         self.bytes = filled(self.bytes, shares.bytes);
     }
 
-    /// One more may be taken. The last may cost more than is left, so that a large one is not
-    /// refused for ever; the debt is paid by time.
+    /// Whether one more transaction is allowed. It may cost more bytes than are left, so that a
+    /// large transaction is not refused permanently. Later refills pay off the negative balance.
     fn allows(&self) -> bool {
         self.transactions >= ONE && self.bytes > 0
     }
 }
 
-/// The balances of all members; there are no more than the registry has.
+/// The token buckets of all members. The registry's members bound the map's size.
 #[derive(Default)]
 pub(crate) struct Budgets(Mutex<BTreeMap<MemberId, Balance>>);
 
 impl Budgets {
-    /// Whether `member` may send now. Costs nothing: asked before a signature is checked.
+    /// Whether `member` may send now. Charges nothing, because it is called before the signature
+    /// check.
     pub(crate) fn allows(&self, member: &str, shares: &Shares, now: Duration) -> bool {
         self.with(member, shares, now, |balance| balance.allows())
     }
 
-    /// Charges `member` for an admitted transaction; `false` if it has used up its share.
+    /// Charges `member` for an admitted transaction. Returns `false` if the member has exceeded its
+    /// rate limit.
     pub(crate) fn charge(
         &self,
         member: &str,

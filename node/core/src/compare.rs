@@ -1,7 +1,9 @@
-//! Tracks which peers' checkpoints agree with this node's log, and derives the [`Verdict`] on this node.
+//! Tracks which peers' checkpoints agree with this node's log, and derives the [`Verdict`] on this
+//! node.
 //!
-//! A root covers the whole log up to its size. A peer that signs this node's root at some size therefore agrees at
-//! every smaller size too. A peer that signs a different root contradicts this node at that size.
+//! A root covers the whole log up to its size. A peer that signs this node's root at some size
+//! therefore agrees at every smaller size too. A peer that signs a different root contradicts this
+//! node at that size.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,63 +13,68 @@ use precinto_protocol::{
     registry::{Node, SignerSet},
 };
 
-/// Sizes remembered at which one node contradicts this one, the largest ones: a liar can invent
-/// any number of them, and crowds out its own only.
+/// Maximum number of contradicting checkpoints retained per peer; the largest sizes stay. A
+/// malicious peer can sign any number of them, but evicts only its own.
 const MAX_SIZES: usize = 64;
 
-/// Checkpoints of one node that wait until this node's log is as long: over three minutes of load, in about a megabyte.
+/// Maximum number of checkpoints per peer that wait for this node's log to reach their size. That
+/// is over three minutes of load, in about a megabyte.
 const MAX_WAITING: usize = 4096;
 
-/// How far the case against a node has come that signed another history than this one's. Evidence is kept
-/// when it comes further, and so at most once for each.
+/// The strength of the evidence against a node that signed a different history. Evidence is stored
+/// only when the strength increases, so at most once per level.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Case {
-    /// It contradicts this node, which convinces nobody else.
+    /// The node contradicts this node, which proves nothing to a third party.
     Open,
-    /// More than half of the members contradict it.
+    /// More than half of the members contradict the node.
     Outvoted,
-    /// It contradicts itself.
+    /// The node signed two conflicting checkpoints (equivocation).
     Convicted,
 }
 
-/// What the members' checkpoints say about this node's log.
+/// The conclusion about this node's log that follows from the members' checkpoints.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Verdict {
-    /// Fewer than half of the members contradict it.
+    /// Fewer than half of the members contradict the log, or half do but a majority has agreed with
+    /// it since.
     Upheld,
-    /// Half of them do at this size, so that no majority can form on either side; and no majority
-    /// has backed this node there or beyond since.
+    /// Half of the members contradict the log at this size, so neither side has a majority. No
+    /// majority has agreed with this node at this size or a larger one.
     Split {
         /// Leaves in the log.
         size: u64,
     },
-    /// A majority contradicts it at this size: this node is wrong, not they.
+    /// A majority of the members contradicts the log at this size, so this node is considered
+    /// wrong.
     Refuted {
         /// Leaves in the log.
         size: u64,
-        /// Members that signed another root there.
+        /// Number of members that contradict the log at that size.
         against: usize,
     },
 }
 
-/// Bounded by the number of nodes, [`MAX_SIZES`] and [`MAX_WAITING`].
+/// The agreements and contradictions of each peer. Memory is bounded by the number of nodes,
+/// [`MAX_SIZES`] and [`MAX_WAITING`].
 pub(crate) struct Compare {
     own: MemberId,
     members: BTreeMap<NodeId, MemberId>,
-    /// Checkpoints above this node's log, by node and size. A node that lags needs them to prove the states that it passes.
+    /// Checkpoints beyond the end of this node's log, by node and size. A lagging node needs them
+    /// to prove the states that it reaches while it catches up.
     waiting: BTreeMap<NodeId, BTreeMap<u64, SignedCheckpoint>>,
     /// The largest size at which a node signed this node's root.
     agreed: BTreeMap<NodeId, u64>,
-    /// What a node signed by size, where that is another root than this node's.
+    /// Checkpoints whose root differs from this node's, by node and size.
     contradicted: BTreeMap<NodeId, BTreeMap<u64, SignedCheckpoint>>,
     /// The size from which a node proved its own log to differ from this node's.
     denied: BTreeMap<NodeId, u64>,
-    /// Nodes that ever contradicted this one: what they sign counts no more.
+    /// The case against each node that ever contradicted this one. Its signatures no longer count.
     cases: BTreeMap<NodeId, Case>,
 }
 
 impl Compare {
-    /// For a node of the member `own` among `nodes`.
+    /// Creates an empty comparison for a node of the member `own`. `nodes` are the channel's nodes.
     pub(crate) fn new(own: MemberId, nodes: &[Node]) -> Compare {
         Compare {
             own,
@@ -80,17 +87,18 @@ impl Compare {
         }
     }
 
-    /// These are the channel's nodes from now on; what retired ones signed counts no more.
+    /// Replaces the channel's nodes. The signatures of retired nodes no longer count.
     pub(crate) fn set_nodes(&mut self, nodes: &[Node]) {
         self.members = members(nodes);
     }
 
-    /// How many members the channel has.
+    /// Returns the number of members that have an active node.
     pub(crate) fn members(&self) -> usize {
         self.members.values().collect::<BTreeSet<_>>().len()
     }
 
-    /// Keeps a checkpoint until this node's log is as long. Beyond the limit, the farthest one is dropped.
+    /// Retains a checkpoint until this node's log reaches its size. Above the limit, drops the
+    /// signer's largest checkpoint.
     pub(crate) fn wait(&mut self, signed: SignedCheckpoint) {
         let sizes = self.waiting.entry(signed.node).or_default();
         sizes.entry(signed.checkpoint.size).or_insert(signed);
@@ -99,7 +107,8 @@ impl Compare {
         }
     }
 
-    /// Removes and returns the waiting checkpoints of at most `size` leaves, each node's in ascending order.
+    /// Removes and returns the waiting checkpoints of at most `size` leaves, each node's in
+    /// ascending order.
     pub(crate) fn take_waiting(&mut self, size: u64) -> Vec<SignedCheckpoint> {
         let reached = |sizes: &mut BTreeMap<u64, SignedCheckpoint>| {
             let ahead = sizes.split_off(&size.saturating_add(1));
@@ -108,7 +117,8 @@ impl Compare {
         self.waiting.values_mut().flat_map(reached).collect()
     }
 
-    /// Notes that `node` signed this node's root at `size`; whether that is news.
+    /// Records that `node` signed this node's root at `size`. Returns whether that is the node's
+    /// largest agreed size so far.
     pub(crate) fn agreed(&mut self, node: NodeId, size: u64) -> bool {
         let news = self.agreed.get(&node).is_none_or(|agreed| *agreed < size);
         if news {
@@ -118,12 +128,12 @@ impl Compare {
         news
     }
 
-    /// What `node` signed at `size`, if it is noted that it contradicts this node there.
+    /// Returns the recorded contradicting checkpoint of `node` at `size`, if any.
     pub(crate) fn contradiction(&self, node: NodeId, size: u64) -> Option<&SignedCheckpoint> {
         self.contradicted.get(&node)?.get(&size)
     }
 
-    /// Notes that a node signed another root than this node's.
+    /// Records a checkpoint whose root differs from this node's.
     pub(crate) fn contradicted(&mut self, theirs: SignedCheckpoint) {
         let sizes = self.contradicted.entry(theirs.node).or_default();
         sizes.insert(theirs.checkpoint.size, theirs);
@@ -132,7 +142,8 @@ impl Compare {
         }
     }
 
-    /// Records that the log of `node` differs from this node's from `size` on; returns whether the node is new to do so.
+    /// Records that the log of `node` differs from this node's from `size` on. Returns whether this
+    /// is the first such record for the node.
     pub(crate) fn denied(&mut self, node: NodeId, size: u64) -> bool {
         let from = self.denied.get(&node).map_or(size, |from| size.min(*from));
         self.denied.insert(node, from).is_none()
@@ -155,8 +166,9 @@ impl Compare {
         nodes.filter_map(|node| self.members.get(node)).collect::<BTreeSet<_>>().len()
     }
 
-    /// Contradictions that the checkpoint of `size` by `node`, which agrees with this node, may help to prove:
-    /// by what else their signer signed, or by what others did. It covers what is smaller, too.
+    /// Returns the contradicting checkpoints against which a new agreeing checkpoint, by `node` at
+    /// `size`, may strengthen the evidence. The new checkpoint covers all smaller sizes too. It can
+    /// prove that `node` signed two histories, or help to outvote another node.
     pub(crate) fn to_be_proven(&self, node: NodeId, size: u64) -> Vec<SignedCheckpoint> {
         let of = |(accused, sizes): (&NodeId, &BTreeMap<u64, SignedCheckpoint>)| {
             let enough = if *accused == node { Case::Convicted } else { Case::Outvoted };
@@ -167,17 +179,17 @@ impl Compare {
         self.contradicted.iter().filter_map(of).collect()
     }
 
-    /// How far the case against `node` has come, if there is one.
+    /// Returns the strength of the evidence against `node`, if there is any.
     pub(crate) fn case(&self, node: NodeId) -> Option<Case> {
         self.cases.get(&node).copied()
     }
 
-    /// Notes how far it has come.
+    /// Records the strength of the evidence against `node`.
     pub(crate) fn set_case(&mut self, node: NodeId, case: Case) {
         self.cases.insert(node, case);
     }
 
-    /// What follows: the worst of what holds at any size.
+    /// Returns the worst verdict that holds at any log size.
     pub(crate) fn verdict(&self) -> Verdict {
         let members = self.members();
         let mut verdict = Verdict::Upheld;
@@ -194,13 +206,14 @@ impl Compare {
         verdict
     }
 
-    /// The size that enough members signed, or more: as many as `signers` ask for, without nodes that
-    /// contradicted this one. `own` is this node's signature.
+    /// Returns the largest log size that as many members have signed as `signers` requires for
+    /// attestation. Ignores nodes that contradicted this one. `own` is this node's id and the size
+    /// that it signed last.
     pub(crate) fn attested(&self, signers: &SignerSet, own: (NodeId, u64)) -> u64 {
         self.signed_by(signers.attesting(), signers, own)
     }
 
-    /// The same for `count` members.
+    /// Like `attested`, but requires the signatures of `count` members.
     pub(crate) fn signed_by(&self, count: usize, signers: &SignerSet, own: (NodeId, u64)) -> u64 {
         let mut members: BTreeMap<&MemberId, u64> = BTreeMap::new();
         let agreed = self.agreed.iter().filter(|(node, _)| self.case(**node).is_none());
@@ -215,14 +228,16 @@ impl Compare {
         sizes.iter().rev().nth(count - 1).copied().unwrap_or_default()
     }
 
-    /// Members of which a node contradicts this one at `size`, with whatever root.
+    /// Counts the members with a node that contradicts this one at `size`. Their roots need not
+    /// match each other.
     fn against(&self, size: u64) -> usize {
         let nodes = self.contradicted.iter().filter(|(_, sizes)| sizes.contains_key(&size));
         let denied = self.denied.iter().filter(|(_, from)| **from <= size).map(|(node, _)| node);
         self.members_of(nodes.map(|(node, _)| node).chain(denied))
     }
 
-    /// Members of which a node backs this one at `size`; its own is one.
+    /// Counts the members with a node that agrees with this one at `size`, including this node's
+    /// member.
     fn backing(&self, size: u64) -> usize {
         let nodes = self.agreed.iter().filter(|(_, agreed)| **agreed >= size);
         let members = nodes.filter_map(|(node, _)| self.members.get(node));
@@ -261,7 +276,7 @@ mod tests {
         }
     }
 
-    /// Node 1 among nodes 1, 2, ... of these members.
+    /// Returns the comparison of node 1, where nodes 1, 2, ... belong to these members.
     fn compare(members: &[&str]) -> Compare {
         let nodes: Vec<_> = (1..).zip(members).map(|(id, member)| node(id, member)).collect();
         Compare::new(members[0].into(), &nodes)

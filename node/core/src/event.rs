@@ -3,7 +3,7 @@
 use minicbor::{Decode, Encode};
 use precinto_protocol::{identity::MemberId, outcome::Event, transaction::TransactionId};
 
-/// An event and where it came from.
+/// An event with the transaction that emitted it.
 #[derive(Debug, Encode, Decode)]
 pub struct EventRecord {
     /// The transaction that emitted it.

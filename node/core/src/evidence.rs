@@ -24,9 +24,12 @@ use crate::{
     prove::{ProveError, log_entries},
 };
 
-/// The best that can be shown against the node that signed `signed`, which contradicts this ledger: another
-/// checkpoint of its own, or else, if `may_outvote`, those of other members, which may be too few to convict it.
-/// `None` if this ledger cannot tell what is true.
+/// Builds the strongest available evidence against the signer of `signed`, a checkpoint that
+/// contradicts this ledger.
+///
+/// Prefers a conflicting checkpoint of the same node. Otherwise, if `may_outvote`, uses the
+/// checkpoints of other members, which may be too few to prove misconduct. Returns `None` if the
+/// signer is unknown, or if this ledger cannot determine the root at that size.
 pub(crate) fn against(
     view: &LedgerView,
     signed: &SignedCheckpoint,
@@ -45,21 +48,23 @@ pub(crate) fn against(
     Ok(Some(Evidence { node: accused.id, key: accused.attestation_key, misconduct }))
 }
 
-/// That the same node also signed what is true. `truth` is what it should have signed.
+/// Builds the proof that the signer of `signed` also signed this ledger's history. `truth` is this
+/// ledger's checkpoint at the size of `signed`.
 fn two_histories(
     view: &LedgerView,
     signed: &SignedCheckpoint,
     truth: &Checkpoint,
 ) -> Result<Option<Misconduct>, StorageError> {
-    // Only what agrees with this ledger is stored.
+    // The ledger stores only checkpoints that agree with it.
     let Some(stored) = view.checkpoints(signed.node, truth.size, 1)?.pop() else { return Ok(None) };
     let Ok(second) = cbor::decode(&stored.bytes) else { return Ok(None) };
     let path = path(view, truth, stored.size)?;
     Ok(path.map(|path| Misconduct::TwoHistories { first: *signed, second, path }))
 }
 
-/// That other members signed what is true, as many of them as signed the same; none, if nothing shows that what they
-/// signed begins with it.
+/// Builds the claim that other members signed this ledger's history, from the checkpoint that most
+/// of them signed. The claim has no cosignatures if no consistency path from `truth` to that
+/// checkpoint is available.
 fn outvoted(
     view: &LedgerView,
     signed: &SignedCheckpoint,
@@ -91,8 +96,8 @@ fn outvoted(
     })
 }
 
-/// The path that shows what the log of `size` leaves begins with: empty at the size of `truth`, `None` if
-/// there is none to show.
+/// Returns the consistency path from `truth` to the log of `size` leaves. The path is empty if the
+/// sizes are equal, and `None` if it cannot be built.
 pub(crate) fn path(
     view: &LedgerView,
     truth: &Checkpoint,
@@ -101,17 +106,18 @@ pub(crate) fn path(
     if size == truth.size {
         return Ok(Some(Vec::new()));
     }
-    // Every log begins with the empty one; and a ledger that came by a snapshot may lack what is older.
+    // There is no path from the empty log, which is a prefix of every log. A ledger that started
+    // from a snapshot may also lack older tree nodes.
     let proof = log_path(view, |node| consistency_proof(truth.size, size, node))?;
     let proof = proof.filter(|_| truth.size > 0);
     Ok(proof.map(|proof| consistency_path(truth.size, &truth.root, &proof)))
 }
 
-/// Keeps evidence against the leader that signed the block with these `effects`, if it had to refuse an
-/// item: once for each leader.
+/// Stores evidence against the leader that signed the block with these `effects`, if the block has
+/// an item that the leader should have refused. Stores it at most once per leader.
 ///
 /// # Errors
-/// Those of storage.
+/// Any storage error.
 pub fn keep_blame(
     ledger: &Ledger,
     effects: &BlockEffects,
@@ -126,8 +132,8 @@ pub fn keep_blame(
     Ok(())
 }
 
-/// The header of the block in which the log reached `size` leaves: whoever has another one for its place can
-/// convict the leader that signed both.
+/// Returns the header of the block in which the log reached `size` leaves. A node that has a
+/// different block at the same position can then prove that the leader signed both.
 pub(crate) fn block_around(
     view: &LedgerView,
     size: u64,
@@ -136,7 +142,8 @@ pub(crate) fn block_around(
     block.map_or(Ok(None), |block| signed_header(view, block.height))
 }
 
-/// Compares a block that a peer has with the one that this ledger has at its place; see [`keep_two_blocks`].
+/// Compares a peer's block with this ledger's block at the same Raft index; see
+/// [`keep_two_blocks`].
 pub(crate) fn compare_blocks(
     ledger: &Ledger,
     theirs: &SignedHeader,
@@ -147,7 +154,7 @@ pub(crate) fn compare_blocks(
     if own.content == theirs.header.content {
         let before = view.summary(own.height.saturating_sub(1))?;
         if before.is_some_and(|it| it.content == theirs.header.previous) {
-            // The usual case, for which the block need not be read.
+            // The blocks are the same. This usual case does not need to read the block.
             return Ok(());
         }
     }
@@ -155,11 +162,11 @@ pub(crate) fn compare_blocks(
     own.map_or(Ok(()), |own| keep_two_blocks(ledger, [own, *theirs], nodes))
 }
 
-/// Keeps evidence against the leader that signed both blocks, if it did, and they are two for one place. The first
-/// is this node's own.
+/// Stores evidence against a leader if it signed both headers, and they are different blocks for
+/// the same position in the Raft log. The first header is from this node's ledger.
 ///
 /// # Errors
-/// Those of storage.
+/// Any storage error.
 pub fn keep_two_blocks(
     ledger: &Ledger,
     [first, second]: [SignedHeader; 2],
@@ -168,7 +175,7 @@ pub fn keep_two_blocks(
     let Some(leader) = leader(second.header.leader, nodes) else { return Ok(()) };
     let misconduct = Misconduct::TwoBlocks { first, second };
     let evidence = Evidence { node: leader.id, key: leader.identity_key, misconduct };
-    // Most are one and the same block, or have places of their own.
+    // Most pairs are not evidence: the blocks are the same, or have different positions.
     match evidence.verify(&first.header.origin.channel, nodes) {
         Ok(_) => keep_once(ledger, &evidence),
         Err(_) => Ok(()),
@@ -184,7 +191,7 @@ fn leader(key: KeyId, nodes: &[Node]) -> Option<&Node> {
     nodes.iter().find(|node| KeyId::of(&node.identity_key) == key)
 }
 
-/// Keeps evidence unless there is some of this kind against this node.
+/// Stores evidence, unless evidence of the same kind against the same node is already stored.
 fn keep_once(ledger: &Ledger, evidence: &Evidence) -> Result<(), StorageError> {
     let same = |it: &Evidence| {
         it.node == evidence.node && it.misconduct.code() == evidence.misconduct.code()
@@ -195,7 +202,8 @@ fn keep_once(ledger: &Ledger, evidence: &Evidence) -> Result<(), StorageError> {
     ledger.save_evidence(&evidence.encode()).map(drop)
 }
 
-/// `None` if the item shows it only together with the registry, or the leader is unknown.
+/// Builds evidence that a leader included an invalid item in a block. Returns `None` if the proof
+/// would also need the registry, or if the leader is unknown.
 fn bad_item(
     view: &LedgerView,
     (height, item): (u64, usize),
@@ -225,17 +233,18 @@ fn bad_item(
     Ok(Some(Evidence { node: leader.id, key: leader.identity_key, misconduct }))
 }
 
-/// All evidence that this node keeps, also what does not convict anybody (yet).
+/// Returns all evidence that this node stores, including evidence that does not yet prove
+/// misconduct.
 ///
 /// # Errors
-/// Those of storage.
+/// Any storage error.
 pub fn kept(view: &LedgerView) -> Result<Vec<Evidence>, StorageError> {
     let kept = view.evidence(0, MAX_READ_ITEMS)?;
     Ok(kept.iter().filter_map(|it| Evidence::decode(&it.bytes).ok()).collect())
 }
 
-/// Height of the block in which evidence of this kind of misconduct against `node` was put on the ledger, if it
-/// was. There is one for each kind.
+/// Returns the height of the block that recorded evidence of this kind of misconduct against
+/// `node`, if any. The ledger has at most one report per node and kind.
 ///
 /// # Errors
 /// See [`ProveError`].

@@ -5,36 +5,38 @@ use precinto_storage::{LedgerView, StorageError, StoredOutcome};
 
 use crate::{LedgerCell, pending::Pending};
 
-/// What a node knows of a transaction.
+/// The status of a transaction at this node.
 pub enum Found {
-    /// Nothing. It may be on its way elsewhere.
+    /// This node does not know the transaction. It may be pending at another node.
     Unknown,
-    /// Accepted here, its end not seen yet.
+    /// This node accepted the transaction, and has not yet seen it executed or expired.
     Pending,
-    /// Accepted here, and ledger time has passed its expiry without it.
+    /// This node accepted the transaction, but ledger time passed its expiry before it was
+    /// executed.
     Expired,
     /// Executed, with this outcome.
     Finished(StoredOutcome),
 }
 
-/// What a node knows of several transactions at one moment.
+/// The statuses of several transactions at one moment.
 pub struct Look {
-    /// One answer per id, in their order.
+    /// One status for each id, in the order of the ids.
     pub all: Vec<Found>,
-    /// The ledger of that moment.
+    /// The view of the ledger from which the outcomes were read.
     pub view: LedgerView,
 }
 
-/// Looks transactions up.
+/// Returns the status of each transaction in `ids`.
 ///
 /// # Errors
-/// Those of storage.
+/// Any storage error.
 pub fn find(
     pending: &Pending,
     ledger: &LedgerCell,
     ids: &[TransactionId],
 ) -> Result<Look, StorageError> {
-    // Before the ledger is looked at: a transaction that finishes in between is found there.
+    // Read the pending table before the ledger, so that a transaction that finishes between the two
+    // reads is found in the ledger.
     let unfinished = |id: &TransactionId| match pending.contains(id) {
         true => Found::Pending,
         false if pending.is_expired(id) => Found::Expired,

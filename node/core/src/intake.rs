@@ -1,7 +1,8 @@
 //! Admits transactions and routes them to the leader.
 //!
-//! [`Intake`] checks each submitted transaction and records it as [pending](crate::pending). [`Intake::route`] sends
-//! the transaction to the current leader immediately, and again periodically until it is executed or expires.
+//! [`Intake`] checks each submitted transaction and records it as [pending](crate::pending).
+//! [`Intake::route`] sends the transaction to the current leader immediately, and again
+//! periodically until it is executed or expires.
 
 use std::{sync::Arc, time::Duration};
 
@@ -25,86 +26,88 @@ use crate::{
     pending::{Accepted, Full, Pending},
 };
 
-/// Transactions in one forwarded request, in bytes: the request lane carries a mebibyte.
+/// Maximum bytes of transactions in one forwarded request. The request lane's limit is 1 MiB.
 const FORWARD_BYTES: usize = 512 * 1024;
 
-/// What time it is, as the caller tells.
+/// The current time, which the caller supplies.
 #[derive(Debug, Clone, Copy)]
 pub struct Now {
-    /// Milliseconds since 1970: what expiry is judged by.
+    /// Unix time in milliseconds, used to check expiry.
     pub wall_ms: u64,
-    /// Since some moment in the past, never going back: what shares and patience are measured by.
+    /// Monotonic time since an arbitrary start, used for rate limits and resend timers.
     pub steady: Duration,
 }
 
-/// Why a transaction was not accepted.
+/// The reason why a transaction was not accepted.
 #[derive(Debug, thiserror::Error)]
 pub enum IntakeError {
-    /// It would not be executed.
+    /// Admission refused the transaction, because it would not be executed.
     #[error(transparent)]
     Refused(#[from] AdmissionError),
-    /// By this node's clock it has expired, which may be wrong; by ledger time it has not: another
-    /// node may have taken it, and it may still be executed.
+    /// The transaction has expired by this node's clock, which may be wrong, but not by ledger
+    /// time. Another node may have accepted it, so it may still be executed.
     #[error("the transaction has expired by this node's clock, but not yet by ledger time")]
     ExpiredByClock,
-    /// It has expired, and may have been executed in a block that this node does not hold, because its
-    /// ledger began with a snapshot.
+    /// The transaction has expired, but may have been executed in a block that this node lacks
+    /// because its ledger started from a snapshot.
     #[error(
         "the transaction has expired; this node started from a snapshot and cannot determine \
          whether the transaction was executed earlier"
     )]
     BeforeSnapshot,
-    /// Too many transactions are unfinished at this node.
+    /// Too many transactions are pending at this node.
     #[error("too many transactions are pending at this node")]
     Busy,
-    /// The author's member has used up its share.
+    /// The author's member has exceeded its rate limit, or its limit of pending transactions.
     #[error("{0} has exceeded its rate limit")]
     OverBudget(MemberId),
-    /// The state that says so cannot be read.
+    /// The state that admission needs cannot be read.
     #[error(transparent)]
     Unreadable(#[from] ViewError),
 }
 
-/// What the leader did with forwarded transactions.
+/// The leader's reply to a request with forwarded transactions.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Encode, Decode)]
 pub struct ForwardAnswer {
-    /// How many were taken into its queue; the others may be sent again.
+    /// Number of transactions that the leader accepted. The others may be sent again.
     #[n(0)]
     pub taken: u64,
-    /// Which ones were put off, by place in the request: there is no room for them now.
+    /// Positions in the request of the transactions that the leader deferred, because a rate limit
+    /// or a limit of pending transactions was reached.
     #[n(1)]
     pub put_off: Vec<u64>,
 }
 
-/// Transactions on their way, with their ids, in order.
+/// Encoded transactions with their ids, in sending order.
 pub type Batch = Vec<(TransactionId, Vec<u8>)>;
 
-/// Where transactions are to go.
+/// The destination of the transactions that are due.
 pub enum Route {
-    /// Nowhere yet: nobody leads, or none is due.
+    /// Send nothing: no leader is known, or no transaction is due.
     Stay,
-    /// To this node's replica. What it has no room for is reported with [`Intake::unsend`].
+    /// Submit the transactions to this node's replica. Report those that do not fit its queue with
+    /// [`Intake::unsend`].
     Queue(Batch),
-    /// To the leader, one request after the other, so that they arrive in order. Each is reported
-    /// with [`Intake::forwarded`].
+    /// Forward the transactions to the leader, one request at a time so that they arrive in order.
+    /// Report the result of each request with [`Intake::forwarded`].
     Forward {
         /// The leader.
         leader: NodeId,
-        /// What goes into each request.
+        /// The transactions of each request.
         requests: Vec<Batch>,
     },
 }
 
-/// Which pending transactions are to be sent.
+/// Selects the pending transactions to send.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Due {
-    /// Those that just came.
+    /// Only newly accepted transactions.
     New,
-    /// Also those that were sent under another leadership, or too long ago.
+    /// All unsent transactions, and those that were sent in another term or too long ago.
     All,
 }
 
-/// See the module.
+/// Admits the transactions of one channel, and routes them to the leader.
 pub struct Intake {
     node: NodeId,
     channel: Hash,
@@ -115,7 +118,7 @@ pub struct Intake {
 }
 
 impl Intake {
-    /// Of `node`, on the channel with this genesis hash.
+    /// Creates the intake of `node`. `channel` is the channel's genesis hash.
     pub fn new(
         node: NodeId,
         channel: Hash,
@@ -126,8 +129,8 @@ impl Intake {
         Intake { node, channel, ledger, keys, pending, budgets: Budgets::default() }
     }
 
-    /// Checks encoded transactions and notes the good ones. A retry of what is known is good. Takes
-    /// as long as the signature checks.
+    /// Checks encoded transactions, and records the valid ones as pending. A retry of a known
+    /// transaction succeeds. The signature checks dominate the running time.
     pub fn accept(
         &self,
         transactions: Vec<Vec<u8>>,
@@ -148,14 +151,15 @@ impl Intake {
         };
         let mut desk = Desk { intake: self, admission, shares, last_ms, now: now.steady };
         let take = |bytes| match desk.accept(bytes) {
-            // A retry: its status is the answer.
+            // This is a retry, so the client gets the status of the earlier submission.
             Err(IntakeError::Refused(AdmissionError::Duplicate(id))) => Ok(id),
             answer => answer,
         };
         transactions.into_iter().map(take).collect()
     }
 
-    /// Where `due` transactions are to go, as the replica's status tells. They count as sent now.
+    /// Returns the `due` transactions with their destination, which depends on the leader in
+    /// `status`. Marks them as sent at `now`.
     pub fn route(&self, status: &Status, due: Due, now: Now) -> Route {
         let Some(leader) = status.leader else { return Route::Stay };
         let transactions = match due {
@@ -176,13 +180,13 @@ impl Intake {
         self.pending.postpone(by);
     }
 
-    /// These did not get where they were sent: they are due at once.
+    /// Marks transactions that did not reach their destination as due immediately.
     pub fn unsend(&self, ids: impl IntoIterator<Item = TransactionId>) {
         self.pending.unsend(ids);
     }
 
-    /// What the leader said to a forwarded request; `None` if its answer did not arrive: the outcome
-    /// is unknown then, never failed, and the transactions are sent again.
+    /// Handles the leader's reply to a forwarded request. `answer` is `None` if no reply arrived.
+    /// The outcome is then unknown, never a failure, and the transactions are sent again.
     pub fn forwarded(&self, ids: &[TransactionId], answer: Option<ForwardAnswer>, now: Now) {
         match answer {
             Some(answer) if answer != ForwardAnswer::default() => {
@@ -193,8 +197,9 @@ impl Intake {
         }
     }
 
-    /// Takes in what another node forwarded, if this node leads: checked again, because the leader
-    /// answers for what it proposes. To be routed afterwards.
+    /// Accepts transactions that another node forwarded, if this node is the leader. Checks them
+    /// again, because the leader is accountable for the blocks that it proposes. The caller must
+    /// route them afterwards.
     pub fn take_forwarded(
         &self,
         transactions: Vec<Vec<u8>>,
@@ -215,7 +220,7 @@ impl Intake {
     }
 }
 
-/// One request's way in.
+/// The context for admitting the transactions of one request.
 struct Desk<'a> {
     intake: &'a Intake,
     admission: Admission<'a>,
@@ -228,8 +233,8 @@ struct Desk<'a> {
 impl Desk<'_> {
     fn accept(&mut self, bytes: Vec<u8>) -> Result<TransactionId, IntakeError> {
         let Intake { pending, budgets, keys, .. } = self.intake;
-        // Before the signature is checked, which is what a flood would cost most. What is no
-        // transaction, or nobody's, is admission's to explain.
+        // Check the rate limit before the signature, which is the main cost of a flood. Admission
+        // reports the error for bytes that do not decode, and for an unknown author.
         let (item, author) = match Transaction::decode(&bytes) {
             Ok(transaction) => {
                 let id = transaction.id();
@@ -250,7 +255,8 @@ impl Desk<'_> {
         if pending.contains(&id) {
             return Ok(id);
         }
-        // After it: nobody can use up another's share with signatures that are not good.
+        // Charge only after the signature check, so that forged transactions cannot use up another
+        // member's rate limit.
         if !budgets.charge(&member, &self.shares, bytes.len(), self.now) {
             return Err(IntakeError::OverBudget(member));
         }
@@ -263,9 +269,11 @@ impl Desk<'_> {
         }
     }
 
-    /// What has expired by now but is known here is a late retry: its status, which may be
-    /// `committed`, is the answer. And `expired` is said only by ledger time, because whoever hears
-    /// it may do the same again in another transaction.
+    /// Refines the error for an expired transaction, and returns other errors unchanged.
+    ///
+    /// An expired transaction that this node knows is a late retry, so the client gets its status,
+    /// which may be `committed`. Only ledger time justifies the error `expired`, because a client
+    /// that receives it may repeat the operation in a new transaction.
     fn unless_known(&self, refused: AdmissionError, bytes: &[u8]) -> IntakeError {
         let Intake { pending, ledger, .. } = self.intake;
         let (AdmissionError::Expired, Ok(transaction)) = (&refused, Transaction::decode(bytes))
@@ -273,7 +281,8 @@ impl Desk<'_> {
             return refused.into();
         };
         let id = transaction.id();
-        // One view for both look-ups: the backfill may add the transaction's block between them.
+        // Use one view for both look-ups, because the backfill may add the transaction's block
+        // between them.
         let (is_pending, view) = (pending.contains(&id), ledger.view());
         if is_pending || view.outcome(&id.0).is_ok_and(|outcome| outcome.is_some()) {
             return AdmissionError::Duplicate(id).into();
@@ -290,11 +299,12 @@ impl Desk<'_> {
     }
 }
 
-/// Whether a transaction with this expiry may have been executed in a block that a snapshot stands for:
-/// no block takes one whose expiry is further ahead than `max-expiry-ms`.
+/// Whether a transaction with this expiry may have been executed in a block that this node skipped
+/// by installing a snapshot. No block executes a transaction that expires more than `max-expiry-ms`
+/// after the block's time.
 fn may_be_before_snapshot(view: LedgerView, expires_ms: u64) -> Result<bool, ViewError> {
     let unreadable = |error: StorageError| ViewError::Io(error.to_string());
-    // A snapshot leaves the summary of its newest block, without the block.
+    // A snapshot has the summary of its newest block, but not the block itself.
     let Some(first) = view.summaries(1, 1).map_err(unreadable)?.pop() else { return Ok(false) };
     if view.block(first.height).map_err(unreadable)?.is_some() {
         return Ok(false);
@@ -304,7 +314,7 @@ fn may_be_before_snapshot(view: LedgerView, expires_ms: u64) -> Result<bool, Vie
     Ok(expires_ms <= first.time_ms.saturating_add(ahead_ms.unwrap_or(DEFAULT_MAX_EXPIRY_MS)))
 }
 
-/// Splits into requests that the lane carries.
+/// Splits the transactions, in order, into requests that fit the request lane.
 fn requests(transactions: Batch) -> Vec<Batch> {
     let mut requests: Vec<Batch> = Vec::new();
     let mut bytes = 0;

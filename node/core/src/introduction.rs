@@ -1,4 +1,5 @@
-//! A proof of the registry's nodes, by which a new node introduces itself to a node that missed its registration.
+//! A proof of the registry's nodes, by which a new node introduces itself to a node that missed its
+//! registration.
 
 use precinto_protocol::{
     block::Origin,
@@ -13,7 +14,7 @@ use crate::{
     prove::{ProveError, Question},
 };
 
-/// Why an introduction was refused.
+/// The reason why an introduction was refused.
 #[derive(Debug, thiserror::Error)]
 pub enum Refusal {
     /// The proof is invalid, or does not follow from this node's signer set.
@@ -22,7 +23,7 @@ pub enum Refusal {
     /// The proof could list nodes that this node knows to be retired.
     #[error("the proof is not newer than this node's ledger")]
     Outdated,
-    /// Nodes of different epochs refuse each other.
+    /// The proof is from another epoch. Nodes of different epochs refuse each other.
     #[error(
         "the proof is of epoch {0}, which differs from this node's: the channel has had a recovery"
     )]
@@ -46,8 +47,8 @@ pub fn build(signed: &SignedVersion) -> Result<Vec<u8>, ProveError> {
     Ok(signed.prove(&[Question::Records(RegistryKey::nodes())])?.encode())
 }
 
-/// Returns the nodes that an introduction proves. The chain of seals starts at the signer set of `view`, so keys that
-/// were retired before count for nothing.
+/// Returns the nodes that an introduction proves. The chain of seals starts at the signer set of
+/// `view`, so signatures by keys that were retired earlier do not count.
 ///
 /// # Errors
 /// See [`Refusal`].

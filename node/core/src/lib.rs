@@ -1,22 +1,26 @@
-//! The node's logic between the Raft replica, the Raft log, the ledger and clients, written as steps without threads.
+//! The node's logic between the Raft replica, the Raft log, the ledger and clients, written as
+//! steps without threads.
 //!
 //! # Mental model
-//! `precinto-consensus` orders blocks, and `precinto-execution` computes their effects. This crate connects the two to
-//! storage and to clients. It decides what must be persisted before a result is reported, how a node resumes after a
-//! restart, and what happens to a transaction when the leader fails. Each *step* is a plain function call. The threads
-//! of `precinto-server` and the simulator's event queue call the same steps.
+//! `precinto-consensus` orders blocks, and `precinto-execution` computes their effects. This crate
+//! connects the two to storage and to clients. It decides what must be persisted before a result is
+//! reported, how a node resumes after a restart, and what happens to a transaction when the leader
+//! fails. Each *step* is a plain function call. The threads of `precinto-server` and the
+//! simulator's event queue call the same steps.
 //!
 //! ```text
-//!  Output.writes      --> log::Gathered::write (one fsync)       --> Input::Persisted
-//!  Output.committed   --> apply::prepare --> apply::Applier      --> Input::Applied, Changed, Members
-//!  a client's request --> intake::Intake, pending::Pending       --> Input::Submit, or forwarded to the leader
-//!  a new height       --> attest::Attestation (saved, then sent) --> gossip
-//!  misconduct         --> evidence                               --> a file, a report to governance
-//!  signed checkpoints --> provable::Provable                     --> proof bundles (prove)
-//!  a stored ledger    --> open::open                             --> an executor that resumes from that ledger
-//!  a ledger's blocks  --> replay::Replay                         --> a rebuilt ledger
-//!                     --> audit::Audit                           --> a comparison with the signed checkpoints
-//!                     --> backfill::Backfill                     --> the history before a snapshot
+//!  Output.writes      --> log::Gathered::write (one fsync)  --> Input::Persisted
+//!  Output.committed   --> apply::prepare --> apply::Applier --> Input::Applied, Changed, Members
+//!  a client's request --> intake::Intake, pending::Pending  --> Input::Submit, or forwarded to
+//!                                                               the leader
+//!  a new height       --> attest::Attestation               --> saved, then sent by gossip
+//!  misconduct         --> evidence                          --> a file, a report to governance
+//!  signed checkpoints --> provable::Provable                --> proof bundles (prove)
+//!  a stored ledger    --> open::open                        --> an executor that resumes from it
+//!  a ledger's blocks  --> replay::Replay                    --> a rebuilt ledger
+//!                     --> audit::Audit                      --> a comparison with the signed
+//!                                                               checkpoints
+//!                     --> backfill::Backfill                --> the history before a snapshot
 //! ```
 //!
 //! # Invariants

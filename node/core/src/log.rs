@@ -5,10 +5,11 @@ use precinto_storage::{HardState, LogBatch, LogEntry, RaftLog, SnapshotMark, Sto
 
 use crate::mutated::mutated;
 
-/// Tasks merged into one write at most.
+/// Maximum number of tasks in one write.
 const MAX_TASKS: usize = 64;
 
-/// Payload merged into one write at most: an fsync of more takes longer than it saves.
+/// Payload size at which a write takes no more tasks. A larger fsync costs more time than merging
+/// saves.
 const MAX_BYTES: usize = 1024 * 1024;
 
 /// Write tasks that are made durable together.
@@ -19,18 +20,20 @@ pub struct Gathered {
 }
 
 impl Gathered {
-    /// Begins with this task. If it starts the log anew after a snapshot
-    /// ([`WriteTask::snapshot`]), that snapshot is the ledger by now.
+    /// Starts a write with the task `first`. If the task restarts the log after a snapshot
+    /// ([`WriteTask::snapshot`]), the caller must already have installed that snapshot as the
+    /// ledger.
     pub fn new(first: WriteTask) -> Gathered {
         let mut gathered = Gathered { last: 0, bytes: 0, batches: Vec::new() };
         gathered.push(first);
         gathered
     }
 
-    /// Adds the task that follows, unless it must be written by itself: then it is handed back.
+    /// Adds the next task to this write.
     ///
     /// # Errors
-    /// The task, if there is no room for it or it starts the log anew.
+    /// Returns the task, which must start a new write, if this write is full or the task restarts
+    /// the log after a snapshot.
     pub fn add(&mut self, task: WriteTask) -> Result<(), WriteTask> {
         if self.is_full() || task.snapshot.is_some() {
             return Err(task);
@@ -39,7 +42,7 @@ impl Gathered {
         Ok(())
     }
 
-    /// Whether nothing more should be added.
+    /// Whether this write has reached its limit of tasks or bytes.
     pub fn is_full(&self) -> bool {
         self.batches.len() >= MAX_TASKS || self.bytes >= MAX_BYTES
     }
@@ -48,7 +51,7 @@ impl Gathered {
     /// [`Input::Persisted`](precinto_consensus::Input::Persisted).
     ///
     /// # Errors
-    /// The log's. Nothing more may be written then, nor anything be promised.
+    /// Any error of the Raft log. The node must then write nothing more, and acknowledge nothing.
     pub fn write(self, log: &RaftLog) -> Result<u64, StorageError> {
         log.append(&self.batches)?;
         Ok(self.last)
@@ -111,7 +114,7 @@ mod tests {
         let refused = gathered.add(task(MAX_TASKS as u64 + 1, 10)).unwrap_err();
         assert_eq!(refused.number, MAX_TASKS as u64 + 1);
         assert_eq!(gathered.write(&log).unwrap(), MAX_TASKS as u64);
-        // Safe from now on.
+        // The entries are now durable.
         assert_eq!((log.last_index(), disk.pending_writes()), (MAX_TASKS as u64, 0));
 
         let mut large = Gathered::new(task(65, MAX_BYTES));

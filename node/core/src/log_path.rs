@@ -3,17 +3,17 @@
 use precinto_protocol::{hash::Hash, log::LogProofError};
 use precinto_storage::{LedgerView, StorageError};
 
-/// Looks up a complete node by level and index.
+/// Looks up the hash of a complete subtree by level and index.
 pub type LookUp<'a> = &'a mut dyn FnMut(u8, u64) -> Option<Hash>;
 
-/// The path that `make` finds with the nodes it asks for; `None` if the ledger lacks one of them, because
-/// it began with a snapshot.
+/// Returns the path that `make` builds from the ledger's tree nodes. Returns `None` if a node is
+/// missing because the ledger started from a snapshot.
 ///
 /// # Errors
-/// Those of storage.
+/// Any storage error.
 ///
 /// # Panics
-/// If what is asked for is outside the log.
+/// If the requested path is outside the log.
 pub fn log_path(
     view: &LedgerView,
     make: impl FnOnce(LookUp<'_>) -> Result<Vec<Hash>, LogProofError>,

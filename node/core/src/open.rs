@@ -16,35 +16,36 @@ use crate::{
     ports::{StatePort, frontier, state_key},
 };
 
-/// What execution needs besides the ledger; shared with queries.
+/// The resources that execution needs besides the ledger. Queries share them.
 #[derive(Clone)]
 pub struct Tools {
-    /// Contract engine and code.
+    /// The contract engine and its modules.
     pub runtime: Arc<Runtime>,
-    /// Parsed keys.
+    /// The cache of parsed public keys.
     pub keys: Arc<KeyCache>,
     /// Builds the state tree of a stored ledger.
     pub build: BuildParts,
 }
 
-/// Why execution cannot go on from a ledger.
+/// The reason why execution cannot resume from a ledger.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
-    /// Storage does not answer, or holds other bytes than were written.
+    /// Storage failed, or its data is corrupt.
     #[error(transparent)]
     Storage(#[from] StorageError),
-    /// The state does not give the root that the ledger names, or a contract is missing.
+    /// The state does not match the ledger's state root, or a contract is missing.
     #[error(transparent)]
     Execution(#[from] Fatal),
     /// The ledger has no head.
     #[error("the ledger has no head")]
     Empty,
-    /// The head does not say who is in the Raft group.
+    /// The Raft group membership in the ledger's head cannot be decoded.
     #[error("failed to decode the Raft group membership in the ledger: {0}")]
     Membership(cbor::CborError),
 }
 
-/// Brings execution to where the ledger is; an empty ledger gets the genesis first.
+/// Returns an executor that resumes from the ledger's head. Writes the genesis first if the ledger
+/// is empty.
 ///
 /// # Errors
 /// See [`OpenError`].
@@ -55,7 +56,7 @@ pub fn open(ledger: &Ledger, genesis: &Genesis, tools: &Tools) -> Result<Executo
     }
 }
 
-/// Where a stored ledger is, in consensus' words.
+/// Converts a ledger's head to the applied position that consensus uses.
 pub fn applied(head: &Head) -> Applied {
     Applied {
         index: head.applied.index - u64::from(mutated("apply-twice") && head.applied.index > 0),
@@ -65,7 +66,7 @@ pub fn applied(head: &Head) -> Applied {
     }
 }
 
-/// Puts the genesis into an empty ledger, as height 0.
+/// Writes the genesis to an empty ledger, at height 0.
 fn begin(ledger: &Ledger, genesis: &Genesis, tools: &Tools) -> Result<Executor, OpenError> {
     let (executor, effects) =
         Executor::from_genesis(genesis, tools.runtime.clone(), tools.keys.clone())?;
@@ -103,7 +104,7 @@ fn begin(ledger: &Ledger, genesis: &Genesis, tools: &Tools) -> Result<Executor, 
     Ok(executor)
 }
 
-/// Rebuilds the state tree from a ledger and compares its root.
+/// Rebuilds the state tree from a ledger, and checks it against the stored state root.
 ///
 /// # Errors
 /// See [`OpenError`].
@@ -138,12 +139,13 @@ pub fn restore(view: &LedgerView, genesis: &Genesis, tools: &Tools) -> Result<Ex
     Ok(Executor::restore(persisted, &state, runtime, keys, build)?)
 }
 
-/// Checks a loaded snapshot, and rebuilds what execution keeps of it. To be done before the replica is
-/// told that it is staged: afterwards there is no way back to the ledger that it replaces. Takes
-/// seconds where there are many records.
+/// Verifies a loaded snapshot, and builds its executor. Takes seconds if there are many records.
+///
+/// Call this before reporting the snapshot to the replica as staged: after that report, the node
+/// cannot return to the old ledger.
 ///
 /// # Errors
-/// [`StorageError::BadSnapshot`] if it is not what its manifest says; I/O errors.
+/// [`StorageError::BadSnapshot`] if the snapshot does not match its manifest; I/O errors.
 pub fn verify(
     install: LedgerInstall,
     genesis: &Genesis,
@@ -152,8 +154,8 @@ pub fn verify(
     verify_fetching(install, genesis, tools, &|_| {})
 }
 
-/// As [`verify`], but first calls `fetch` with the code hash of each of the snapshot's contracts: members may have installed
-/// modules that this node lacks.
+/// Like [`verify`], but first calls `fetch` with the code hash of each contract in the snapshot,
+/// because members may have installed modules that this node lacks.
 ///
 /// # Errors
 /// As [`verify`].

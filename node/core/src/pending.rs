@@ -1,8 +1,9 @@
 //! Transactions that this node accepted, and has not yet seen executed or expired.
 //!
-//! Both the node that received a transaction and the node to which it was forwarded track it. A pending transaction is
-//! resent after every leader change, and periodically, so it survives the loss of a leader. Replay protection makes
-//! resending safe. Each transaction is tracked only once, so a busy leader is not flooded with duplicates.
+//! Both the node that received a transaction and the node to which it was forwarded track it. A
+//! pending transaction is resent after every leader change, and periodically, so it survives the
+//! loss of a leader. Replay protection makes resending safe. Each transaction is tracked only once,
+//! so a busy leader is not flooded with duplicates.
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
@@ -14,26 +15,28 @@ use precinto_protocol::{identity::MemberId, transaction::TransactionId};
 
 use crate::mutated::mutated;
 
-/// Accepted and unfinished transactions at most: some ten seconds at the target rate.
+/// Maximum number of pending transactions: about ten seconds of load at the target rate.
 pub const MAX_PENDING: usize = 65_536;
 
-/// Expired transactions remembered, so that their status does not turn back to unknown.
+/// Maximum number of expired transactions to remember, so that their status does not revert to
+/// unknown.
 const MAX_EXPIRED: usize = 65_536;
 
-/// How long a transaction may be unfinished under one leadership before it is sent again: longer
-/// than a full queue takes to be worked off.
+/// Time after which a pending transaction is resent within the same term. It is longer than the
+/// leader needs to drain a full queue.
 const RESEND_AFTER: Duration = Duration::from_secs(10);
 
-/// How long the leader has no room for what it put off (its member's share is used up).
+/// Time after which a transaction is resent if the leader deferred it, for example because of its
+/// member's rate limit.
 const PUT_OFF: Duration = Duration::from_secs(1);
 
 /// An accepted transaction.
 pub struct Accepted {
-    /// Its id.
+    /// The transaction id.
     pub id: TransactionId,
-    /// As it is sent on.
+    /// The encoded transaction, as it is sent to the leader.
     pub bytes: Vec<u8>,
-    /// When it expires, in ledger time.
+    /// The expiry, in ledger time.
     pub expires_ms: u64,
     /// The author's member.
     pub member: MemberId,
@@ -43,9 +46,10 @@ struct Entry {
     bytes: Vec<u8>,
     expires_ms: u64,
     member: MemberId,
-    /// Sent in the order in which they came: a client may rely on it within a request.
+    /// Arrival order, which is also the sending order. A client may rely on the order within one
+    /// request.
     sequence: u64,
-    /// In which Raft term it was sent to the leader, and when.
+    /// The Raft term and the time at which the transaction was last sent to the leader.
     sent: Option<(u64, Duration)>,
 }
 
@@ -53,7 +57,7 @@ struct Entry {
 struct State {
     entries: BTreeMap<TransactionId, Entry>,
     by_expiry: BTreeSet<(u64, TransactionId)>,
-    /// Unfinished ones by member; there are no more members than the registry has.
+    /// Number of pending transactions of each member. The registry's members bound the map's size.
     members: BTreeMap<MemberId, usize>,
     unsent: Vec<TransactionId>,
     next_sequence: u64,
@@ -63,16 +67,16 @@ struct State {
     expired_order: VecDeque<TransactionId>,
 }
 
-/// See the module.
+/// The table of pending transactions, shared between threads.
 #[derive(Default)]
 pub struct Pending(Mutex<State>);
 
-/// No room: the client should come back.
+/// The limit that kept a transaction out of the table. The client should retry later.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Full {
-    /// [`MAX_PENDING`] reached.
+    /// The table holds [`MAX_PENDING`] transactions.
     Node,
-    /// The member has as many unfinished ones as it may.
+    /// The member has reached its limit of pending transactions.
     Member,
 }
 
@@ -82,8 +86,9 @@ impl Pending {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Notes an accepted transaction, to be sent with the next [`Pending::take_due`]; a repetition
-    /// changes nothing. `at_most` of its member may be unfinished.
+    /// Records an accepted transaction, which the next `take_unsent` or [`Pending::take_due`]
+    /// returns. Inserting it again changes nothing. `at_most` is the member's limit of pending
+    /// transactions.
     pub fn insert(&self, accepted: Accepted, at_most: usize) -> Result<(), Full> {
         let Accepted { id, bytes, expires_ms, member } = accepted;
         let mut state = self.state();
@@ -106,7 +111,7 @@ impl Pending {
         Ok(())
     }
 
-    /// Whether the transaction is unfinished.
+    /// Whether the transaction is pending.
     pub fn contains(&self, id: &TransactionId) -> bool {
         self.state().entries.contains_key(id)
     }
@@ -116,12 +121,12 @@ impl Pending {
         self.state().expired.contains(id)
     }
 
-    /// How many are unfinished.
+    /// Returns the number of pending transactions.
     pub fn unfinished(&self) -> usize {
         self.state().entries.len()
     }
 
-    /// How many have ended since the start.
+    /// Returns the number of transactions that have left the table since it was created.
     pub fn finished(&self) -> u64 {
         let state = self.state();
         state.next_sequence - state.entries.len() as u64
@@ -133,8 +138,8 @@ impl Pending {
         Duration::from_millis(newest_ms.saturating_sub(before_ms))
     }
 
-    /// A block was executed: these are finished, and those that expire before its time, too.
-    /// Returns the expired ones.
+    /// Removes the transactions that a block executed, and those that expire before the block's
+    /// time `time_ms`. Returns the expired transactions.
     pub fn finish(
         &self,
         executed: impl Iterator<Item = TransactionId>,
@@ -161,12 +166,15 @@ impl Pending {
         expired
     }
 
-    /// A snapshot took the ledger's place, with ledger time `time_ms`. What expires before that may
-    /// have been executed or not; what `is_executed` by the snapshot's state has an outcome that this
-    /// node does not hold. Of both nothing is known any more. Returns them.
+    /// Removes and returns the transactions whose outcome is unknown after a snapshot replaced the
+    /// ledger. `time_ms` is the snapshot's ledger time.
+    ///
+    /// A transaction that expires before `time_ms` may or may not have been executed. A transaction
+    /// that `is_executed` finds in the snapshot's state has an outcome that this node does not
+    /// hold.
     ///
     /// # Errors
-    /// Those of `is_executed`, which gets expiry and id.
+    /// Any error of `is_executed`, which receives the expiry and the id.
     pub fn forget_overtaken<E>(
         &self,
         time_ms: u64,
@@ -186,14 +194,15 @@ impl Pending {
         Ok(overtaken.into_iter().map(|(_, id)| id).collect())
     }
 
-    /// Those that were not sent yet; they count as sent in `term` now.
+    /// Returns the newly accepted transactions, and marks them as sent in `term` at `now`.
     pub fn take_unsent(&self, term: u64, now: Duration) -> Vec<(TransactionId, Vec<u8>)> {
         let mut state = self.state();
         let unsent = std::mem::take(&mut state.unsent);
         state.send(unsent, term, now)
     }
 
-    /// Those that were not sent in `term`, or too long ago; they count as sent now.
+    /// Returns the transactions that were not sent in `term` or were sent too long ago, and marks
+    /// them as sent in `term` at `now`.
     pub fn take_due(&self, term: u64, now: Duration) -> Vec<(TransactionId, Vec<u8>)> {
         let mut state = self.state();
         state.unsent.clear();
@@ -207,7 +216,7 @@ impl Pending {
         state.send(due, term, now)
     }
 
-    /// These did not get to the leader: they are due at once.
+    /// Marks transactions that did not reach the leader as due immediately.
     pub fn unsend(&self, ids: impl IntoIterator<Item = TransactionId>) {
         let mut state = self.state();
         for id in ids {
@@ -226,7 +235,7 @@ impl Pending {
         }
     }
 
-    /// The leader put these off: they are due again after [`PUT_OFF`].
+    /// Marks transactions that the leader deferred as due again after [`PUT_OFF`].
     pub fn put_off(&self, ids: impl IntoIterator<Item = TransactionId>, now: Duration) {
         let early = now.checked_sub(RESEND_AFTER - PUT_OFF);
         let mut state = self.state();

@@ -5,10 +5,10 @@ use precinto_execution::{StateView, ViewError};
 use precinto_protocol::{cbor, log::Frontier, state::StateKey};
 use precinto_storage::{LedgerView, RaftLog, StorageError, snapshot};
 
-// Whatever snapshot storage makes can be offered to a follower.
+// Every snapshot manifest that storage creates must be small enough to offer to a follower.
 const _: () = assert!(snapshot::MAX_MANIFEST_BYTES <= settings::MAX_MANIFEST_BYTES);
 
-/// The Raft log as the replica reads it.
+/// The adapter through which the replica reads the Raft log.
 pub struct LogPort(pub RaftLog);
 
 impl LogStore for LogPort {
@@ -40,7 +40,7 @@ impl LogStore for LogPort {
     }
 }
 
-/// The state at one height as execution, admission and queries read it.
+/// The adapter through which execution, admission and queries read the state at one height.
 pub struct StatePort(pub LedgerView);
 
 impl StateView for StatePort {
@@ -69,13 +69,13 @@ impl StateView for StatePort {
     }
 }
 
-/// A key that storage holds.
+/// Decodes a stored state key.
 pub(crate) fn state_key(bytes: &[u8]) -> Result<StateKey, ViewError> {
     StateKey::from_bytes(bytes)
         .map_err(|error| ViewError::Io(format!("invalid stored key: {error}")))
 }
 
-/// A frontier that storage holds.
+/// Decodes a stored frontier.
 pub(crate) fn frontier(bytes: &[u8]) -> Result<Frontier, ViewError> {
     cbor::decode(bytes).map_err(|error| ViewError::Io(format!("invalid stored frontier: {error}")))
 }

@@ -1,12 +1,13 @@
-//! Tracks the ledger states from which proofs can be built: those that a majority of the members signed.
+//! Tracks the ledger states from which proofs can be built: those that a majority of the members
+//! signed.
 //!
-//! Writes continue while signatures are in transit. The node therefore retains the state after each block that may be
-//! signed, until more than half of the members have signed one of these states. That state is retained until a newer
-//! signed state replaces it. A retained state is a version of the state tree and a view of the ledger; both share
-//! unchanged data with the newest state.
+//! Writes continue while signatures are in transit. The node therefore retains the state after each
+//! block that may be signed, until more than half of the members have signed one of these states.
+//! That state is retained until a newer signed state replaces it. A retained state is a version of
+//! the state tree and a view of the ledger; both share unchanged data with the newest state.
 //!
-//! Every write copies a part of the tree, and an old version keeps the original. The waiting versions are therefore
-//! bounded by an estimate of those bytes.
+//! Every write copies a part of the tree, and an old version keeps the original. The waiting
+//! versions are therefore bounded by an estimate of those bytes.
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
@@ -25,10 +26,11 @@ use precinto_storage::{BlockSummary, LedgerView, StorageError};
 
 use crate::{attest::opens_slot, retained::Retained};
 
-/// States that wait for signatures, at most. When there are more, every other one is dropped.
+/// Maximum number of states that wait for signatures. At the limit, every second state is dropped.
 const MAX_WAITING: usize = 64;
 
-/// Estimated memory of the waiting states, beyond which the oldest are dropped. The newest two stay whatever they cost.
+/// Limit on the estimated memory of the waiting states, above which the oldest are dropped. The
+/// newest two are always retained.
 const MAX_WAITING_BYTES: u64 = 128 * 1024 * 1024;
 
 /// Estimated bytes that one written key copies: a bucket of the tree, and the branches above it.
@@ -37,31 +39,31 @@ const BYTES_PER_WRITE: u64 = 2048;
 /// Approximate bytes of one key in the tree.
 const BYTES_PER_KEY: u64 = 100;
 
-/// Blocks after which a state is no longer kept, although no later one was signed by enough members:
-/// an old view keeps what was overwritten since on disk.
+/// Age in blocks at which a state is dropped, even if no later state has enough signatures. An old
+/// view keeps overwritten data on disk.
 const MAX_AGE_BLOCKS: u64 = 100_000;
 
 /// The ledger at the end of a block.
 #[derive(Clone)]
 pub struct Version {
-    /// The block.
+    /// The block's summary.
     pub block: BlockSummary,
     /// The state tree.
     pub trie: Trie,
-    /// Everything else.
+    /// A view of the stored ledger after the block.
     pub view: LedgerView,
 }
 
-/// A version and who signed it.
+/// A version of the ledger with the signatures that nodes gave for it.
 #[derive(Clone)]
 pub struct SignedVersion {
-    /// The ledger.
+    /// The version of the ledger.
     pub version: Arc<Retained>,
-    /// Signatures of its log, one per node.
+    /// Signed checkpoints of this version's log, one per node.
     pub cosignatures: Vec<SignedCheckpoint>,
 }
 
-/// The versions that are kept. Clones share them.
+/// The retained versions of the ledger. Clones share them.
 #[derive(Clone, Default)]
 pub struct Provable(Arc<Mutex<Kept>>);
 
@@ -70,19 +72,20 @@ struct Kept {
     newest: Option<Arc<Retained>>,
     /// Number of keys that all versions so far have written.
     writes: u64,
-    /// Ascending.
+    /// Versions that wait for signatures, oldest first.
     waiting: VecDeque<SignedVersion>,
     proven: Option<SignedVersion>,
-    /// Signatures that came in the moment between a block's commit and its version.
+    /// Signatures that arrived after a block was committed, but before its version was added here.
     early: BTreeMap<NodeId, SignedCheckpoint>,
-    /// Nodes that signed another history: their signatures show nothing.
+    /// Nodes that signed a different history. Their signatures are ignored.
     distrusted: BTreeSet<NodeId>,
     /// Versions to drop once the lock is released. Empty outside [`Provable::update`].
     released: Vec<Arc<Retained>>,
 }
 
 impl Provable {
-    /// Another ledger took the old one's place.
+    /// Restarts from `version` after the ledger was replaced. Only the set of distrusted nodes is
+    /// kept.
     pub fn replaced(&self, version: Version) {
         let old = self.update(|kept| {
             let distrusted = mem::take(&mut kept.distrusted);
@@ -93,10 +96,10 @@ impl Provable {
         drop(old);
     }
 
-    /// Signatures of this node count no more.
+    /// Removes the signatures of `node`, and ignores its future signatures.
     ///
     /// # Errors
-    /// Those of storage.
+    /// Any storage error.
     pub fn distrust(&self, node: NodeId) -> Result<(), StorageError> {
         let mut kept = self.kept();
         let Kept { waiting, proven, early, distrusted, .. } = &mut *kept;
@@ -112,20 +115,20 @@ impl Provable {
         Ok(())
     }
 
-    /// A block was executed, and wrote `writes` keys of the state.
+    /// Adds the version after an executed block, which wrote `writes` keys of the state.
     pub fn executed(&self, version: Version, writes: usize) {
         self.update(|kept| kept.executed(version, writes));
     }
 
-    /// A node signed this node's root at a size.
+    /// Records a signed checkpoint. The caller must have checked that it matches this node's log.
     ///
     /// # Errors
-    /// Those of storage.
+    /// Any storage error.
     pub fn cosigned(&self, signed: &SignedCheckpoint) -> Result<(), StorageError> {
         self.update(|kept| kept.cosigned(signed))
     }
 
-    /// The newest version that more than half of the members signed.
+    /// Returns the newest version that more than half of the members signed.
     pub fn proven(&self) -> Option<SignedVersion> {
         self.kept().proven.clone()
     }
@@ -141,8 +144,8 @@ impl Provable {
         self.kept().newest.clone()
     }
 
-    /// Runs `change` under the lock, then drops the versions that it released. Dropping a version frees
-    /// tree nodes and a database snapshot, for which other threads must not wait.
+    /// Runs `change` under the lock, then drops the versions that it released. Dropping a version
+    /// frees tree nodes and a database snapshot, for which other threads must not wait.
     fn update<T>(&self, change: impl FnOnce(&mut Kept) -> T) -> T {
         let mut kept = self.kept();
         let result = change(&mut kept);
@@ -244,14 +247,15 @@ impl Kept {
     }
 }
 
-/// The signer set in force; an empty one, whose signatures count for nothing, if the registry has none.
+/// Returns the signer set in force. If the registry has none, returns an empty set, for which no
+/// signature counts.
 pub(crate) fn signer_set(view: &LedgerView) -> Result<SignerSet, StorageError> {
     let value = view.state(RegistryKey::signer_set().as_bytes())?;
     Ok(value.and_then(|value| cbor::decode(&value).ok()).unwrap_or_default())
 }
 
 impl SignedVersion {
-    /// Whether more than half of the members signed it.
+    /// Whether more than half of the members signed this version.
     fn is_proven(&self) -> Result<bool, StorageError> {
         let signers = self.version.signers()?;
         let signer = |signed: &SignedCheckpoint| signers.signer(signed.node);

@@ -25,25 +25,25 @@ use crate::{
     retained::cached,
 };
 
-/// Records that one proof may list.
+/// Maximum number of records in one listing of a proof.
 const MAX_RECORDS: u64 = 10_000;
 
-/// What is to be proven.
+/// A query whose result is to be proven.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Question {
-    /// What became of a transaction.
+    /// The outcome of a transaction.
     Transaction(TransactionId),
     /// All records whose keys begin with these components.
     Records(StateKey),
 }
 
-/// Why there is no proof.
+/// The reason why a proof cannot be built.
 #[derive(Debug, thiserror::Error)]
 pub enum ProveError {
-    /// The transaction is unknown at the signed version: perhaps it is newer.
+    /// The transaction is not in the signed version. It may be in a later block.
     #[error("transaction {0} is not in the history that members have signed so far")]
     NotCovered(TransactionId),
-    /// This node came by a snapshot and lacks what happened before.
+    /// This node started from a snapshot, and lacks the history before this height.
     #[error("this node does not hold the history before height {0}")]
     NotHeld(u64),
     /// The signed version would give another result than the node's state.
@@ -51,7 +51,7 @@ pub enum ProveError {
         "members have signed the state only up to height {0}, and a proof of that state would be out of date"
     )]
     Outdated(u64),
-    /// The answer does not fit a bundle.
+    /// The result is too large for a bundle.
     #[error("the proof would be larger than {MAX_BUNDLE_BYTES} bytes")]
     TooLarge,
     /// The ledger cannot be read.
@@ -60,25 +60,27 @@ pub enum ProveError {
     /// The registry cannot be read.
     #[error(transparent)]
     View(#[from] precinto_execution::ViewError),
-    /// The ledger holds something else than it should.
+    /// Stored data cannot be decoded.
     #[error("failed to decode ledger data: {0}")]
     Unreadable(#[from] CborError),
 }
 
-/// Whether another signer set is to be put in force.
+/// The progress of the handover to a new signer set.
 pub enum Sealing {
-    /// No: the registry asks for none.
+    /// The registry has no pending signer set.
     Nothing,
-    /// Yes, but too few members have signed a state that says so.
+    /// A signer set is pending, but too few members have signed a state that contains it.
     NotYet,
-    /// Yes, with the argument of the governance contract's method `seal`.
+    /// All members have signed. Holds the argument for the governance contract's method `seal`.
     Due(Box<Seal>),
-    /// The same, but not all members have signed it yet: the more do, the more a verifier may demand.
+    /// A majority has signed, but not all members. The seal is valid, but more cosignatures would
+    /// let a verifier demand a higher threshold.
     Incomplete(Box<Seal>),
 }
 
 impl Sealing {
-    /// What `view`, the newest state, asks for, and what can be proven of it.
+    /// Determines whether `view`, the newest state, has a pending signer set, and whether its seal
+    /// can be built.
     ///
     /// # Errors
     /// See [`ProveError`].
@@ -87,7 +89,7 @@ impl Sealing {
             return Ok(Sealing::Nothing);
         };
         let seal = provable.proven().map(|proven| proven.seal()).transpose()?.flatten();
-        // A state from before the newest change of the registry asks for another set.
+        // A state from before the latest change of the registry has a different pending set.
         let seal = seal.filter(|seal| cbor::encode(&seal.next) == wanted);
         let members = signer_set(view)?.members();
         Ok(match seal.map(Box::new) {
@@ -99,7 +101,7 @@ impl Sealing {
 }
 
 impl SignedVersion {
-    /// Proves the answers to `questions`, as of this version.
+    /// Proves the results of `questions` as of this version.
     ///
     /// # Errors
     /// See [`ProveError`].
@@ -107,11 +109,13 @@ impl SignedVersion {
         Ok(self.bundle(questions, &self.version.view)?.0)
     }
 
-    /// Returns an encoded bundle whose results are those of `requested`, the newest version at the time of the
-    /// request, or of a later version. Transactions are read from `live`, which may hold more history.
+    /// Returns an encoded bundle whose results are those of `requested`, the newest version at the
+    /// time of the request, or of a later version. Transactions are read from `live`, which may
+    /// hold more history.
     ///
     /// # Errors
-    /// [`ProveError::Outdated`] and [`ProveError::NotCovered`] until members sign a later version; see [`ProveError`].
+    /// [`ProveError::Outdated`] and [`ProveError::NotCovered`] until members sign a later version;
+    /// see [`ProveError`].
     pub fn prove_current(
         &self,
         questions: &[Question],
@@ -127,7 +131,8 @@ impl SignedVersion {
         }
         let (bundle, file) = self.bundle(questions, live)?;
         let signers = self.version.signers()?;
-        // While a removed member is still a signer, a holder could omit its listing unnoticed.
+        // While a removed member is still a signer, the bundle's holder could omit the listing that
+        // shows the removal, and a verifier would not notice.
         let is_leaving = |(member, key): (MemberId, StateKey)| {
             changed(&key) || (trie.prefix_count(&key) > 0 && signs(signers, &member))
         };
@@ -161,7 +166,7 @@ impl SignedVersion {
             }
         }
         let bundle = ProofBundle::new(bundle.seals, bundle.head, bundle.claims);
-        // Room was made for what is on record alone, not for what proves it.
+        // `room` counted only the records, not their proofs, so check the encoded size too.
         let file = bundle.encode();
         if file.len() > MAX_BUNDLE_BYTES {
             return Err(ProveError::TooLarge);
@@ -169,7 +174,7 @@ impl SignedVersion {
         Ok((bundle, file))
     }
 
-    /// The seal of the signer set that this version asks for, if it asks for another one.
+    /// Returns the seal of this version's pending signer set, if there is one.
     pub(crate) fn seal(&self) -> Result<Option<Seal>, ProveError> {
         let key = RegistryKey::next_signer_set();
         let Some(next) = self.version.view.state(key.as_bytes())? else { return Ok(None) };
@@ -177,7 +182,7 @@ impl SignedVersion {
         Ok(Some(Seal { head: self.head()?, next: cbor::decode(&next)?, proof }))
     }
 
-    /// The checkpoint with one signature per member.
+    /// Returns the head of a proof, with at most one cosignature per member.
     fn head(&self) -> Result<Head, ProveError> {
         let unsigned = cached(&self.version.unsigned_head, || self.unsigned_head())?;
         let signers = self.version.signers()?;
@@ -201,7 +206,7 @@ impl SignedVersion {
         Ok(Head { size, cosignatures: Vec::new(), block: cbor::decode(&block)?, path })
     }
 
-    /// A leaf of the log and its inclusion path.
+    /// Returns a leaf of the log and its inclusion path.
     fn leaf(&self, view: &LedgerView, index: u64) -> Result<(Vec<u8>, Vec<Hash>), ProveError> {
         let size = self.version.block.log_size;
         let leaf = view.leaf(index)?.ok_or_else(|| not_held(view))?;
@@ -236,10 +241,11 @@ impl SignedVersion {
         })
     }
 
-    /// What the author of an executed transaction signed.
+    /// Returns the statement that the author of an executed transaction signed.
     fn statement(view: &LedgerView, record: &OutcomeRecord) -> Result<Vec<u8>, ProveError> {
         if record.outcome == Outcome::Committed {
-            // Its own leaf, before the outcome's. The whole block is a hundred times as much to read.
+            // The statement is the leaf before the outcome's leaf. Reading the whole block would
+            // cost about a hundred times as much.
             return view.leaf(record.leaf - 1)?.ok_or_else(|| not_held(view));
         }
         let block = view.block(record.height)?.ok_or_else(|| not_held(view))?;
@@ -248,7 +254,8 @@ impl SignedVersion {
         Ok(transaction.statement.encode())
     }
 
-    /// The leaf of the block at `height`, unless it is the head's.
+    /// Returns the leaf of the block at `height` with its inclusion path; `None` for the head's
+    /// block.
     fn block(&self, view: &LedgerView, height: u64) -> Result<Option<BlockInclusion>, ProveError> {
         if height == self.version.block.height {
             return Ok(None);
@@ -260,7 +267,7 @@ impl SignedVersion {
         Ok(Some(BlockInclusion { index, path, leaf }))
     }
 
-    /// All records under a prefix; takes their size out of `room`.
+    /// Lists all records under a prefix, and subtracts their size from `room`.
     fn listing(&self, prefix: &StateKey, room: &mut usize) -> Result<Listing, ProveError> {
         if self.version.trie.prefix_count(prefix) > MAX_RECORDS {
             return Err(ProveError::TooLarge);
@@ -277,7 +284,7 @@ impl SignedVersion {
         })
     }
 
-    /// All seals since the genesis.
+    /// Returns all seals since the genesis.
     fn seals(&self) -> Result<Vec<Seal>, ProveError> {
         let read = || -> Result<Vec<Seal>, ProveError> {
             Ok(dated_seals(&self.version.view)?.into_iter().map(|it| it.seal).collect())
@@ -311,7 +318,7 @@ fn not_held(view: &LedgerView) -> ProveError {
     ProveError::NotHeld(oldest.map_or(0, |block| block.height))
 }
 
-/// What a key holds.
+/// Reads the value or the record log of a state leaf.
 fn read(view: &LedgerView, leaf: &StateLeaf) -> Result<RecordValue, ProveError> {
     match leaf.entry.kind {
         EntryKind::Plain => {
@@ -322,7 +329,7 @@ fn read(view: &LedgerView, leaf: &StateLeaf) -> Result<RecordValue, ProveError> 
     }
 }
 
-/// All entries of a record log, none if there is no such log.
+/// Returns all entries of a record log; an empty list if the log does not exist.
 pub(crate) fn log_entries(
     view: &LedgerView,
     key: &StateKey,
@@ -377,7 +384,7 @@ mod tests {
         }
     }
 
-    /// A ledger with this record alone.
+    /// Returns a version whose state has only this record.
     fn holding(key: &StateKey, value: Vec<u8>) -> SignedVersion {
         holding_all(&[(key.clone(), value)])
     }
@@ -456,7 +463,8 @@ mod tests {
             Member { id: "uy".into(), name: "".into(), country: "".into(), root_key: [0; 32] };
         let former = FormerMember { member, removed_ms: 0 };
         let removed = || (RegistryKey::former_member("uy").unwrap(), cbor::encode(&former));
-        // The number of claims, or `None` if the proof is outdated. The signed state has height and time 0.
+        // Returns the number of claims, or `None` if the proof is outdated. The signed state has
+        // height and time 0.
         let claims = |signed: &[_], requested: &[_], height, time_ms| {
             let mut requested = Version::clone(&holding_all(requested).version);
             (requested.block.height, requested.block.time_ms) = (height, time_ms);

@@ -1,8 +1,8 @@
 //! Recovery from the loss of a majority of the voters, on the storage of a stopped node.
 //!
-//! [`Survivor::draft`] computes the recovery block without storing it, so that members can sign its result.
-//! [`Survivor::apply`] stores the block and restarts the Raft log after it. Every node that joins later therefore starts from a
-//! snapshot of the new epoch.
+//! [`Survivor::draft`] computes the recovery block without storing it, so that members can sign its
+//! result. [`Survivor::apply`] stores the block and restarts the Raft log after it. Every node that
+//! joins later therefore starts from a snapshot of the new epoch.
 
 use minicbor::{Decode, Encode};
 use precinto_execution::{PreparedBlock, Registry, ViewError};
@@ -35,18 +35,21 @@ use crate::{
     replay::{Executed, Replay, ReplayError},
 };
 
-/// Distance of the recovery block's Raft term and index from those of the drafting node. The other survivors are closer.
+/// Amount by which the recovery block's Raft term and index exceed those of the drafting node. The
+/// other survivors are expected to be ahead of that node by less.
 const GAP: u64 = 100_000;
 /// Bytes of Raft entries that are read at once.
 const READ_BYTES: u64 = 8 * 1024 * 1024;
 
-/// A root statement on its way from member to member. CBOR `[signed statement, configuration, [transaction id, ...]]`.
+/// A root statement that members pass to each other for signing.
+/// CBOR `[signed statement, configuration, [transaction id, ...]]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct StatementFile {
     /// The statement, with the signatures so far.
     #[n(0)]
     pub signed: SignedStatement,
-    /// The configuration at the statement's checkpoint, for signers without a node. Nodes use their own.
+    /// The configuration at the statement's checkpoint, for signers without a node. Nodes use their
+    /// own.
     #[n(1)]
     pub configuration: Configuration,
     /// The transactions that a recovery cuts off, as far as the drafting node knew them.
@@ -54,13 +57,15 @@ pub struct StatementFile {
     pub cut_off: Vec<TransactionId>,
 }
 
-/// The reason why a recovery was not drafted or applied. The ledger is unchanged unless storage failed.
+/// The reason why a recovery was not drafted or applied. The ledger is unchanged unless storage
+/// failed.
 #[derive(Debug, thiserror::Error)]
 pub enum RecoveryError {
     /// The statement or its signatures are refused.
     #[error(transparent)]
     Refused(#[from] Objection),
-    /// The node has executed transactions beyond the cut, and has signed or may have acknowledged them.
+    /// The node has executed transactions beyond the cut, and has signed or may have acknowledged
+    /// them.
     #[error(
         "this node's ledger continues beyond the cut, with {} more transactions: draft the statement at this node, or \
          replace this node and accept their loss",
@@ -127,8 +132,8 @@ impl StatementFile {
         Ok(member)
     }
 
-    /// Returns the checkpoint that the seal's signers cosign, after checking that it is the cut plus this statement's block.
-    /// A root key must not be tricked into signing any other history.
+    /// Returns the checkpoint that the seal's signers cosign, after checking that it is the cut
+    /// plus this statement's block. A root key must not be tricked into signing any other history.
     fn sealed_checkpoint(&self) -> Result<Option<Checkpoint>, Objection> {
         let statement = &self.signed.statement;
         let Some(seal) = &self.signed.seal else { return Ok(None) };
@@ -155,9 +160,9 @@ impl StatementFile {
 
 /// The storage of a stopped node.
 pub struct Survivor<'a> {
-    /// Its Raft log.
+    /// The node's Raft log.
     pub raft_log: &'a RaftLog,
-    /// Its ledger.
+    /// The node's ledger.
     pub ledger: &'a Ledger,
     /// The channel's genesis.
     pub genesis: &'a Genesis,
@@ -201,8 +206,9 @@ impl Survivor<'_> {
         })
     }
 
-    /// Checks a recovery's file against this ledger, which must end at the cut: an auditor's, or another survivor's. A signer
-    /// who skips this check trusts the drafting member with the history and the state.
+    /// Checks a recovery's file against this ledger, which must end at the cut. The ledger may be
+    /// an auditor's or another survivor's. A signer who skips this check trusts the drafting member
+    /// for the history and the state.
     ///
     /// # Errors
     /// See [`RecoveryError`].
@@ -218,7 +224,8 @@ impl Survivor<'_> {
         self.signed_block(&replay, &file.signed, last.time_ms).map(drop)
     }
 
-    /// Returns the recovery block, after checking that its execution gives the result that the seal names.
+    /// Returns the recovery block, after checking that its execution gives the result that the seal
+    /// names.
     fn signed_block(
         &self,
         replay: &Replay,
@@ -236,11 +243,12 @@ impl Survivor<'_> {
         Ok(block)
     }
 
-    /// Starts the new epoch on this storage. After all checks and before the first write, `record` is called with the
-    /// transactions of the Raft log that are cut off. A call that was interrupted can be repeated.
+    /// Starts the new epoch on this storage. After all checks and before the first write, `record`
+    /// is called with the transactions of the Raft log that are cut off. An interrupted call can be
+    /// repeated.
     ///
     /// # Errors
-    /// See [`RecoveryError`], and those of `record`.
+    /// See [`RecoveryError`]; also any error of `record`.
     pub fn apply<E: From<RecoveryError>>(
         &self,
         signed: &SignedStatement,
@@ -270,7 +278,8 @@ impl Survivor<'_> {
         Ok(pending == Some(statement.digest()) && self.raft_log.mark().index < mark.index)
     }
 
-    /// Executes in memory the blocks up to the cut and the recovery block. Returns those blocks, and what is cut off.
+    /// Executes in memory the blocks up to the cut, and the recovery block. Returns those blocks,
+    /// and the transactions that are cut off.
     fn check(
         &self,
         signed: &SignedStatement,
@@ -304,7 +313,8 @@ impl Survivor<'_> {
             ))
             .into());
         }
-        // A survivor may hold the last blocks before the cut without knowing that they were committed.
+        // A survivor may hold the last blocks before the cut without knowing that they were
+        // committed.
         let (mut blocks, mut last, mut applied) = (Vec::new(), head.block, head.applied.index);
         for block in self.blocks_after(applied)? {
             if last.log_size >= cut.size {
@@ -354,7 +364,8 @@ impl Survivor<'_> {
         Ok((block, executed))
     }
 
-    /// Returns the blocks of the Raft log after an index. The leader's limit on uncommitted bytes bounds them.
+    /// Returns the blocks of the Raft log after an index. The leader's limit on uncommitted bytes
+    /// bounds their size.
     fn blocks_after(&self, mut index: u64) -> Result<Vec<Block>, StorageError> {
         let (last, mut blocks) = (self.raft_log.last_index(), Vec::new());
         while index < last {
@@ -407,7 +418,8 @@ fn check_history(last: &BlockSummary, cut: &Checkpoint) -> Result<(), Objection>
     )))
 }
 
-/// Returns the unsigned seal of the signer set that an executed recovery block asks for. `log` is the log before the block.
+/// Returns the unsigned seal of the signer set that an executed recovery block makes pending. `log`
+/// is the log before the block.
 fn seal(executed: &Executed, log: &Frontier) -> Result<Seal, RecoveryError> {
     let (effects, key) = (&executed.effects, RegistryKey::next_signer_set());
     let next = effects.writes.plain.get(&key).cloned().flatten();

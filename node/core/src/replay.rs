@@ -1,9 +1,9 @@
 //! Re-executes a ledger's blocks, from the genesis onwards, into another ledger.
 //!
-//! Membership changes are entries of the Raft log, which is compacted, so an old change survives only in the state that
-//! the next block wrote. If a block gives an unexpected state root, the replay therefore retries it with the Raft
-//! groups that the registry required at that time, one change further in each attempt. The group that gives the
-//! expected root was the one in force.
+//! Membership changes are entries of the Raft log, which is compacted, so an old change survives
+//! only in the state that the next block wrote. If a block gives an unexpected state root, the
+//! replay therefore retries it with the Raft groups that the registry required at that time, one
+//! change further in each attempt. The group that gives the expected root was the one in force.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -24,16 +24,17 @@ use crate::{
     open::{self, OpenError, Tools},
 };
 
-/// Groups tried for one block: more than the orders in which a few nodes can change at once.
+/// Maximum number of Raft groups that the search tries for one block. It covers every combination
+/// when a few nodes change at the same time.
 const MAX_GROUPS: usize = 64;
 
-/// Why a block cannot be executed again.
+/// The reason why a block cannot be re-executed.
 #[derive(Debug, thiserror::Error)]
 pub enum ReplayError {
-    /// Execution refuses it.
+    /// Execution refused the block, or failed.
     #[error(transparent)]
     Execution(#[from] Fatal),
-    /// The new ledger takes no writes.
+    /// The new ledger cannot be written.
     #[error(transparent)]
     Storage(#[from] StorageError),
     /// The new ledger cannot be read.
@@ -41,16 +42,16 @@ pub enum ReplayError {
     View(#[from] ViewError),
 }
 
-/// A block that was executed again.
+/// The result of re-executing a block.
 pub struct Executed {
     pub(crate) executor: Executor,
-    /// What it changes.
+    /// The block's effects.
     pub effects: BlockEffects,
     /// Raft index and term.
     entry: (u64, u64),
 }
 
-/// A replay under way.
+/// A replay in progress.
 pub struct Replay {
     executor: Executor,
     state: Ahead,
@@ -59,7 +60,7 @@ pub struct Replay {
 }
 
 impl Replay {
-    /// Goes on where `ledger` is; an empty one gets the genesis first.
+    /// Resumes from the head of `ledger`. Writes the genesis first if the ledger is empty.
     ///
     /// # Errors
     /// See [`OpenError`].
@@ -69,12 +70,12 @@ impl Replay {
         Ok(Replay { executor, state: Ahead::new(ledger), entry: entry.unwrap_or_default() })
     }
 
-    /// Height of the newest block.
+    /// Returns the height of the newest block.
     pub fn height(&self) -> u64 {
         self.executor.tip().height
     }
 
-    /// Its content hash, which the next one names.
+    /// Returns the newest block's content hash, to which the next block links.
     pub fn content(&self) -> Hash {
         self.executor.tip().content
     }
@@ -84,18 +85,18 @@ impl Replay {
         self.executor.tip().origin
     }
 
-    /// Raft index and term of its entry.
+    /// Returns the Raft index and term of the newest block's entry.
     pub fn entry(&self) -> (u64, u64) {
         self.entry
     }
 
-    /// The state after it.
+    /// Returns the state after the newest block.
     pub(crate) fn state(&self) -> AheadState<'_> {
         self.state.state()
     }
 
-    /// Executes the next block, after which the state root should be `expected` if that is known.
-    /// Nothing is changed until it is committed.
+    /// Executes the next block. `expected` is the state root that should result, if it is known.
+    /// Changes nothing until the result is passed to `commit` or `go_on`.
     ///
     /// # Errors
     /// See [`ReplayError`].
@@ -109,7 +110,8 @@ impl Replay {
         Ok(Executed { executor, effects, entry: (header.raft_index, header.term) })
     }
 
-    /// Returns what the next block would do with other modules, given by contract name. Changes nothing.
+    /// Returns the effects that the next block would have with substitute modules, given by
+    /// contract name. Changes nothing.
     ///
     /// # Errors
     /// See [`ReplayError`].
@@ -121,17 +123,18 @@ impl Replay {
         Ok(self.executor.clone().execute_with(block, &self.state(), substitutes)?)
     }
 
-    /// Puts an executed block, of which `bytes` are the encoding, into the ledger.
+    /// Writes an executed block to the ledger. `bytes` is the block's encoding.
     ///
     /// # Errors
-    /// Those of storage. The replay can then not go on.
+    /// Any storage error. The replay cannot continue afterwards.
     pub fn commit(&mut self, executed: Executed, bytes: Vec<u8>) -> Result<(), StorageError> {
         let (entry, mut effects, membership) = self.advance(executed);
         self.state.ledger.commit_block(&apply::batch(entry, bytes, &mut effects, membership))
     }
 
-    /// Goes on from an executed block whose history is not wanted. What it makes of the state is for the caller to put
-    /// into the ledger, in order ([`Ledger::commit_state`]); that may take its time, while the next blocks are executed.
+    /// Advances past an executed block without storing its history, and returns its state changes.
+    /// The caller must write them to the ledger in order ([`Ledger::commit_state`]), and may do so
+    /// while the next blocks are executed.
     ///
     /// # Errors
     /// As [`Replay::commit`].
@@ -142,7 +145,8 @@ impl Replay {
         Ok(block)
     }
 
-    /// Goes on from an executed block; gives what the ledger is to know of it.
+    /// Advances past an executed block. Returns its Raft index and term, its effects and the
+    /// encoded membership, for the ledger.
     fn advance(&mut self, executed: Executed) -> ((u64, u64), BlockEffects, Vec<u8>) {
         let Executed { executor, effects, entry } = executed;
         let membership = cbor::encode(executor.membership());
@@ -150,7 +154,8 @@ impl Replay {
         (entry, effects, membership)
     }
 
-    /// Executes with the group that gives the expected root, or as things stand if none does.
+    /// Executes the block with the Raft group that gives the expected root, or with the current
+    /// group if none does.
     fn execute_as(
         &self,
         block: &PreparedBlock,
@@ -166,7 +171,8 @@ impl Replay {
             return Ok(first);
         }
         let wanted = Membership::wanted(&Registry::new(&view).nodes()?);
-        // The leader's usual order comes first: from seven changes on, the search below cannot try every combination.
+        // Try the leader's usual order first: with seven or more changes, the search below cannot
+        // try every combination.
         let mut usual = self.executor.clone();
         while let Some(change) = { usual.membership().steps_to(&wanted).next() }
             && usual.change_members(change, &view)?

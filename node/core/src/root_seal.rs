@@ -1,6 +1,7 @@
 //! Completing a seal with root keys, when too few members still have a node among the signers.
 //!
-//! A root key belongs to the signer set and counts for its member, so the result is an ordinary seal.
+//! A root key belongs to the signer set and counts for its member, so the result is an ordinary
+//! seal.
 
 use minicbor::{Decode, Encode};
 use precinto_execution::Registry;
@@ -16,7 +17,7 @@ use precinto_storage::LedgerView;
 
 use crate::{StatePort, provable::Provable, prove::ProveError, recovery::unfit};
 
-/// A seal on its way from member to member. CBOR `[seal, signer set]`.
+/// A seal that members pass to each other for signing. CBOR `[seal, signer set]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct SealFile {
     /// The seal, with the cosignatures so far.
@@ -28,8 +29,9 @@ pub struct SealFile {
 }
 
 impl SealFile {
-    /// Drafts the pending seal, from the state that the nodes of most members have signed. `view` is the newest state.
-    /// Returns `None` if no seal is pending, or no retained state asks for it yet.
+    /// Drafts the pending seal from the retained state that has the most members' cosignatures.
+    /// `view` is the newest state. Returns `None` if no seal is pending, or if no retained state
+    /// has the pending signer set yet.
     ///
     /// # Errors
     /// The ledger cannot be read.
@@ -45,7 +47,8 @@ impl SealFile {
         Ok(best.map(|seal| SealFile { seal, signers }))
     }
 
-    /// Returns the checkpoint that members cosign, after verifying everything except the number of cosignatures.
+    /// Returns the checkpoint that members cosign, after verifying everything except the number of
+    /// cosignatures.
     ///
     /// # Errors
     /// The file's parts do not belong together.
@@ -63,7 +66,8 @@ impl SealFile {
         signers.map(|it| it.member.clone()).collect()
     }
 
-    /// Adds the cosignature of the member whose root key is `key`, unless that member has signed. Returns the member.
+    /// Adds the cosignature of the member whose root key is `key`, unless that member has signed.
+    /// Returns the member.
     ///
     /// # Errors
     /// The key is not in the signer set, or the file's parts do not belong together.

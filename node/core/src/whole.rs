@@ -3,26 +3,27 @@
 use precinto_protocol::block::{BlockRange, ExecutedBlock};
 use precinto_storage::{LedgerView, StorageError};
 
-/// What a ledger has of the blocks from a height on.
+/// The result of reading a ledger's blocks from a given height.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Whole {
-    /// These.
+    /// The blocks that were read.
     Here(BlockRange),
-    /// Nothing so old: it came by a snapshot.
+    /// The ledger lacks the first requested block, because it started from a later snapshot.
     Elsewhere {
-        /// Height of its first whole block.
+        /// Height of the ledger's first complete block.
         first: u64,
     },
 }
 
-/// Reads blocks from height `from` (at least 1) on: as many as have `max_bytes` together, but always
-/// the first. Ends before one that cannot be read, which is an error only where it is the first.
+/// Reads blocks from height `from` (at least 1), up to `max_bytes` in total. The first block is
+/// returned even if it is larger. Stops before an unreadable block, which is an error only if it is
+/// the first.
 ///
 /// # Errors
-/// Those of storage.
+/// Any storage error.
 pub fn whole_blocks(view: &LedgerView, from: u64, max_bytes: usize) -> Result<Whole, StorageError> {
     let newest = view.head()?.map_or(0, |head| head.block.height);
-    // Of the block that a snapshot stands at there is a summary alone.
+    // The ledger has only the summary of the block at the snapshot's height.
     let begin = view.base()?;
     if from <= begin {
         return Ok(Whole::Elsewhere { first: begin + 1 });

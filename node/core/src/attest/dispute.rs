@@ -1,11 +1,14 @@
 //! Determines which node is at fault when histories differ.
 //!
-//! A voter that was restored from a disk copy can elect a leader that lacks acknowledged blocks. The majority then
-//! contradicts the nodes that hold those blocks, although they did nothing wrong. Therefore:
+//! A voter that was restored from a disk copy can elect a leader that lacks acknowledged blocks.
+//! The majority then contradicts the nodes that hold those blocks, although they did nothing wrong.
+//! Therefore:
 //!
-//! * Every node regularly shows the header of the block that it signed last. A node that executed other blocks is not
-//!   outvoted; a node that computed another root from the same blocks is.
-//! * Nodes with different histories exchange the signatures that they hold, which exposes a node that signed both.
+//! * Every node regularly sends its peers the header of the block that it signed last. A node that
+//!   executed other blocks is not outvoted; a node that computed another root from the same blocks
+//!   is.
+//! * Nodes with different histories exchange the signatures that they hold, which exposes a node
+//!   that signed both.
 
 use std::{collections::BTreeMap, mem};
 
@@ -29,13 +32,15 @@ use crate::{
     evidence,
 };
 
-/// Calls of [`Attestation::review`] within which a contradicting node is expected to show its block.
+/// Number of calls of [`Attestation::review`] within which a contradicting node is expected to send
+/// its block header.
 const GRACE: u8 = 3;
 
 /// A message that nodes send only after their histories have diverged.
 #[derive(Debug, Clone, Encode, Decode)]
 pub enum Dispute {
-    /// The sender's log contradicts the receiver's. A receiver with the shorter log cannot determine that from a checkpoint.
+    /// The sender's log contradicts the receiver's. A receiver with the shorter log cannot
+    /// determine that from a checkpoint.
     #[n(0)]
     Differs {
         /// The sender's newest checkpoint.
@@ -47,11 +52,13 @@ pub enum Dispute {
         /// Consistency path from that size to the checkpoint; empty at equal sizes.
         #[n(2)]
         path: Vec<Hash>,
-        /// Whether the sender's ledger lacks the block that the receiver showed. Affects only the text of a halt.
+        /// Whether the sender's ledger lacks the block whose header the receiver sent. Affects only
+        /// the message of a halt.
         #[n(3)]
         lacks_block: bool,
     },
-    /// A node's last signature of the sender's history. It may be outdated, so it never counts towards a halt.
+    /// A node's last signature of the sender's history. It may be outdated, so it never counts
+    /// towards a halt.
     #[n(1)]
     Signed(#[n(0)] SignedCheckpoint),
     /// Evidence that a node signed two histories. The sender may be unable to write to the ledger.
@@ -59,21 +66,22 @@ pub enum Dispute {
     Proven(#[n(0)] Box<Evidence>),
 }
 
-/// What is known about the blocks of each active peer.
+/// The block headers that active peers sent, and the progress of the disputes with them.
 #[derive(Default)]
 pub(super) struct Inquiries {
     peers: BTreeMap<NodeId, Inquiry>,
-    /// Whether messages are to be sent.
+    /// Whether dispute messages are due.
     pub(super) due: bool,
-    /// Whether [`Notice::LostBlocks`] was given.
+    /// Whether [`Notice::LostBlocks`] was already reported.
     explained: bool,
 }
 
 #[derive(Default, Clone, Copy)]
 struct Inquiry {
-    /// The newest header that the peer showed.
+    /// The newest header that the peer sent.
     header: Option<SignedHeader>,
-    /// Whether that header arrived after the grace period, so that it cannot be older than the contradiction.
+    /// Whether that header arrived after the grace period, so that it cannot be older than the
+    /// contradiction.
     is_current: bool,
     /// Reviews since the peer first contradicted this node.
     reviews: u8,
@@ -81,10 +89,10 @@ struct Inquiry {
     lacks_block: bool,
 }
 
-/// How a peer's block relates to this ledger.
+/// The relation of a peer's block to this ledger.
 #[derive(PartialEq, Eq)]
 enum Shown {
-    /// The peer showed no block that this ledger has or a voter signed.
+    /// The peer sent no header of a block that is in this ledger or that a voter signed.
     Nothing,
     /// This ledger has the block, and has this log size after it.
     Same(u64),
@@ -95,10 +103,11 @@ enum Shown {
 }
 
 impl Attestation {
-    /// Returns the header of the block that this node signed last, to be shown to all peers regularly.
+    /// Returns the header of the block that this node signed last. The caller sends it to all peers
+    /// regularly.
     ///
     /// # Errors
-    /// Those of storage.
+    /// Any storage error.
     pub fn signed_block(&self) -> Result<Option<SignedHeader>, StorageError> {
         let view = self.parts.ledger.view();
         match self.newest.map(|it| it.checkpoint) {
@@ -112,7 +121,7 @@ impl Attestation {
     /// Receives the header of a block that the peer `from` has executed.
     ///
     /// # Errors
-    /// Those of storage, after which the node must end.
+    /// Any storage error, after which the node must stop.
     pub fn hear_block(&mut self, theirs: &SignedHeader, from: NodeId) -> Result<(), StorageError> {
         written(evidence::compare_blocks(&self.parts.ledger.get(), theirs, &self.nodes))?;
         if self.keys.contains_key(&from) && theirs.header.origin == self.parts.origin {
@@ -126,11 +135,11 @@ impl Attestation {
         Ok(())
     }
 
-    /// Examines the open contradictions again, and repeats the messages about them. To be called as often as peers show
-    /// their blocks.
+    /// Examines the open contradictions again, and schedules the messages about them again. Call
+    /// this at the interval at which peers send their block headers.
     ///
     /// # Errors
-    /// Those of storage, after which the node must end.
+    /// Any storage error, after which the node must stop.
     pub fn review(&mut self) -> Result<(), StorageError> {
         self.inquiries.due = true;
         for signed in self.compare.to_be_proven(self.parts.node, u64::MAX) {
@@ -144,7 +153,7 @@ impl Attestation {
     /// Returns the messages that are due, each with its receiver.
     ///
     /// # Errors
-    /// Those of storage.
+    /// Any storage error.
     pub fn take_disputes(&mut self) -> Result<Vec<(NodeId, Dispute)>, StorageError> {
         let mut messages = Vec::new();
         if !mem::take(&mut self.inquiries.due) {
@@ -174,7 +183,7 @@ impl Attestation {
     /// Receives a message from the peer `from`.
     ///
     /// # Errors
-    /// Those of storage, after which the node must end.
+    /// Any storage error, after which the node must stop.
     pub fn hear_dispute(&mut self, message: Dispute, from: NodeId) -> Result<(), StorageError> {
         let view = self.parts.ledger.view();
         let evidence = match message {
@@ -205,7 +214,8 @@ impl Attestation {
         self.keep(&evidence)
     }
 
-    /// Whether other blocks cannot be the reason why `signed` contradicts this ledger.
+    /// Whether the signer of `signed` may be outvoted. That requires ruling out that it contradicts
+    /// this ledger because it executed different blocks.
     pub(super) fn may_outvote(
         &self,
         view: &LedgerView,
@@ -291,7 +301,8 @@ impl Attestation {
     }
 }
 
-/// Whether `node` signed a block of the newest leader's term. Acknowledged blocks are lost only in an election.
+/// Whether `node` signed a block of this ledger from the newest block's term. Acknowledged blocks
+/// can be lost only in an election.
 fn agreed_in_this_term(view: &LedgerView, node: NodeId) -> Result<bool, StorageError> {
     let (Some(agreed), Some(head)) = (view.last_checkpoint(node)?, view.head()?) else {
         return Ok(false);
