@@ -1,6 +1,7 @@
 //! Copies of a ledger, as backups contain them.
 //!
-//! A channel's `archive/` has the layout of a channel's directory, but needs no Raft log. A node only reads blocks from it.
+//! A channel's `archive/` has the layout of a channel's directory, but needs no Raft log. A node
+//! only reads blocks from it.
 
 use std::path::Path;
 
@@ -20,11 +21,11 @@ pub fn layout() -> (&'static str, String) {
     (CURRENT, ledger_name(0))
 }
 
-/// Opens the ledger database at `path`, which nobody writes to, without changing it.
+/// Opens the ledger database at `path` read-only. No process may be writing to it.
 ///
 /// # Errors
-/// [`StorageError::Foreign`] if it belongs to another network; [`StorageError::Missing`], [`StorageError::Corrupt`] and I/O
-/// errors.
+/// [`StorageError::Foreign`] if it belongs to another network; [`StorageError::Missing`],
+/// [`StorageError::Corrupt`] and I/O errors.
 pub fn read(path: &Path, genesis: &Hash) -> Result<LedgerView, StorageError> {
     let store = Store::new(RocksEngine::open_read_only(path, LEDGER_TABLES)?);
     let identity = StorageIdentity::read(&store, Table::Meta)?;
@@ -46,7 +47,7 @@ impl ChannelDirectory {
         read(&ChannelDirectory::new(self.path().join(DIRECTORY)).ledger_path()?, genesis)
     }
 
-    /// Removes the archive; of a symbolic link, only the link.
+    /// Removes the archive. If the archive is a symbolic link, removes only the link.
     ///
     /// # Errors
     /// I/O errors.
@@ -54,7 +55,8 @@ impl ChannelDirectory {
         Ok(self.volume().remove_directory(DIRECTORY)?)
     }
 
-    /// Creates storage whose ledger is the archive from a backup, with an empty Raft log that starts after that ledger.
+    /// Creates storage whose ledger is the archive from a backup, with an empty Raft log that
+    /// starts after that ledger.
     ///
     /// # Errors
     /// [`StorageError::Exists`] if the directory has storage; otherwise as [`read`].

@@ -12,8 +12,9 @@
 //! snapshots/          snapshots to serve to peers
 //! ```
 //!
-//! Replacing the file `ledger.current` is the moment at which another ledger takes over. Whatever
-//! is neither named by it nor marked is left over from an interruption and removed at the next start.
+//! Another ledger takes over at the moment when the file `ledger.current` is replaced. A ledger
+//! that this file does not name, and that has no `.keep` marker, is left over from an interruption.
+//! The next start removes it.
 
 use std::{
     io,
@@ -43,7 +44,7 @@ pub(crate) const CURRENT: &str = "ledger.current";
 const SNAPSHOTS: &str = "snapshots";
 pub(crate) const LEDGER_PREFIX: &str = "ledger-";
 
-/// What could be opened of a channel, and why the rest could not.
+/// The result of opening each of a channel's two stores.
 pub(crate) struct Parts {
     pub(crate) raft: Result<Store, StorageError>,
     pub(crate) ledger: Result<Store, StorageError>,
@@ -56,12 +57,13 @@ pub struct ChannelDirectory {
 }
 
 impl ChannelDirectory {
-    /// The directory at `path`. Touches nothing.
+    /// Returns a handle for the directory at `path`, without accessing the disk.
     pub fn new(path: impl Into<PathBuf>) -> ChannelDirectory {
         ChannelDirectory { volume: Arc::new(DiskVolume(path.into())) }
     }
 
-    /// The directory on a simulated volume. Its snapshots to serve are the simulation's part.
+    /// Returns a directory on a simulated volume. The simulation itself stores the snapshots that
+    /// are served to peers.
     pub fn in_memory(volume: MemoryVolume) -> ChannelDirectory {
         ChannelDirectory { volume: Arc::new(volume) }
     }
@@ -74,7 +76,7 @@ impl ChannelDirectory {
         &*self.volume
     }
 
-    /// Where snapshots to serve are kept.
+    /// Returns the directory of the snapshots that are served to peers.
     pub fn snapshots(&self) -> PathBuf {
         self.volume.path().join(SNAPSHOTS)
     }
@@ -93,16 +95,17 @@ impl ChannelDirectory {
         Ok(self.path().join(self.current()?.ok_or_else(missing)?))
     }
 
-    /// Whether a node lives here. The Raft log is created last.
+    /// Whether the directory holds a node's storage. Checks for the Raft log, which is created
+    /// last.
     pub fn exists(&self) -> bool {
         self.volume.exists(RAFT)
     }
 
-    /// Creates the storage of a new node. What an interrupted creation left is replaced.
+    /// Creates the storage of a new node, and replaces any leftovers of an interrupted creation.
     ///
     /// # Errors
-    /// [`StorageError::Exists`] if a node lives here; [`StorageError::LogLost`] if one did and
-    /// only its ledger is left; I/O errors.
+    /// [`StorageError::Exists`] if the directory holds a node's storage; [`StorageError::LogLost`]
+    /// if only a node's ledger is left; I/O errors.
     pub fn create(&self, identity: StorageIdentity) -> Result<(RaftLog, Ledger), StorageError> {
         let volume = &self.volume;
         if self.exists() {
@@ -115,7 +118,8 @@ impl ChannelDirectory {
                 return Err(StorageError::LogLost { path: volume.path().into() });
             }
         }
-        // Its name goes first: half a ledger that is named would stop the next attempt.
+        // Remove `ledger.current` first: if it named a partly removed ledger, the next attempt
+        // would fail.
         volume.remove_file(CURRENT)?;
         let (name, temporary) = (ledger_name(0), temporary_name(0));
         volume.remove_directory(&name)?;
@@ -162,8 +166,8 @@ impl ChannelDirectory {
         let name = current
             .ok_or_else(|| StorageError::Missing { path: self.volume.path().join(CURRENT) })?;
         let raft_log = self.open_raft_log(node, genesis)?;
-        // No other process has the log open, so nobody needs these. Before the ledger is opened, which takes room
-        // that they may have left none of.
+        // No other process has the log open, so the leftovers are unused. Remove them before
+        // opening the ledger, which needs disk space that they may have used up.
         self.remove_leftovers()?;
         self.volume.remove_directory(&format!("{SNAPSHOTS}/{UNFINISHED}"))?;
         let ledger = self.open_ledger(&name, raft_log.identity())?;
@@ -178,7 +182,7 @@ impl ChannelDirectory {
         Ok((raft_log, ledger))
     }
 
-    /// Starts to install a snapshot beside the ledger in use.
+    /// Starts to install a snapshot into a new ledger, beside the ledger in use.
     ///
     /// # Errors
     /// I/O errors.
@@ -194,8 +198,9 @@ impl ChannelDirectory {
         Ok(LedgerInstall { directory: self.clone(), loader, store })
     }
 
-    /// Removes ledgers that are neither in use nor kept. For use at start, and after an installation once all
-    /// handles and views of the replaced ledger are dropped.
+    /// Removes the ledgers that are neither in use nor marked with a `.keep` file. Call it at
+    /// startup, and after an installation once all handles and views of the replaced ledger are
+    /// dropped.
     ///
     /// # Errors
     /// I/O errors.
@@ -221,7 +226,7 @@ impl ChannelDirectory {
         Ledger::open(store, &self.volume.path().join(name), identity)
     }
 
-    /// Both stores as they are, each opened by itself.
+    /// Opens both stores independently of each other, without recovery or identity checks.
     pub(crate) fn parts(&self) -> Result<Parts, StorageError> {
         let current = self.current();
         if !self.exists() && matches!(current, Ok(None)) {
@@ -234,7 +239,7 @@ impl ChannelDirectory {
         Ok(Parts { raft, ledger })
     }
 
-    /// The Raft log of a directory that is not otherwise opened.
+    /// Opens only the Raft log. The directory must not be open already.
     pub(crate) fn raft_log(&self, identity: &StorageIdentity) -> Result<RaftLog, StorageError> {
         self.open_raft_log(identity.node, &identity.genesis)
     }
@@ -244,7 +249,7 @@ impl ChannelDirectory {
         RaftLog::open(store, &self.path().join(RAFT), node, genesis)
     }
 
-    /// From here on the ledger of this name is the one in use.
+    /// Atomically makes the ledger `name` the ledger in use.
     pub(crate) fn use_ledger(&self, name: &str) -> Result<(), StorageError> {
         Ok(self.volume.replace(CURRENT, name.as_bytes())?)
     }
@@ -263,8 +268,8 @@ impl ChannelDirectory {
     }
 }
 
-/// Whether the log holds the snapshot's last entry, or is past it. Then what follows in the log
-/// was promised to peers and stays; otherwise the log is of a history that the snapshot overtook.
+/// Whether the log holds the snapshot's last entry, or starts after it. If so, the later entries
+/// were acknowledged to peers and must stay. Otherwise the snapshot supersedes the whole log.
 fn holds(raft_log: &RaftLog, mark: SnapshotMark) -> Result<bool, StorageError> {
     match raft_log.term(mark.index) {
         Ok(term) => Ok(term == mark.term),
@@ -282,7 +287,7 @@ fn temporary_name(index: u64) -> String {
     format!("{LEDGER_PREFIX}{index}.tmp")
 }
 
-/// A snapshot on its way in.
+/// A snapshot installation in progress.
 pub struct LedgerInstall {
     directory: ChannelDirectory,
     loader: SnapshotLoader,
@@ -290,7 +295,7 @@ pub struct LedgerInstall {
 }
 
 impl LedgerInstall {
-    /// Where the chunks go.
+    /// Returns the loader that accepts the chunks.
     pub fn loader(&mut self) -> &mut SnapshotLoader {
         &mut self.loader
     }
@@ -316,16 +321,18 @@ pub struct StagedLedger {
 }
 
 impl StagedLedger {
-    /// Lets the snapshot's ledger take the place of `old` and opens it: a copy of what is this
-    /// node's own and a few renames. A crash at any point leaves the one or the other in use.
+    /// Replaces `old` with the snapshot's ledger, and opens that ledger. This only copies the
+    /// node's local data and renames a few files. After a crash at any point, either the old or the
+    /// new ledger is in use.
     ///
-    /// The caller then resets the Raft log with a [`LogBatch`] that has the same mark; should it
-    /// not get there, [`ChannelDirectory::open`] does it. `old` takes no more writes; it stays as a
-    /// [segment](crate::Segment) if it has blocks, and is otherwise a leftover.
+    /// The caller must then reset the Raft log with a [`LogBatch`] that has the same mark. If the
+    /// process stops before that, [`ChannelDirectory::open`] resets the log. `old` accepts no more
+    /// writes. It stays as a [segment](crate::Segment) if it has blocks, and is otherwise a
+    /// leftover.
     ///
     /// # Errors
     /// [`StorageError::BadSnapshot`] if the node is past the snapshot; I/O errors, after which the
-    /// process starts anew.
+    /// process must restart.
     pub fn activate(self, raft_log: &RaftLog, old: &Ledger) -> Result<Ledger, StorageError> {
         let swap = self.complete(raft_log, old)?;
         swap.run(SWAP_STEPS.len())?;
@@ -349,7 +356,7 @@ impl StagedLedger {
     }
 }
 
-/// The steps by which a completed ledger takes over, each safe to be the last.
+/// The steps that put a completed ledger into use. A crash after any step is safe.
 pub(crate) struct Swap {
     directory: ChannelDirectory,
     raft_log: RaftLog,
@@ -371,7 +378,7 @@ impl Swap {
 
     fn publish(&self) -> Result<(), StorageError> {
         let (temporary, name) = (temporary_name(self.mark.index), ledger_name(self.mark.index));
-        // A ledger of that name was published by an attempt that ended before it took over.
+        // An interrupted attempt may have published a ledger of this name without using it.
         self.directory.volume.remove_directory(&name)?;
         Ok(self.directory.volume.publish(&temporary, &name)?)
     }

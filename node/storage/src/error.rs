@@ -2,19 +2,19 @@
 
 use std::{io, path::PathBuf};
 
-/// A failed storage operation. A missing key is no error: reads answer `None`.
+/// A failed storage operation. A missing key is not an error: reads return `None`.
 #[derive(Debug, thiserror::Error)]
 pub enum StorageError {
     /// There is no storage where one was expected.
     #[error("no storage found at {}", path.display())]
     Missing {
-        /// Where it was looked for.
+        /// The path at which the storage was expected.
         path: PathBuf,
     },
-    /// Storage was to be created where there is some already.
+    /// Storage cannot be created, because it already exists.
     #[error("storage already exists at {} and is never overwritten", path.display())]
     Exists {
-        /// The occupied place.
+        /// The path of the existing storage.
         path: PathBuf,
     },
     /// Another process has the storage open.
@@ -23,8 +23,8 @@ pub enum StorageError {
         /// The database that is open elsewhere.
         path: PathBuf,
     },
-    /// The ledger is there, but the Raft log that says what this node voted for and promised to
-    /// have persisted is not. Carrying on under the same node id could vote twice in a term.
+    /// The ledger exists, but the Raft log, which records this node's votes and acknowledged
+    /// entries, is missing. If the node continued under the same id, it could vote twice in a term.
     #[error("the Raft log of {} was lost: rejoin as a new node", path.display())]
     LogLost {
         /// The channel directory.
@@ -35,7 +35,7 @@ pub enum StorageError {
     Foreign {
         /// The directory.
         path: PathBuf,
-        /// What differs: node, network or storage id.
+        /// The property that differs: node, network or storage id.
         what: &'static str,
         /// The configured value.
         expected: String,
@@ -50,32 +50,32 @@ pub enum StorageError {
         /// The version found.
         found: u8,
     },
-    /// Bytes on disk are not what was written. Nothing is guessed.
+    /// The bytes on disk differ from the bytes that were written. Storage never guesses a value.
     #[error(
         "corrupt data in table {table}, key {key}: {reason}; stop the node and run `precinto fsck`"
     )]
     Corrupt {
         /// The table.
         table: &'static str,
-        /// The key in hex, or `?` where RocksDB does not tell.
+        /// The key in hex, or `?` if the key is unknown.
         key: String,
-        /// What does not fit.
+        /// A description of the corruption.
         reason: String,
     },
-    /// The file system is full: serve reads, take no writes.
+    /// The file system is full. The caller should serve reads and refuse writes.
     #[error("disk full: {0}")]
     DiskFull(String),
     /// The operating system or RocksDB failed.
     #[error("storage I/O failed: {0}")]
     Io(String),
-    /// An earlier write failed. What reached the disk is not known, so nothing more is written
-    /// until the process starts anew and recovers from the files.
+    /// An earlier write failed. The contents of the disk are unknown, so nothing more is written
+    /// until the process restarts and recovers from the files.
     #[error("writes are disabled until restart because an earlier write failed")]
     WritesDisabled,
     /// Raft log entries below `first` were compacted away.
     #[error("Raft log entries below {first} were compacted away")]
     Compacted {
-        /// The first index still there.
+        /// The first index that the log still holds.
         first: u64,
     },
     /// Raft log entries above `last` do not exist.
@@ -84,23 +84,23 @@ pub enum StorageError {
         /// The last index.
         last: u64,
     },
-    /// A checkpoint below, or beside, one this node has signed already.
+    /// The checkpoint is smaller than one that this node has signed, or conflicts with it.
     #[error(
         "cannot sign a checkpoint of size {requested}: it conflicts with the signed checkpoint of size {signed}"
     )]
     ContradictsSigned {
-        /// The size signed last.
+        /// The size of the last signed checkpoint.
         signed: u64,
         /// The size of the refused checkpoint.
         requested: u64,
     },
-    /// A snapshot's manifest or chunk is not what it should be.
+    /// A snapshot's manifest or one of its chunks is invalid.
     #[error("snapshot refused: {0}")]
     BadSnapshot(String),
 }
 
 impl StorageError {
-    /// A corruption of `key` in `table`.
+    /// Returns the error for corrupt data under `key` in `table`.
     pub(crate) fn corrupt(table: &'static str, key: &[u8], reason: impl Into<String>) -> Self {
         let key = key.iter().map(|byte| format!("{byte:02x}")).collect();
         StorageError::Corrupt { table, key, reason: reason.into() }

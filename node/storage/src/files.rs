@@ -1,4 +1,5 @@
-//! Atomic creation of files and directories: after a power failure, each is either complete or absent.
+//! Atomic creation of files and directories: after a power failure, each is either complete or
+//! absent.
 
 use std::{
     fs::{self, File},
@@ -18,7 +19,7 @@ pub(crate) fn write_synced(path: &Path, bytes: &[u8]) -> io::Result<()> {
     file.sync_all()
 }
 
-/// Replaces the file `name` in `directory` by one with `bytes`: old or new, never a mixture.
+/// Atomically replaces the file `name` in `directory` with one that contains `bytes`.
 pub(crate) fn replace(directory: &Path, name: &str, bytes: &[u8]) -> io::Result<()> {
     let temporary = directory.join(format!("{name}.tmp"));
     write_synced(&temporary, bytes)?;
@@ -26,7 +27,7 @@ pub(crate) fn replace(directory: &Path, name: &str, bytes: &[u8]) -> io::Result<
     sync_directory(directory)
 }
 
-/// Gives a finished directory its final name.
+/// Renames a finished directory to its final name, durably.
 pub(crate) fn publish(directory: &Path, temporary: &str, name: &str) -> io::Result<()> {
     fs::rename(directory.join(temporary), directory.join(name))?;
     sync_directory(directory)

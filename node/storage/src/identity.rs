@@ -11,14 +11,14 @@ use crate::{
     keys::meta,
 };
 
-/// Random id of one installation's storage, drawn when it is created. A node that comes back with
-/// another one has lost what it promised and is refused by its peers.
+/// Random id of one installation's storage, generated when the storage is created. A node that
+/// returns with a different id has lost its votes and acknowledged entries, so its peers refuse it.
 pub type StorageId = [u8; 16];
 
-/// Whose storage it is. Written once, at creation, into both instances.
+/// The owner of a storage directory. Written once, at creation, into both databases.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct StorageIdentity {
-    /// This installation.
+    /// The id of this installation's storage.
     #[n(0)]
     #[cbor(with = "minicbor::bytes")]
     pub storage_id: StorageId,
@@ -85,7 +85,7 @@ impl StorageIdentity {
     }
 }
 
-/// Decodes a stored value of ours.
+/// Decodes a stored CBOR value, and reports a failure as corruption.
 pub(crate) fn decode<'b, T>(table: Table, key: &[u8], bytes: &'b [u8]) -> Result<T, StorageError>
 where
     T: Decode<'b, ()> + Encode<()>,

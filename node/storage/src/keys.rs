@@ -1,7 +1,8 @@
 //! The key encodings of all tables.
 //!
-//! Numbers are big-endian, so byte order equals numeric order and a table iterates in its logical order. State keys are
-//! opaque here. A state key that is followed by more data has a length prefix, so the ranges of two keys never overlap.
+//! Numbers are big-endian, so byte order equals numeric order and a table iterates in its logical
+//! order. State keys are opaque here. A state key that is followed by more data has a length
+//! prefix, so the ranges of two keys never overlap.
 
 use precinto_protocol::limits::MAX_STATE_KEY_BYTES;
 
@@ -12,31 +13,31 @@ const _: () = assert!(
 
 /// Names of the single values in the meta tables.
 pub(crate) mod meta {
-    /// Who the storage belongs to.
+    /// The installation, node and channel that own the storage.
     pub(crate) const IDENTITY: &[u8] = b"identity";
     /// Raft's term, vote and commit index.
     pub(crate) const HARD_STATE: &[u8] = b"hard-state";
     /// The index and term the Raft log starts after.
     pub(crate) const MARK: &[u8] = b"mark";
-    /// The snapshot being put in the ledger's place.
+    /// The mark of the snapshot that is replacing the ledger.
     pub(crate) const INSTALLING: &[u8] = b"installing";
-    /// What the ledger has applied.
+    /// The ledger's head: its newest block and its last applied Raft entry.
     pub(crate) const HEAD: &[u8] = b"head";
     /// The checkpoint this node signed last.
     pub(crate) const SIGNED: &[u8] = b"signed";
 }
 
-/// A Raft index or a height.
+/// Encodes a Raft index or a height.
 pub(crate) fn number(value: u64) -> [u8; 8] {
     value.to_be_bytes()
 }
 
-/// The number of an eight-byte key.
+/// Decodes an eight-byte key.
 pub(crate) fn parse_number(key: &[u8]) -> Option<u64> {
     key.try_into().ok().map(u64::from_be_bytes)
 }
 
-/// A page of a run: the run's prefix, then the index of the page's first item.
+/// Returns a page's key: the run's prefix, then the index of the page's first item.
 pub(crate) fn page(prefix: &[u8], first: u64) -> Vec<u8> {
     let mut key = Vec::with_capacity(prefix.len() + 8);
     key.extend_from_slice(prefix);
@@ -50,7 +51,7 @@ pub(crate) fn parse_page(key: &[u8]) -> Option<(&[u8], u64)> {
     Some((prefix, u64::from_be_bytes(*first)))
 }
 
-/// An entry of a record log: state key with its length, then the entry's index.
+/// Returns a record log entry's key: the state key's length, the state key, then the entry's index.
 pub(crate) fn record_entry(state_key: &[u8], index: u64) -> Vec<u8> {
     let length = u8::try_from(state_key.len()).expect("callers hold state keys, bounded above");
     let mut key = Vec::with_capacity(1 + state_key.len() + 8);
@@ -67,7 +68,7 @@ pub(crate) fn parse_record_entry(key: &[u8]) -> Option<(&[u8], u64)> {
     (state_key.len() == length as usize).then(|| (state_key, u64::from_be_bytes(*index)))
 }
 
-/// A checkpoint: the node that signed it, then its size.
+/// Returns a checkpoint's key: the node that signed it, then its size.
 pub(crate) fn checkpoint(node: u64, size: u64) -> [u8; 16] {
     let mut key = [0; 16];
     key[..8].copy_from_slice(&node.to_be_bytes());

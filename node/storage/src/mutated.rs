@@ -3,7 +3,7 @@
 #[cfg(feature = "mutations")]
 pub(crate) use precinto_mutation::active as mutated;
 
-/// There are none: the compiler leaves out whatever asks.
+/// Returns `false` without the feature, so the compiler removes the deliberate bugs.
 #[cfg(not(feature = "mutations"))]
 pub(crate) const fn mutated(_: &str) -> bool {
     false

@@ -1,9 +1,9 @@
 //! Stores sequences of consecutive items (*runs*) in pages.
 //!
-//! A put costs about 3 us regardless of its size, and a block appends hundreds of leaves, node hashes, outcomes and
-//! events. Consecutive items therefore share one value, a *page*, whose key is the run's prefix and the index of the
-//! page's first item. Pages are immutable. An item is in the page with the greatest key that is not above the item's
-//! key.
+//! A put costs about 3 us regardless of its size, and a block appends hundreds of leaves, node
+//! hashes, outcomes and events. Consecutive items therefore share one value, a *page*, whose key is
+//! the run's prefix and the index of the page's first item. Pages are immutable. An item is in the
+//! page with the greatest key that is not above the item's key.
 //!
 //! A page is a CBOR sequence (RFC 8742) of byte strings.
 
@@ -15,8 +15,8 @@ use crate::{
     keys,
 };
 
-/// A page is closed once it holds this much. Reading an item costs reading and checking its page
-/// (about 1 us per 2 KiB), writing one costs a put: here neither is felt.
+/// Size at which a page is closed. A read must load and check a whole page (about 1 us per 2 KiB),
+/// and each page written costs one put. At this size, both costs are negligible.
 const PAGE_BYTES: usize = 2 * 1024;
 
 /// An item with the prefix of its run and its index there.
@@ -73,7 +73,8 @@ pub(crate) fn get(
     Ok(None)
 }
 
-/// Up to `count` items of the run `prefix`, from `index` on without a gap. One seek finds them all, so this suits a few items.
+/// Returns up to `count` consecutive items of the run `prefix`, starting at `index`. Uses a single
+/// seek, and is meant for a few items.
 pub(crate) fn adjacent(
     view: &View,
     table: Table,
@@ -101,8 +102,8 @@ pub(crate) fn adjacent(
     Ok(consecutive(found, index).collect())
 }
 
-/// Up to `limit` items from `index` of the run `prefix` on, through the runs that follow, to
-/// before the key `upper` (or the table's end).
+/// Returns up to `limit` items, starting at `from` (a run's prefix and an index). Continues through
+/// later runs, up to the exclusive key `upper` or the end of the table.
 pub(crate) fn read(
     view: &View,
     table: Table,
@@ -133,7 +134,7 @@ pub(crate) fn read(
     Ok(found)
 }
 
-/// The items that follow each other from `index` on, up to the first gap.
+/// Returns the consecutive items that start at `index`, up to the first gap.
 pub(crate) fn consecutive(items: Vec<Item>, index: u64) -> impl Iterator<Item = Vec<u8>> {
     let follows = |(at, item): &(u64, Item)| item.index == *at;
     (index..).zip(items).take_while(follows).map(|(_, item)| item.bytes)

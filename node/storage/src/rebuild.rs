@@ -1,8 +1,9 @@
 //! Replaces a damaged ledger with one that is rebuilt from its blocks.
 //!
-//! The Raft log is unchanged, so no vote or acknowledged entry is lost. The node's local data is copied from the
-//! damaged ledger: the last checkpoint that the node signed, the stored checkpoints and the evidence. A rebuilt ledger
-//! that contradicts what was signed never replaces the old ledger.
+//! The Raft log is unchanged, so no vote or acknowledged entry is lost. The node's local data is
+//! copied from the damaged ledger: the last checkpoint that the node signed, the stored checkpoints
+//! and the evidence. A rebuilt ledger that contradicts what was signed never replaces the old
+//! ledger.
 
 use std::path::PathBuf;
 
@@ -14,10 +15,10 @@ use crate::{
     ledger::Ledger,
 };
 
-/// Removed as a leftover by the next start, should it come to nothing.
+/// Directory of the new ledger. If the rebuild is interrupted, the next start removes it.
 const TEMPORARY: &str = "ledger-rebuild.tmp";
 
-/// A ledger in the making.
+/// A ledger that is being rebuilt.
 pub struct Rebuild {
     directory: ChannelDirectory,
     identity: StorageIdentity,
@@ -25,7 +26,7 @@ pub struct Rebuild {
 }
 
 impl ChannelDirectory {
-    /// Begins an empty ledger beside the one in use.
+    /// Creates an empty ledger beside the one in use.
     ///
     /// # Errors
     /// I/O errors.
@@ -38,12 +39,12 @@ impl ChannelDirectory {
 }
 
 impl Rebuild {
-    /// Where the blocks go.
+    /// Returns the new ledger, to which the caller commits the blocks.
     pub fn ledger(&self) -> &Ledger {
         &self.ledger
     }
 
-    /// Removes it again.
+    /// Removes the new ledger.
     ///
     /// # Errors
     /// I/O errors.
@@ -52,13 +53,15 @@ impl Rebuild {
         Ok(self.directory.volume().remove_directory(TEMPORARY)?)
     }
 
-    /// Puts it in the place of the ledger in use, which is set aside; gives where. The node does
-    /// not run, and nobody else holds the ledgers. A crash leaves the one or the other in use.
+    /// Replaces the ledger in use with the new ledger, and returns the path to which the old ledger
+    /// was moved. The node must be stopped, and no other handle of either ledger may exist. After a
+    /// crash, either the old or the new ledger is in use.
     ///
     /// # Errors
-    /// [`StorageError::Compacted`] if the Raft log starts after what the new ledger holds,
-    /// [`StorageError::ContradictsSigned`] if it is not the one that this node signed,
-    /// [`StorageError::Corrupt`] if what was signed cannot be read; I/O errors.
+    /// [`StorageError::Compacted`] if the Raft log starts after the new ledger's last applied
+    /// entry; [`StorageError::ContradictsSigned`] if the new ledger contradicts the checkpoint that
+    /// this node signed last; [`StorageError::Corrupt`] if that checkpoint is unreadable; I/O
+    /// errors.
     pub fn activate(self) -> Result<PathBuf, StorageError> {
         let Rebuild { directory, identity, ledger } = self;
         let volume = directory.volume();

@@ -1,5 +1,5 @@
-//! Recomputes a ledger's derived data in place: the transaction index from the outcomes, and the nodes of the log's
-//! tree from its leaves.
+//! Recomputes a ledger's derived data in place: the transaction index from the outcomes, and the
+//! nodes of the log's tree from its leaves.
 //!
 //! A crash leaves the work incomplete, and a second run completes it.
 
@@ -19,11 +19,12 @@ use crate::{
 };
 
 impl ChannelDirectory {
-    /// Computes both anew, synced. For a node that does not run and whose leaves and outcomes are
-    /// whole; a leaf that is not is found before anything after it is written.
+    /// Recomputes the transaction index and the log's nodes, and syncs them. The node must be
+    /// stopped, and its leaves and outcomes intact. A damaged leaf is detected before any data
+    /// derived from its block, or from a later block, is written.
     ///
     /// # Errors
-    /// [`StorageError::Corrupt`] if something they are computed from is damaged; I/O errors.
+    /// [`StorageError::Corrupt`] if a leaf, an outcome or other source data is damaged; I/O errors.
     pub fn reindex(&self, identity: &StorageIdentity) -> Result<(), StorageError> {
         let missing = || StorageError::Missing { path: self.path().to_owned() };
         let name = self.current()?.ok_or_else(missing)?;
@@ -51,13 +52,14 @@ fn damaged(height: u64, reason: &str) -> StorageError {
     StorageError::corrupt(Table::Summaries.name(), &keys::number(height), reason)
 }
 
-/// Drops all nodes but those that the ledger began with, which no leaf of it gives; gives the log after the first block.
+/// Deletes all log nodes except those of the first block, which the ledger's leaves alone cannot
+/// reproduce. Returns the log's frontier after that block.
 fn begin_log_nodes(
     store: &Store,
     view: &LedgerView,
     first: &BlockSummary,
 ) -> Result<Frontier, StorageError> {
-    // A snapshot brings the leaf of its block.
+    // A snapshot includes the leaf of its block.
     let mut frontier = view
         .frontier(first.log_size.saturating_sub(1))?
         .ok_or_else(|| damaged(first.height, "the ledger's initial log nodes are damaged"))?;
@@ -71,7 +73,7 @@ fn begin_log_nodes(
     Ok(frontier)
 }
 
-/// Appends a block's leaves; gives the nodes that these complete.
+/// Appends a block's leaves to `frontier`, and returns the nodes that they complete.
 fn grow(
     view: &LedgerView,
     frontier: &mut Frontier,
@@ -107,7 +109,7 @@ pub(crate) fn outcomes(
     Ok(outcomes.into_iter().map(|outcome| outcome.id).collect())
 }
 
-/// Drops entries of the index that do not lead to an outcome of their transaction.
+/// Deletes the index entries that do not point to an outcome of their transaction.
 fn drop_surplus(store: &Store) -> Result<(), StorageError> {
     let view = LedgerView::new(store.view());
     for row in view.tables().rows(Table::Transactions, Vec::new(), None) {

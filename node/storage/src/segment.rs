@@ -1,4 +1,5 @@
-//! Segments: additional ledgers with blocks from before the current ledger's snapshot, all executed by this node.
+//! Segments: additional ledgers with blocks from before the current ledger's snapshot, all executed
+//! by this node.
 
 use std::mem;
 
@@ -17,7 +18,7 @@ const COPIED_ROWS: usize = 1024;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Segment {
     name: String,
-    /// The height after which it has blocks.
+    /// The height after which the segment has blocks.
     pub base: u64,
     /// The last height of a replaced ledger; `None` for a replay.
     pub end: Option<u64>,
@@ -30,7 +31,8 @@ impl Segment {
     }
 }
 
-/// Returns the name of the file that keeps a replaced ledger. Its content is the base and the last height.
+/// Returns the name of the marker file that protects a replaced ledger from removal. The file
+/// contains the base and the last height.
 fn marker(name: &str) -> String {
     format!("{name}.keep")
 }
@@ -40,7 +42,8 @@ impl ChannelDirectory {
         self.volume().exists(&marker(name))
     }
 
-    /// Keeps the ledger in use after its replacement: no other node may have its blocks.
+    /// Marks the ledger in use, so that it is retained after its replacement. It may hold the only
+    /// copy of its blocks.
     pub(crate) fn keep_current(&self, ledger: &Ledger) -> Result<(), StorageError> {
         let (base, end) = (ledger.view().base()?, ledger.head().map_or(0, |it| it.block.height));
         if let Some(name) = self.current()?.filter(|_| base < end) {
@@ -62,7 +65,8 @@ impl ChannelDirectory {
                 let text = self.volume().read(&marker(&name))?;
                 let range =
                     text.split_once(' ').and_then(|it| it.0.parse().ok().zip(it.1.parse().ok()));
-                // With a damaged marker, the segment is unused, and stays until the history is whole.
+                // A segment with a damaged marker is unused, and stays until the history is
+                // complete.
                 let (base, end) = range.unwrap_or((0, 0));
                 found.push(Segment { name, base, end: Some(end) });
             }
@@ -73,7 +77,8 @@ impl ChannelDirectory {
     /// Opens a segment.
     ///
     /// # Errors
-    /// [`StorageError::InUse`] while readers still hold a replaced ledger; otherwise as [`ChannelDirectory::open`].
+    /// [`StorageError::InUse`] while readers still hold a replaced ledger; otherwise as
+    /// [`ChannelDirectory::open`].
     pub fn open_segment(
         &self,
         segment: &Segment,
@@ -85,7 +90,8 @@ impl ChannelDirectory {
     /// Creates the segment of a replay: empty, or with the state of `start`.
     ///
     /// # Errors
-    /// [`StorageError::DiskFull`] once `has_room` is false; [`StorageError::Corrupt`] and I/O errors.
+    /// [`StorageError::DiskFull`] once `has_room` is false; [`StorageError::Corrupt`] and I/O
+    /// errors.
     pub fn create_segment(
         &self,
         segment: &Segment,

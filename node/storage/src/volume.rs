@@ -1,4 +1,5 @@
-//! A *volume* abstracts the file system under a channel's directory: names, small files and databases.
+//! A *volume* abstracts the file system under a channel's directory: names, small files and
+//! databases.
 //!
 //! The two volumes are [`DiskVolume`] and [`MemoryVolume`](crate::memory::MemoryVolume).
 //! [`ChannelDirectory`](crate::ChannelDirectory) runs the same code on both.
@@ -14,26 +15,26 @@ use crate::{
     files,
 };
 
-/// A directory. Every change of a name is durable when the call returns, but for removed
-/// directories, which may come back after a power failure.
+/// A directory. Every creation, rename and removal is durable when the call returns, with one
+/// exception: a removed directory may reappear after a power failure.
 pub(crate) trait Volume: fmt::Debug + Send + Sync {
-    /// What errors name.
+    /// Returns the path to show in errors.
     fn path(&self) -> &Path;
-    /// Makes the directory itself, if it is not there.
+    /// Creates the directory itself, if it does not exist.
     fn create(&self) -> io::Result<()>;
-    /// Whether there is anything of this name.
+    /// Whether a file or directory of this name exists.
     fn exists(&self, name: &str) -> bool;
-    /// The names of the directories in it, in any order.
+    /// Returns the names of the subdirectories, in any order.
     fn directories(&self) -> io::Result<Vec<String>>;
-    /// A file's text.
+    /// Reads a file as text.
     fn read(&self, name: &str) -> io::Result<String>;
-    /// Replaces a file: old or new, never a mixture.
+    /// Replaces a file atomically.
     fn replace(&self, name: &str, bytes: &[u8]) -> io::Result<()>;
     /// Removes a file, if it is there.
     fn remove_file(&self, name: &str) -> io::Result<()>;
     /// Removes a directory with its contents, if it is there.
     fn remove_directory(&self, name: &str) -> io::Result<()>;
-    /// Gives a finished directory its final name.
+    /// Renames a finished directory to its final name.
     fn publish(&self, temporary: &str, name: &str) -> io::Result<()>;
     /// Creates a database in a directory that holds none.
     fn create_store(&self, name: &str, tables: &'static [Table]) -> Result<Store, StorageError>;
@@ -63,7 +64,7 @@ impl Volume for DiskVolume {
         for entry in fs::read_dir(&self.0)? {
             let entry = entry?;
             if entry.file_type()?.is_dir() {
-                // What is not named by us is not ours.
+                // Storage uses only UTF-8 names, so any other name can be ignored.
                 names.extend(entry.file_name().into_string().ok());
             }
         }

@@ -1,7 +1,8 @@
 //! The storage engine abstraction: ordered tables, atomic batches and consistent views.
 //!
-//! The two engines are [`RocksEngine`](rocks::RocksEngine) and [`MemoryDisk`](crate::memory::MemoryDisk). All code
-//! above them is shared, so the simulated store differs from the real store only in its engine.
+//! The two engines are [`RocksEngine`](rocks::RocksEngine) and
+//! [`MemoryDisk`](crate::memory::MemoryDisk). All code above them is shared, so the simulated store
+//! differs from the real store only in its engine.
 
 pub(crate) mod options;
 pub(crate) mod rocks;
@@ -17,8 +18,8 @@ use std::{
 
 use crate::error::StorageError;
 
-/// A table: a RocksDB column family. The discriminant is bound into value checksums and never
-/// changes its meaning.
+/// A table: a RocksDB column family. Value checksums include the discriminant, so the meaning of a
+/// discriminant must never change.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Table {
     /// Raft index -> term and payload.
@@ -71,15 +72,15 @@ pub(crate) type Rows<'a> = Box<dyn Iterator<Item = Result<Row, StorageError>> + 
 /// A change within a [`Batch`].
 #[derive(Clone, Debug)]
 pub(crate) enum Op {
-    /// Sets a key's (sealed) value.
+    /// Sets a key's value. The value includes its envelope.
     Put(Table, Vec<u8>, Vec<u8>),
     /// Removes a key, if it is there.
     Delete(Table, Vec<u8>),
-    /// Removes the keys from the first to before the second.
+    /// Removes the keys from the first key (inclusive) to the second (exclusive).
     DeleteRange(Table, Vec<u8>, Vec<u8>),
 }
 
-/// Changes that happen together or not at all, in order.
+/// Changes that are applied atomically and in order.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Batch {
     pub(crate) ops: Vec<Op>,
@@ -106,17 +107,18 @@ impl Batch {
     }
 }
 
-/// When a write is safe from a power failure. A crash of the process alone loses neither kind.
+/// The point at which a write is safe from a power failure. A crash of only the process loses no
+/// write of either kind.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Durability {
-    /// After the next synced write or [`Engine::sync`].
+    /// Durable after the next synced write or [`Engine::sync`].
     Buffered,
-    /// When the call returns, together with everything written before.
+    /// Durable when the call returns, together with all earlier writes.
     Synced,
 }
 
-/// A range of keys to read. `bulk` reads pass by the block cache, so that reading a whole table
-/// does not evict what queries use.
+/// A range of keys to read. `bulk` reads do not fill the block cache, so that reading a whole table
+/// does not evict the blocks that queries use.
 pub(crate) struct Scan {
     pub(crate) table: Table,
     pub(crate) lower: Vec<u8>,
@@ -124,7 +126,7 @@ pub(crate) struct Scan {
     pub(crate) bulk: bool,
 }
 
-/// Where tables are kept.
+/// A backend that stores the tables.
 pub(crate) trait Engine: Send + Sync {
     fn write(&self, batch: Batch, durability: Durability) -> Result<(), StorageError>;
     fn sync(&self) -> Result<(), StorageError>;
@@ -132,22 +134,22 @@ pub(crate) trait Engine: Send + Sync {
     fn figures(&self) -> StoreFigures;
     /// Writes a consistent copy to a new directory.
     fn copy_to(&self, to: &Path) -> Result<(), StorageError>;
-    /// Whether a view keeps it open.
+    /// Whether a live view keeps the database open.
     fn is_read(&self) -> bool;
     /// Whether a write copies the tables that a live view shows.
     fn copies_on_write(&self) -> bool;
 }
 
-/// What an operator wants to know of a database.
+/// Operational metrics of a database.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct StoreFigures {
-    /// Bytes in its sorted files; its write-ahead log comes on top.
+    /// Total size of the SST files in bytes, excluding the write-ahead log.
     pub bytes: u64,
     /// Whether writes are held back because compaction is behind.
     pub write_stalled: bool,
 }
 
-/// The tables as they were at one moment. Values are sealed.
+/// A consistent snapshot of the tables. Values include their envelope.
 pub(crate) trait Reader: Send + Sync {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError>;
     fn get_many(&self, table: Table, keys: &[&[u8]]) -> Result<Vec<Option<Vec<u8>>>, StorageError>;
@@ -156,7 +158,7 @@ pub(crate) trait Reader: Send + Sync {
     fn scan<'a>(&'a self, scan: &Scan) -> Pairs<'a>;
 }
 
-/// An engine with the rule that a failed write is the last one.
+/// An engine that refuses all writes after one write has failed.
 #[derive(Clone)]
 pub(crate) struct Store {
     engine: Arc<dyn Engine>,
@@ -181,8 +183,8 @@ impl Store {
         self.failed.store(true, Ordering::SeqCst);
     }
 
-    /// After a failed fsync the kernel may report the next one as good although the data is gone,
-    /// so there is no retry.
+    /// Runs `write` unless an earlier write failed. There is no retry, because after a failed fsync
+    /// the kernel may report success for the next one although the data is lost.
     fn unless_failed(
         &self,
         write: impl FnOnce(&dyn Engine) -> Result<(), StorageError>,
@@ -220,7 +222,7 @@ impl Store {
     }
 }
 
-/// A consistent view whose values are unsealed: checked and without their envelope.
+/// A consistent view that verifies each value's checksum and removes its envelope.
 #[derive(Clone)]
 pub(crate) struct View {
     reader: Arc<dyn Reader>,
@@ -255,18 +257,19 @@ impl View {
         Box::new(self.reader.descend(table, key).map(move |pair| unseal_pair(table, pair?)))
     }
 
-    /// Pairs from `lower` to before `upper` (or the table's end).
+    /// Returns the pairs from `lower` up to the exclusive bound `upper`, or to the table's end.
     pub(crate) fn scan(&self, table: Table, lower: Vec<u8>, upper: Option<Vec<u8>>) -> Pairs<'_> {
         self.unsealed(&Scan { table, lower, upper, bulk: false })
     }
 
-    /// The whole table.
+    /// Returns all pairs of the table, without filling the block cache.
     pub(crate) fn scan_all(&self, table: Table) -> Pairs<'_> {
         self.unsealed(&Scan { table, lower: Vec::new(), upper: None, bulk: true })
     }
 
-    /// The rows from `lower` to before `upper`, each told whether its value is whole. An error of
-    /// the iterator itself ends it: what comes after cannot be read.
+    /// Returns the rows from `lower` up to the exclusive bound `upper`. Each row has its own
+    /// result, so a damaged value does not end the scan. An error of the iterator itself does end
+    /// it, because the later rows cannot be read.
     pub(crate) fn rows(&self, table: Table, lower: Vec<u8>, upper: Option<Vec<u8>>) -> Rows<'_> {
         let scan = Scan { table, lower, upper, bulk: true };
         Box::new(self.reader.scan(&scan).map(move |pair| {

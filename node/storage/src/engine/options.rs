@@ -10,7 +10,8 @@ use rocksdb::{
 
 use super::Table;
 
-/// Blocks, indexes and filters of all ledgers and Raft logs of the process. The operating system caches the files too.
+/// Size of the cache for the blocks, indexes and filters of all ledgers and Raft logs of the
+/// process. The operating system caches the files too.
 const BLOCK_CACHE_BYTES: usize = 32 * 1024 * 1024;
 
 /// Unflushed writes of a ledger, over all its tables.
@@ -19,25 +20,27 @@ const WRITE_BUFFER_BYTES: usize = 32 * 1024 * 1024;
 /// Unflushed writes of a Raft log. Its keys ascend, so small files cause no extra compaction.
 pub(crate) const RAFT_WRITE_BUFFER_BYTES: usize = 8 * 1024 * 1024;
 
-/// Size of a memtable's Bloom filter, relative to [`WRITE_BUFFER_BYTES`]: 160 KiB, or 10 bits for each of 130,000 keys.
+/// Size of a memtable's Bloom filter, relative to [`WRITE_BUFFER_BYTES`]: 160 KiB, or 10 bits for
+/// each of 130,000 keys.
 const MEMTABLE_BLOOM_RATIO: f64 = 0.005;
 
-/// Level-0 files that start a compaction of a table with scattered keys. Each such compaction rewrites the whole next
-/// level, so twice RocksDB's default of 4 halves that work.
+/// Level-0 files that start a compaction of a table with scattered keys. Each such compaction
+/// rewrites the whole next level, so twice RocksDB's default of 4 halves that work.
 const SCATTERED_LEVEL_ZERO_FILES: i32 = 8;
 
-/// Write-ahead log kept before RocksDB flushes tables that hold it back: bounds replay at start.
+/// Size of the write-ahead log at which RocksDB flushes the tables that still need its oldest file.
+/// This bounds the replay at startup.
 const WAL_BYTES: u64 = 128 * 1024 * 1024;
 
-/// Open files of one database. RocksDB reopens on demand; the default of all files would grow
-/// with the ledger.
+/// Maximum number of open files per database. RocksDB reopens files on demand. By default it keeps
+/// all files open, and their number grows with the ledger.
 const OPEN_FILES: i32 = 512;
 
-/// RocksDB's own diagnostic log: two files of a mebibyte.
+/// Size of each of the two files of RocksDB's own diagnostic log.
 const INFO_LOG_BYTES: usize = 1024 * 1024;
 const INFO_LOG_FILES: usize = 2;
 
-/// One filter false positive in a hundred.
+/// Bloom filter size for a false-positive rate of 1%.
 const BLOOM_BITS_PER_KEY: f64 = 10.0;
 
 const KIB: usize = 1024;
@@ -47,7 +50,7 @@ static BLOCK_CACHE: LazyLock<Cache> = LazyLock::new(|| {
         .expect("allocating an empty cache fails only without memory")
 });
 
-/// Which tables a database has.
+/// The tables of the Raft log's database.
 pub(crate) const RAFT_TABLES: &[Table] = &[Table::RaftEntries, Table::RaftMeta];
 pub(crate) const LEDGER_TABLES: &[Table] = &[
     Table::Meta,
@@ -67,16 +70,18 @@ pub(crate) const LEDGER_TABLES: &[Table] = &[
 
 /// Last table of the first storage format. A database that lacks a table up to this one is damaged.
 ///
-/// Never change this constant. A new table takes the next discriminant and is created empty when an older database is
-/// opened, so the code that reads a new table must accept an empty table beside existing data.
+/// Never change this constant. A new table takes the next discriminant and is created empty when an
+/// older database is opened, so the code that reads a new table must accept an empty table beside
+/// existing data.
 pub(crate) const LAST_REQUIRED: Table = Table::Evidence;
 
-/// How a table is laid out.
+/// A table's name and RocksDB settings.
 struct Layout {
     name: &'static str,
-    /// A filter pays where keys that do not exist are asked for: new state keys, unknown ids.
+    /// Whether the table has a Bloom filter. A filter helps where absent keys are looked up, such
+    /// as new state keys and unknown ids.
     bloom: bool,
-    /// About the size read at once: a few values where they are read singly, more where in order.
+    /// Approximate size of one disk read: small for point reads, large for sequential reads.
     block_bytes: usize,
 }
 
@@ -115,8 +120,8 @@ impl Table {
         // Indexes and filters count against the cache, so that memory stays bounded as files grow.
         blocks.set_cache_index_and_filter_blocks(true);
         blocks.set_pin_l0_filter_and_index_blocks_in_cache(true);
-        // In parts, of which a look-up reads one: those of a large file would not fit into a shard of the cache, and be read
-        // anew each time.
+        // Partition the index, so that a look-up reads only one partition. The whole index of a
+        // large file would not fit into a cache shard, and would be read again for every look-up.
         blocks.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
         if layout.bloom {
             blocks.set_bloom_filter(BLOOM_BITS_PER_KEY, false);
@@ -130,12 +135,13 @@ impl Table {
             options.set_memtable_prefix_bloom_ratio(MEMTABLE_BLOOM_RATIO);
             options.set_memtable_whole_key_filtering(true);
         }
-        // Log nodes ascend only within each level of the Merkle tree, so every flush spans the whole table.
+        // Log nodes ascend only within each level of the Merkle tree, so every flush spans the
+        // whole table.
         if layout.bloom || matches!(self, Table::RecordEntries | Table::LogNodes) {
             options.set_level_zero_file_num_compaction_trigger(SCATTERED_LEVEL_ZERO_FILES);
         }
-        // Hashes and signatures do not shrink, but there is as much around them that repeats itself:
-        // files get half as large, for some 3 us per KiB written.
+        // Hashes and signatures do not compress, but the data around them is repetitive. LZ4 halves
+        // the file size, and costs about 3 us per KiB written.
         options.set_compression_type(DBCompressionType::Lz4);
         ColumnFamilyDescriptor::new(layout.name, options)
     }
@@ -145,11 +151,13 @@ impl Table {
 pub(crate) fn database(create: bool) -> Options {
     let mut options = Options::default();
     options.create_if_missing(create);
-    // `RocksEngine::open` refuses a database that lacks a required table before RocksDB can create the table.
+    // `RocksEngine::open` refuses a database that lacks a required table before RocksDB can create
+    // the table.
     options.create_missing_column_families(true);
     options.set_error_if_exists(create);
     options.set_paranoid_checks(true);
-    // A torn tail is what a crash leaves and is dropped. The Raft log's watermark shows when more is gone.
+    // Drop the torn tail that a crash can leave in the write-ahead log. The Raft log's watermark
+    // detects the loss of anything more.
     options.set_wal_recovery_mode(DBRecoveryMode::PointInTime);
     options.set_db_write_buffer_size(WRITE_BUFFER_BYTES);
     options.set_max_total_wal_size(WAL_BYTES);

@@ -12,14 +12,16 @@ use rocksdb::{
 use super::{Batch, Durability, Engine, Op, Pairs, Reader, Scan, StoreFigures, Table, options};
 use crate::error::StorageError;
 
-/// What RocksDB names when a database is open elsewhere: it tells so as an I/O error, in words.
+/// Text in the I/O error that RocksDB returns when a database is open elsewhere. RocksDB has no
+/// separate error kind for this case.
 const LOCK_FILE: &str = "/LOCK: ";
 
 /// A RocksDB database with one column family per table.
 pub(crate) struct RocksEngine {
     db: Arc<DB>,
     tables: &'static [Table],
-    /// Present for the Raft log. A ledger that loses its newest writes gets them back from the Raft log.
+    /// Present only for the Raft log. A ledger that loses its newest writes recovers them from the
+    /// Raft log.
     watermark: Option<Watermark>,
 }
 
@@ -35,8 +37,8 @@ impl RocksEngine {
         Self::with_options(path, tables, true)
     }
 
-    /// Opens an existing database, and creates the tables that were added after [`options::LAST_REQUIRED`]. RocksDB
-    /// refuses a database that is open elsewhere.
+    /// Opens an existing database, and creates the tables that were added after
+    /// [`options::LAST_REQUIRED`]. RocksDB refuses a database that is open elsewhere.
     pub(crate) fn open(path: &Path, tables: &'static [Table]) -> Result<RocksEngine, StorageError> {
         Self::open_requiring(path, tables, options::LAST_REQUIRED)
     }
@@ -61,14 +63,14 @@ impl RocksEngine {
             });
         }
         if is_raft_log(tables) {
-            // A second attempt, because a running node may delete a file while the first one reads.
+            // Try twice, because a running node may delete a file during the first attempt.
             let verify = || precinto_durability::verify(path);
             verify().or_else(|_| verify()).map_err(|error| refusal(tables, error))?;
         }
         Self::with_options(path, tables, false)
     }
 
-    /// Opens a database that nobody writes to, without changing or locking it.
+    /// Opens a database without changing or locking it. No process may be writing to it.
     pub(crate) fn open_read_only(
         path: &Path,
         tables: &'static [Table],
@@ -105,7 +107,7 @@ impl RocksEngine {
     }
 }
 
-/// Damage of a whole database is reported for its first table.
+/// Converts a verification error. Damage to a whole database is attributed to its first table.
 fn refusal(tables: &[Table], error: VerifyError) -> StorageError {
     match error {
         VerifyError::Database(error) => error.into(),
@@ -156,7 +158,7 @@ impl Engine for RocksEngine {
         Ok(self.db.flush_wal(true)?)
     }
 
-    /// A property that RocksDB does not tell counts as nothing: figures never stop a node.
+    /// Counts an unavailable property as 0, because reading metrics must never stop a node.
     fn figures(&self) -> StoreFigures {
         let property = |table: &Table, name| {
             let value = self.db.property_int_value_cf(family(&self.db, *table), name);
@@ -216,7 +218,7 @@ impl Reader for RocksView {
         disable_perf_counters();
         let mut iterator = self.snapshot.raw_iterator_cf(family(&self.db, table));
         iterator.seek_for_prev(key);
-        // Steps back only when a further pair is wanted: most callers take one.
+        // Step back only when the caller requests another pair: most callers take one.
         let mut is_first = true;
         Box::new(std::iter::from_fn(move || {
             if !std::mem::take(&mut is_first) {

@@ -1,8 +1,9 @@
 //! The envelope of every value: format version, checksum, body.
 //!
-//! RocksDB's block checksums detect corruption on disk. They cannot detect a value stored under the wrong key, or a
-//! value corrupted in memory before RocksDB wrote it or after RocksDB checked it. The ledger may serve as evidence
-//! years later, which justifies the cost of eight bytes and about 0.2 us.
+//! RocksDB's block checksums detect corruption on disk. They cannot detect a value stored under the
+//! wrong key, or a value corrupted in memory before RocksDB wrote it or after RocksDB checked it.
+//! The ledger may serve as evidence years later, which justifies the cost of eight bytes and about
+//! 0.2 us.
 
 use precinto_protocol::hash::sha256;
 
@@ -12,7 +13,8 @@ use crate::error::StorageError;
 /// Version of the stored layout of all tables.
 pub const FORMAT_VERSION: u8 = 1;
 
-/// Bytes of SHA-256 kept: against accident, not against an adversary who owns the disk.
+/// Length of the truncated SHA-256 checksum. It detects accidental corruption, but not tampering by
+/// an attacker who controls the disk.
 const CHECKSUM_BYTES: usize = 8;
 
 const ENVELOPE_BYTES: usize = 1 + CHECKSUM_BYTES;

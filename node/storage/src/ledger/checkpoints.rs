@@ -1,4 +1,5 @@
-//! Signed checkpoints and evidence. These are local to this node, and are not part of the replicated state.
+//! Signed checkpoints and evidence. These are local to this node, and are not part of the
+//! replicated state.
 
 use std::sync::PoisonError;
 
@@ -14,7 +15,7 @@ use crate::{
     mutated::mutated,
 };
 
-/// What is stored under (node, size).
+/// The stored value of a checkpoint, under the key (node, size).
 #[derive(Encode, Decode)]
 pub(crate) struct CheckpointRecord {
     #[n(0)]
@@ -24,7 +25,7 @@ pub(crate) struct CheckpointRecord {
     pub(crate) bytes: Vec<u8>,
 }
 
-/// What is stored under the number of a piece of evidence.
+/// The stored value of an evidence entry, under the entry's number.
 #[derive(Encode, Decode)]
 pub(crate) struct EvidenceRecord {
     #[n(0)]
@@ -44,13 +45,13 @@ pub(crate) struct Signed {
 }
 
 impl Ledger {
-    /// Stores, synced, a checkpoint that this node is about to sign or has just signed. Its
-    /// signature may leave the node once this returns.
+    /// Durably stores a checkpoint that this node is about to sign or has just signed. The
+    /// signature may leave the node only after this call returns.
     ///
     /// # Errors
-    /// [`StorageError::ContradictsSigned`] if it is below a checkpoint stored here before, or of
-    /// the same size with another root: two such signatures would be evidence against this node.
-    /// I/O errors, after which nothing can be written until restart.
+    /// [`StorageError::ContradictsSigned`] if the checkpoint is smaller than one stored here
+    /// before, or has the same size and a different root: two such signatures would be evidence
+    /// against this node. I/O errors, after which nothing can be written until a restart.
     pub fn save_own_checkpoint(&self, checkpoint: &StoredCheckpoint) -> Result<(), StorageError> {
         let _signing = self.shared.signing.lock().unwrap_or_else(PoisonError::into_inner);
         let next = Signed { size: checkpoint.size, root: checkpoint.root };
@@ -73,8 +74,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// This node's newest checkpoint that no power failure can make it forget: one that is being
-    /// stored is waited for.
+    /// Returns this node's newest durable checkpoint. Waits if a checkpoint is being stored.
     ///
     /// # Errors
     /// [`StorageError::Corrupt`] and I/O errors.
@@ -83,7 +83,7 @@ impl Ledger {
         self.view().last_checkpoint(self.identity().node)
     }
 
-    /// Stores a peer's checkpoint, not synced: it can be asked for again.
+    /// Stores a peer's checkpoint without syncing, because it can be requested again.
     ///
     /// # Errors
     /// I/O errors.
@@ -93,7 +93,8 @@ impl Ledger {
         self.shared.current.write(batch, None)
     }
 
-    /// Drops a node's checkpoints below `size`. What was signed last is remembered nevertheless.
+    /// Deletes a node's checkpoints below `size`. The size and root that this node signed last are
+    /// retained.
     ///
     /// # Errors
     /// I/O errors.
@@ -107,8 +108,8 @@ impl Ledger {
         self.shared.current.write(batch, None)
     }
 
-    /// Stores, synced, what speaks against a node, and returns its number. Storing it again changes
-    /// nothing.
+    /// Durably stores evidence against a node, and returns its number. Storing the same evidence
+    /// again changes nothing.
     ///
     /// # Errors
     /// [`StorageError::Corrupt`] and I/O errors.
@@ -131,18 +132,19 @@ impl Ledger {
     }
 }
 
-/// What a ledger holds for this node alone: it is in no snapshot and must survive one.
+/// Tables that are local to this node. Snapshots omit them, so they must survive an installation.
 const OWN_TABLES: [Table; 2] = [Table::Checkpoints, Table::Evidence];
 
 /// Pairs copied in one write.
 const COPIED_PAIRS: usize = 1024;
 
 impl Ledger {
-    /// Copies what is this node's own to the ledger that takes this one's place, synced. This one
-    /// takes no more writes, so that no checkpoint is signed here of which the other knows nothing.
+    /// Copies this node's local data to the ledger that replaces this one, and syncs it. This
+    /// ledger then refuses writes, so that it cannot store a signed checkpoint that `successor`
+    /// lacks.
     pub(crate) fn hand_over(&self, successor: &Store) -> Result<(), StorageError> {
         let _signing = self.shared.signing.lock().unwrap_or_else(PoisonError::into_inner);
-        // The Raft log is about to be reset, so it no longer has the unsynced blocks.
+        // Sync first: the Raft log is about to be reset, and then cannot replay unsynced blocks.
         self.shared.store.sync()?;
         self.shared.store.disable_writes();
         let view = self.view();
@@ -164,12 +166,13 @@ impl Ledger {
 }
 
 impl Ledger {
-    /// Takes over, synced, what is this node's own from the damaged ledger whose place this one
-    /// takes. Of checkpoints and evidence what can be read; what was signed last must be.
+    /// Copies this node's local data from the damaged ledger that this one replaces, and syncs it.
+    /// Skips unreadable checkpoints and evidence, but the last signed size and root must be
+    /// readable.
     ///
     /// # Errors
-    /// [`StorageError::Corrupt`] if it cannot be read, [`StorageError::ContradictsSigned`] if this
-    /// ledger does not have that root at that size; I/O errors.
+    /// [`StorageError::Corrupt`] if the last signed size and root are unreadable;
+    /// [`StorageError::ContradictsSigned`] if this ledger lacks that root at that size; I/O errors.
     pub(crate) fn take_over(&self, damaged: &View) -> Result<(), StorageError> {
         let signed = LedgerView::new(damaged.clone()).signed()?;
         let mut batch = Batch::default();
@@ -185,7 +188,7 @@ impl Ledger {
         }
         for table in OWN_TABLES {
             for row in damaged.rows(table, Vec::new(), None) {
-                // The rest of the table is lost; the finding says so.
+                // The rest of the table is lost, which the verification reports as a finding.
                 let Ok(row) = row else { break };
                 let Ok(body) = row.body else { continue };
                 batch.put(table, row.key, &body);
@@ -199,8 +202,9 @@ impl Ledger {
     }
 }
 
-/// The first of the blocks `low` to `high` after which the log has at least `size` leaves; `None`
-/// also if the log had more than that from the beginning, or a summary cannot be read.
+/// Finds the first block from `low` to `high` after which the log has at least `size` leaves, or
+/// `high` if there is none. Returns `None` if the log already has more leaves at `low`, or if a
+/// summary cannot be read.
 pub(crate) fn boundary(view: &View, (low, high): (u64, u64), size: u64) -> Option<BlockSummary> {
     let view = LedgerView::new(view.clone());
     let read = |height| view.summary(height).ok().flatten();
@@ -242,7 +246,7 @@ impl LedgerView {
         bytes.map(|bytes| decode_checkpoint(&key, &bytes)).transpose()
     }
 
-    /// The checkpoint of the greatest size that is kept of a node.
+    /// Returns the largest stored checkpoint of a node.
     pub fn last_checkpoint(&self, node: NodeId) -> Result<Option<StoredCheckpoint>, StorageError> {
         match self.view.floor(Table::Checkpoints, &keys::checkpoint(node, u64::MAX))? {
             Some((key, bytes)) => {
@@ -272,7 +276,8 @@ impl LedgerView {
             .collect()
     }
 
-    /// Up to `limit` pieces of evidence, those that came after number `after`; 0 for the first.
+    /// Returns up to `limit` evidence entries with numbers above `after`. Pass 0 to start at the
+    /// first entry.
     pub fn evidence(&self, after: u64, limit: usize) -> Result<Vec<StoredEvidence>, StorageError> {
         self.evidence_after(after).take(limit.min(MAX_READ_ITEMS)).collect()
     }

@@ -20,18 +20,18 @@ impl Ledger {
     /// restart.
     ///
     /// # Panics
-    /// If the block does not follow the head: another height than the next (0 if the ledger is
-    /// empty), a Raft index not above the applied one, leaves or record log entries that do not
-    /// start where the log and the record log end.
+    /// If the block does not follow the head: its height is not the next one (0 for an empty
+    /// ledger), its Raft index is not above the applied index, or its leaves or record log entries
+    /// do not start at the end of their log.
     pub fn commit_block(&self, block: &BlockBatch) -> Result<(), StorageError> {
         let mut batch = Batch::default();
         put_history(&mut batch, block);
         self.commit(batch, block, true)
     }
 
-    /// Commits what a block makes of the state, and its summary: enough to execute the next one, with
-    /// less to write. The block itself, its leaves, outcomes and events are not needed, and cannot be read
-    /// afterwards.
+    /// Commits only a block's state changes and its summary. This writes less, and is enough to
+    /// execute the next block. The block itself, its leaves, outcomes and events are not stored,
+    /// and cannot be read afterwards.
     ///
     /// # Errors
     /// As [`commit_block`](Ledger::commit_block).
@@ -83,7 +83,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// Notes that a Raft entry without a block was applied, and the membership as of it.
+    /// Records that a Raft entry without a block was applied, and the membership as of that entry.
     ///
     /// # Errors
     /// I/O errors, as [`commit_block`](Ledger::commit_block).
@@ -103,8 +103,8 @@ impl Ledger {
         Ok(())
     }
 
-    /// Record logs are never overwritten, whatever a faulty execution asks for: each append is
-    /// checked against the stored count.
+    /// Adds the record log appends to `batch`. Checks each append against the stored count, so that
+    /// even a faulty execution cannot overwrite an entry.
     fn put_record_logs(&self, batch: &mut Batch, block: &BlockBatch) -> Result<(), StorageError> {
         if block.record_logs.is_empty() {
             return Ok(());
@@ -132,7 +132,8 @@ impl Ledger {
     }
 }
 
-/// What nobody needs to execute the next block.
+/// Adds the data that executing the next block does not need: the block, its leaves, log nodes,
+/// outcomes and events.
 fn put_history(batch: &mut Batch, block: &BlockBatch) {
     let height = keys::number(block.summary.height);
     batch.put(Table::Blocks, height, &block.block);
@@ -165,7 +166,8 @@ fn check_whole(head: Option<&Head>, block: &BlockBatch) {
     assert_eq!(summary.events as usize, block.events.len(), "the summary counts the events");
 }
 
-/// The head of a ledger that starts with a snapshot: its newest block has a summary and its leaf, but no bytes.
+/// Adds the head of a ledger that starts from a snapshot. The newest block has a summary and its
+/// leaf, but the encoded block is not stored.
 pub(crate) fn put_snapshot_head(
     batch: &mut Batch,
     head: &Head,
@@ -191,7 +193,7 @@ pub(super) fn put_head(batch: &mut Batch, head: &Head) {
     batch.put(Table::Meta, meta::HEAD, &cbor::encode(&record));
 }
 
-/// The nodes that a block completes are consecutive within each level.
+/// Adds log nodes as runs of pages. The nodes that a block completes are consecutive in each level.
 pub(crate) fn put_log_nodes(batch: &mut Batch, mut nodes: Vec<LogNode>) {
     nodes.sort_unstable();
     let consecutive =
@@ -202,7 +204,7 @@ pub(crate) fn put_log_nodes(batch: &mut Batch, mut nodes: Vec<LogNode>) {
     }
 }
 
-/// Outcomes in item order, each with its id in front; and where to find it, by id.
+/// Adds the outcomes in item order, each prefixed with its transaction id, and indexes them by id.
 fn put_outcomes(batch: &mut Batch, block: &BlockBatch) {
     let height = keys::number(block.summary.height);
     let items: Vec<Vec<u8>> = block
@@ -214,7 +216,7 @@ fn put_outcomes(batch: &mut Batch, block: &BlockBatch) {
     put_positions(batch, block.summary.height, block.outcomes.iter().map(|(id, _)| *id));
 }
 
-/// The index of transactions: where each one's outcome is.
+/// Adds the transaction index entries, which map each id to the position of its outcome.
 pub(crate) fn put_positions(
     batch: &mut Batch,
     height: u64,

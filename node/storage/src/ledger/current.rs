@@ -22,15 +22,16 @@ pub(super) struct Cached {
 /// Writes to a ledger's store, and keeps the cached data in step with the tables.
 pub(super) struct Current {
     store: Store,
-    /// Locked during every write, so that the tables match it whenever the lock is free.
+    /// Locked during every write, so that it matches the tables whenever the lock is free.
     cached: Mutex<Arc<Cached>>,
-    /// The view after the last write: readers neither wait for a write nor take a snapshot. Always `None` for a store whose
-    /// writes a retained view would slow down.
+    /// The view after the last write, so that readers neither wait for a write nor take a snapshot.
+    /// Always `None` if a retained view would slow down the store's writes.
     view: RwLock<Option<LedgerView>>,
 }
 
 impl Current {
-    /// Starts with empty caches. From now on, every write to `store` must go through [`Current::write`].
+    /// Starts with empty caches. From now on, every write to `store` must go through
+    /// [`Current::write`].
     pub(super) fn new(store: Store, head: Option<Head>, recent: Arc<RecentBlocks>) -> Current {
         let cached =
             Arc::new(Cached { head, registry: Arc::default(), recent, tiles: Arc::default() });

@@ -1,8 +1,9 @@
 //! Adding earlier blocks to a ledger that started from a snapshot.
 //!
-//! A ledger's *base* is its oldest summary: that of the genesis, or of a snapshot's block. Each extension is one atomic batch,
-//! and leaves exactly the rows of a ledger that started from an earlier snapshot. Readers, `fsck` and earlier releases
-//! therefore meet no intermediate state.
+//! A ledger's *base* is its oldest summary: that of the genesis, or of a snapshot's block. Each
+//! extension is one atomic batch, and leaves exactly the rows of a ledger that started from an
+//! earlier snapshot. Readers, `fsck` and earlier releases therefore never see an intermediate
+//! state.
 
 use std::sync::PoisonError;
 
@@ -19,10 +20,10 @@ use crate::{
     pages, reindex,
 };
 
-/// Blocks of one extension at most. The next block's commit waits for that write.
+/// Maximum number of blocks in one extension. The next block's commit waits for that write.
 const MAX_BLOCKS: u64 = 256;
 
-/// Bytes of blocks after which an extension ends.
+/// Total size of blocks at which an extension ends.
 const MAX_BYTES: usize = 256 * 1024;
 
 impl LedgerView {
@@ -36,8 +37,8 @@ impl LedgerView {
         self.base().map(|base| if base == 0 { 0 } else { base + 1 })
     }
 
-    /// Whether both ledgers have a summary at `height`, with the same log root. That root covers every block, outcome and
-    /// state root up to there.
+    /// Whether both ledgers have a summary at `height`, with the same log root. That root covers
+    /// every block, outcome and state root up to that height.
     pub fn agrees_at(&self, other: &LedgerView, height: u64) -> Result<bool, StorageError> {
         let both = self.summary(height)?.zip(other.summary(height)?);
         Ok(both.is_some_and(|(own, other)| own.log_root == other.log_root))
@@ -66,7 +67,7 @@ impl LedgerView {
         Ok(())
     }
 
-    /// Returns what a snapshot that ends with the leaf `index` has of the log.
+    /// Returns the leaf at `index`, and the log nodes of a snapshot that ends with that leaf.
     fn leaf_with_nodes(&self, index: u64) -> Result<(Vec<u8>, Vec<LogNode>), StorageError> {
         let leaf = self.leaf(index)?.ok_or_else(|| missing(Table::Leaves, index))?;
         let mut log = self.frontier(index)?.ok_or_else(|| missing(Table::LogNodes, index))?;
@@ -80,8 +81,9 @@ impl LedgerView {
 }
 
 impl Ledger {
-    /// Copies some blocks up to the base from `source`, which this node executed itself. Not synced. Returns `false`, and
-    /// changes nothing, if `source` lacks the base's block or has another log root there.
+    /// Copies some of the blocks up to the base from `source`, which this node must have executed
+    /// itself. The write is not synced. Returns `false`, and changes nothing, if `source` lacks the
+    /// base's block or has a different log root there.
     ///
     /// # Errors
     /// [`StorageError::Corrupt`] and I/O errors.
@@ -125,7 +127,7 @@ impl Ledger {
         for level in (0..64).take_while(|level| new.log_size >> level < old.log_size >> level) {
             copy(Table::LogNodes, &[level], new.log_size >> level, old.log_size >> level)?;
         }
-        // A hand-over holds this lock, so the base of a replaced ledger is final.
+        // `hand_over` holds this lock too, so the base of a replaced ledger is final.
         let _signing = self.shared.signing.lock().unwrap_or_else(PoisonError::into_inner);
         self.shared.current.write(batch, None).map(|()| true)
     }

@@ -1,8 +1,8 @@
 //! The ledger of one channel: all results of execution, written as one atomic batch per block.
 //!
-//! Batches are not synced individually. Blocks lost in a power failure are replayed from the Raft log, which is
-//! therefore compacted only below [`Ledger::synced`]. Readers use a [`LedgerView`], which stays at one height while new
-//! blocks are committed.
+//! Batches are not synced individually. Blocks lost in a power failure are replayed from the Raft
+//! log, which is therefore compacted only below [`Ledger::synced`]. Readers use a [`LedgerView`],
+//! which stays at one height while new blocks are committed.
 
 mod checkpoints;
 mod commit;
@@ -38,7 +38,7 @@ pub use types::{
 };
 pub use view::{LedgerView, MAX_READ_ITEMS, RecordLogs, StateEntries, StateEntry};
 
-/// What the writers share: the head and how much of it is safe from a power failure.
+/// State shared by the writers: the head, and the newest Raft entry that is synced.
 struct Progress {
     head: Option<Head>,
     synced: Applied,
@@ -121,7 +121,7 @@ impl Ledger {
 
     fn open_on(store: Store) -> Result<Ledger, StorageError> {
         let identity = StorageIdentity::read(&store, Table::Meta)?;
-        // What recovery replayed from the write-ahead log may never have been synced.
+        // Writes that recovery replayed from the write-ahead log may never have been synced.
         store.sync()?;
         let head = LedgerView::new(store.view()).head()?;
         let synced = head.as_ref().map(|head| head.applied).unwrap_or_default();
@@ -137,17 +137,19 @@ impl Ledger {
         Ok(Ledger { shared: Arc::new(shared) })
     }
 
-    /// Whose ledger it is.
+    /// Returns the identity of the ledger's owner.
     pub fn identity(&self) -> &StorageIdentity {
         &self.shared.identity
     }
 
-    /// A consistent view of this moment. Cheap; but an old one keeps replaced values on disk.
+    /// Returns a consistent view of the current state. A view is cheap to create, but keeps
+    /// overwritten values on disk for as long as it lives.
     pub fn view(&self) -> LedgerView {
         self.shared.current.view()
     }
 
-    /// Writes a consistent copy to the new directory `to`, which shares its large files with the ledger by hard links.
+    /// Writes a consistent copy to the new directory `to`, which shares its large files with the
+    /// ledger by hard links.
     ///
     /// # Errors
     /// I/O errors.
@@ -155,24 +157,23 @@ impl Ledger {
         self.shared.store.copy_to(to)
     }
 
-    /// Figures of its database.
+    /// Returns the metrics of the ledger's database.
     pub fn figures(&self) -> StoreFigures {
         self.shared.store.figures()
     }
 
-    /// Where the ledger is; `None` before the genesis.
+    /// Returns the ledger's head, or `None` before the genesis.
     pub fn head(&self) -> Option<Head> {
         self.progress().head.clone()
     }
 
-    /// The newest Raft entry that is safe in the ledger even from a power failure: the Raft log
-    /// may be compacted up to its index.
+    /// Returns the newest Raft entry whose effects are synced to disk. The Raft log may be
+    /// compacted up to its index.
     pub fn synced(&self) -> Applied {
         self.progress().synced
     }
 
-    /// Makes everything committed so far safe from a power failure, and returns the newest Raft
-    /// entry of it.
+    /// Syncs all committed blocks to disk, and returns the newest synced Raft entry.
     ///
     /// # Errors
     /// I/O errors. After one, nothing can be written until restart.
@@ -180,8 +181,8 @@ impl Ledger {
         self.write_synced(None)
     }
 
-    /// Writes `batch`, if any, and makes it and everything before it durable. Not one synced
-    /// write, behind which the next block would have to wait for the fsync.
+    /// Writes `batch`, if any, and makes it and all earlier writes durable. The write and the sync
+    /// are separate calls, because a synced write would make the next block wait for the fsync.
     fn write_synced(&self, batch: Option<Batch>) -> Result<Applied, StorageError> {
         let head = self.head();
         let reached = head.map(|head| head.applied).unwrap_or_default();

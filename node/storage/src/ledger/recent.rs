@@ -1,7 +1,8 @@
-//! The newest blocks in memory: waiting clients and event followers read each block right after its commit.
+//! A cache of the newest blocks, which waiting clients and event subscribers read right after the
+//! commit.
 //!
-//! A committed block never changes, so all views of a ledger share one list. Every look-up takes the height of its view, `top`,
-//! and ignores the blocks above it.
+//! A committed block never changes, so all views of a ledger share one list. Every look-up takes
+//! the height of its view, `top`, and ignores the blocks above it.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -35,7 +36,8 @@ pub(super) struct RecentBlock {
 pub(super) struct RecentBlocks(RwLock<VecDeque<Arc<RecentBlock>>>);
 
 impl RecentBlocks {
-    /// Adds the next block and evicts the oldest ones. Must be called before any view shows the block.
+    /// Adds the next block and evicts the oldest ones. Must be called before any view shows the
+    /// block.
     pub(super) fn push(&self, block: &BlockBatch) {
         let items = block.outcomes.iter().map(|(_, bytes)| bytes).chain(&block.events);
         let outcomes = block.outcomes.iter().zip(0u32..);
@@ -75,7 +77,8 @@ impl RecentBlocks {
         })
     }
 
-    /// Returns up to `limit` events from a cursor on, or `None` if the cursor is before the oldest block in memory.
+    /// Returns up to `limit` events from a cursor on, or `None` if the cursor is before the oldest
+    /// block in memory.
     pub(super) fn events(
         &self,
         from: Position,

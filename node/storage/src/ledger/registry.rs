@@ -1,6 +1,8 @@
-//! A read-through cache of the registry, which every request, query and block reads and few blocks change.
+//! A read-through cache of the registry, which every request, query and block reads and few blocks
+//! change.
 //!
-//! Views share one cache until a write changes the registry, so an entry is correct for all views that can reach it.
+//! Views share one cache until a write changes the registry, so an entry is correct for all views
+//! that can reach it.
 
 use std::{
     collections::BTreeMap,
@@ -107,7 +109,8 @@ impl RegistryCache {
         self.0.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Makes room for an entry of `bytes` and calls `insert`, unless the entry exceeds the whole cache.
+    /// Calls `insert` for an entry of `bytes`, after emptying the cache if it is full. Skips an
+    /// entry that is larger than the whole cache.
     fn add(&self, bytes: usize, insert: impl FnOnce(&mut Entries)) {
         let bytes = ENTRY_BYTES + bytes;
         if bytes > MAX_BYTES {

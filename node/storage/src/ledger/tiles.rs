@@ -1,7 +1,8 @@
 //! A cache of the log's hashes for proofs, in tiles of four levels.
 //!
-//! A path needs one hash of each level, and every level is a separate run in the database. One read of 16 hashes yields
-//! the three levels above them too. A complete node never changes, so all views of a ledger share the tiles.
+//! A path needs one hash of each level, and every level is a separate run in the database. One read
+//! of 16 hashes yields the three levels above them too. A complete node never changes, so all views
+//! of a ledger share the tiles.
 
 use std::{
     collections::BTreeMap,
@@ -18,7 +19,8 @@ const HEIGHT: u8 = 4;
 /// Hashes in the lowest level of a full tile.
 pub(super) const WIDTH: u64 = 1 << HEIGHT;
 
-/// Tiles that are kept for each four levels, at about 1 KB each. The many low tiles cannot evict the upper ones.
+/// Number of cached tiles, of about 1 KB each, for each group of four levels. The groups have
+/// separate slots, so the many low tiles cannot evict the upper ones.
 const SLOTS: u64 = 512;
 
 struct Tile {
@@ -43,8 +45,8 @@ impl Tile {
 pub(super) struct Tiles(Mutex<BTreeMap<(u8, u64), Tile>>);
 
 impl Tiles {
-    /// Returns a complete node, or `None` if its tile lacks a hash below it. `read` returns up to [`WIDTH`] consecutive
-    /// hashes of a level, from an index on.
+    /// Returns a complete node, or `None` if its tile lacks a hash below it. `read` returns up to
+    /// [`WIDTH`] consecutive hashes of a level, from an index on.
     pub(super) fn node(
         &self,
         (level, index): (u8, u64),

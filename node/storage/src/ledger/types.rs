@@ -3,10 +3,10 @@
 use minicbor::{Decode, Encode};
 use precinto_protocol::{hash::Hash, identity::NodeId, log::Frontier};
 
-/// A block's place in the ledger and in the Raft log.
+/// A block's position in the ledger and in the Raft log, with its time, roots and counts.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct BlockSummary {
-    /// Blocks before this one; 0 is the genesis.
+    /// Number of blocks before this one; 0 for the genesis.
     #[n(0)]
     pub height: u64,
     /// Index of the Raft entry that holds the block; 0 for the genesis.
@@ -15,7 +15,7 @@ pub struct BlockSummary {
     /// Term of that entry.
     #[n(2)]
     pub raft_term: u64,
-    /// Hash of the block's content, which the next block names.
+    /// Hash of the block's content, to which the next block links.
     #[n(3)]
     pub content: Hash,
     /// Ledger time, in Unix milliseconds.
@@ -24,16 +24,16 @@ pub struct BlockSummary {
     /// State root after the block.
     #[n(5)]
     pub state_root: Hash,
-    /// Leaves of the log after the block.
+    /// Number of leaves in the log after the block.
     #[n(6)]
     pub log_size: u64,
     /// Root of the log after the block.
     #[n(7)]
     pub log_root: Hash,
-    /// Transactions with an outcome in this block.
+    /// Number of transactions with an outcome in this block.
     #[n(8)]
     pub outcomes: u32,
-    /// Events of this block.
+    /// Number of events in this block.
     #[n(9)]
     pub events: u32,
 }
@@ -47,12 +47,12 @@ pub struct Applied {
     /// Its term.
     #[n(1)]
     pub term: u64,
-    /// Raft's commit index when it was applied: restarts never fall below it.
+    /// Raft's commit index when the entry was applied. A restart never resumes below it.
     #[n(2)]
     pub commit: u64,
 }
 
-/// Where the ledger is. Written with every block, in the block's batch.
+/// The ledger's current position. Written with every block, in the block's batch.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Head {
     /// The newest block.
@@ -92,10 +92,10 @@ pub struct RecordLogAppend {
     pub commitment: Vec<u8>,
 }
 
-/// A record log's length and commitment, kept so that start-up need not read every entry.
+/// A record log's length and commitment, stored so that startup need not read every entry.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct RecordLogHead {
-    /// Entries.
+    /// Number of entries.
     #[n(0)]
     pub count: u64,
     /// The protocol's frontier encoding.
@@ -107,7 +107,7 @@ pub struct RecordLogHead {
 /// A complete node of the log's Merkle tree.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct LogNode {
-    /// 0 for leaves' hashes.
+    /// Level in the tree; 0 for leaf hashes.
     pub level: u8,
     /// Position from the left within the level.
     pub index: u64,
@@ -118,7 +118,7 @@ pub struct LogNode {
 /// Everything one block changes. Byte strings are opaque to storage.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BlockBatch {
-    /// Place, time, roots and counts.
+    /// The block's position, time, roots and counts.
     pub summary: BlockSummary,
     /// Raft's commit index.
     pub commit_index: u64,
@@ -130,7 +130,7 @@ pub struct BlockBatch {
     pub record_logs: Vec<RecordLogAppend>,
     /// The log's new leaves; the last one's index is `summary.log_size - 1`.
     pub leaves: Vec<Vec<u8>>,
-    /// The log's nodes that became complete, leaves' hashes among them, in any order.
+    /// The log nodes that the block completed, including leaf hashes, in any order.
     pub log_nodes: Vec<LogNode>,
     /// Transaction id and outcome of each executed transaction, in item order.
     pub outcomes: Vec<(Hash, Vec<u8>)>,
@@ -142,12 +142,12 @@ pub struct BlockBatch {
     pub membership: Vec<u8>,
 }
 
-/// Where something stands within the blocks; also the cursor of event streams.
+/// The position of an outcome or event in the ledger; also the cursor of event streams.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub struct Position {
     /// Height of the block.
     pub height: u64,
-    /// Index within the block, per kind.
+    /// Index within the block. Outcomes and events are counted separately.
     pub index: u32,
 }
 
@@ -156,7 +156,7 @@ pub struct Position {
 pub struct StoredOutcome {
     /// The transaction's id.
     pub id: Hash,
-    /// Where it was executed.
+    /// The position of the outcome.
     pub position: Position,
     /// The encoded outcome.
     pub bytes: Vec<u8>,
@@ -165,17 +165,17 @@ pub struct StoredOutcome {
 /// An event with its cursor.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StoredEvent {
-    /// Where it was emitted.
+    /// The position of the event.
     pub position: Position,
     /// The encoded event.
     pub bytes: Vec<u8>,
 }
 
-/// A node's signed checkpoint. The root is apart from the bytes, so that storage can refuse what
-/// contradicts it.
+/// A node's signed checkpoint. The root is a separate field, so that storage can refuse a
+/// conflicting checkpoint without decoding `bytes`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StoredCheckpoint {
-    /// Who signed.
+    /// The signing node.
     pub node: NodeId,
     /// Size of the log.
     pub size: u64,
@@ -185,12 +185,12 @@ pub struct StoredCheckpoint {
     pub bytes: Vec<u8>,
 }
 
-/// What speaks against a node.
+/// Evidence of a node's misconduct.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StoredEvidence {
-    /// Its number at this node, from 1, in the order in which evidence came.
+    /// Sequence number on this node, from 1, in order of arrival.
     pub number: u64,
-    /// Ledger time when it came, milliseconds since 1970.
+    /// Ledger time at which the evidence was stored, as Unix time in milliseconds.
     pub noticed_ms: u64,
     /// The encoded evidence.
     pub bytes: Vec<u8>,

@@ -21,8 +21,8 @@ use crate::{
     pages,
 };
 
-/// The most items one call reads, whatever limit it is given: bounds what a request holds in
-/// memory. Callers page on from the last item.
+/// Maximum number of items that one call reads, regardless of its `limit`. This bounds the memory
+/// of a request. Callers read the next page from the last item.
 pub const MAX_READ_ITEMS: usize = 4096;
 
 /// Key and value of a plain state entry.
@@ -35,8 +35,8 @@ pub type StateEntries<'a> = Box<dyn Iterator<Item = Result<StateEntry, StorageEr
 pub type RecordLogs<'a> =
     Box<dyn Iterator<Item = Result<(Vec<u8>, RecordLogHead), StorageError>> + Send + 'a>;
 
-/// The ledger as of one moment. Clones are the same view. Errors are [`StorageError::Corrupt`]
-/// and I/O errors throughout; what is not there is `None` or left out.
+/// A consistent view of the ledger. Clones share the same view. Every method can fail with
+/// [`StorageError::Corrupt`] or an I/O error. Absent data is returned as `None`, or omitted.
 #[derive(Clone)]
 pub struct LedgerView {
     pub(super) view: View,
@@ -63,7 +63,7 @@ impl LedgerView {
         &self.view
     }
 
-    /// Where the ledger is; `None` before the genesis.
+    /// Returns the ledger's head, or `None` before the genesis.
     pub fn head(&self) -> Result<Option<Head>, StorageError> {
         if let Some(cached) = &self.cached {
             return Ok(cached.head.clone());
@@ -93,8 +93,8 @@ impl LedgerView {
         self.view.get_many(Table::State, keys)
     }
 
-    /// Up to `limit` plain entries whose keys start with `prefix`, in key order, those above
-    /// `after` if it is given.
+    /// Returns up to `limit` plain entries whose keys start with `prefix`, in key order. If `after`
+    /// is set, returns only keys above it.
     pub fn state_scan(
         &self,
         prefix: &[u8],
@@ -209,7 +209,7 @@ impl LedgerView {
         Ok(pages::consecutive(items, index).collect())
     }
 
-    /// The log as it was with `size` leaves; `None` if this ledger began later.
+    /// Returns the log's frontier at `size` leaves, or `None` if this ledger starts later.
     pub(crate) fn frontier(&self, size: u64) -> Result<Option<Frontier>, StorageError> {
         let mut failed = None;
         let nodes = log::subtrees(size, |level, index| {
@@ -230,7 +230,8 @@ impl LedgerView {
         bytes.map(|bytes| log_hash(&bytes, level, index)).transpose()
     }
 
-    /// A complete node within this view's log, for a proof. The nodes of one path share their reads.
+    /// Returns a complete node within this view's log, for a proof. Reads through a cache, so that
+    /// the nodes of one path need few disk reads.
     pub fn path_node(&self, level: u8, index: u64) -> Result<Option<Hash>, StorageError> {
         let read = |level: u8, first: u64| {
             let hashes = pages::adjacent(&self.view, Table::LogNodes, &[level], (first, WIDTH))?;
@@ -239,7 +240,7 @@ impl LedgerView {
         let cached = self.cached.as_ref().map(|it| it.tiles.node((level, index), read));
         match cached.transpose()?.flatten() {
             Some(hash) => Ok(Some(hash)),
-            // A ledger that began with a snapshot has some nodes without those below them.
+            // A ledger that started from a snapshot has some nodes without their children.
             None => self.log_node(level, index),
         }
     }

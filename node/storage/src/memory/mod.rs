@@ -1,9 +1,9 @@
 //! In-memory replacements for a RocksDB instance and for its directory, for simulation and tests.
 //!
-//! [`MemoryDisk`] distinguishes written batches from synced batches. A simulated power failure thus loses exactly what
-//! a real one can: any suffix of the batches since the last sync. Batches are atomic, because RocksDB drops a torn
-//! record of its write-ahead log. A test can also make all writes fail from a chosen write onwards, or flip a stored
-//! bit.
+//! [`MemoryDisk`] distinguishes written batches from synced batches. A simulated power failure thus
+//! loses exactly what a real one can: any suffix of the batches since the last sync. Batches are
+//! atomic, because RocksDB drops a torn record of its write-ahead log. A test can also make all
+//! writes fail from a chosen write onwards, or flip a stored bit.
 
 mod volume;
 
@@ -31,7 +31,7 @@ struct Contents {
     tables: BTreeMap<Table, Arc<Rows>>,
 }
 
-/// What a batch replaced: rows with their former values, oldest first.
+/// The undo log of a batch: the changed rows with their previous values, oldest first.
 type Undo = Vec<(Table, Bytes, Option<Bytes>)>;
 
 impl Contents {
@@ -77,24 +77,25 @@ impl Contents {
 
 #[derive(Default)]
 struct Disk {
-    /// What a reader sees.
+    /// The contents that readers see, including unsynced writes.
     current: Contents,
-    /// How to take back the writes that are not synced, oldest first.
+    /// Undo logs of the unsynced writes, oldest first.
     pending: Vec<Undo>,
 }
 
-/// When writes fail.
+/// The settings for injected write failures.
 #[derive(Default)]
 struct Faults {
-    /// Writes that still succeed; `None`: all of them.
+    /// Number of writes that will still succeed; `None` for no limit.
     writes_left: Option<u64>,
 }
 
-/// Shared by what fails together: a disk, or all disks and files of a volume.
+/// Fault settings shared by everything that fails together: one disk, or all disks and files of a
+/// volume.
 type SharedFaults = Arc<Mutex<Faults>>;
 
 impl Faults {
-    /// Whether the write that is about to happen goes well.
+    /// Counts one write, and fails if no writes are left.
     fn check(&mut self) -> Result<(), StorageError> {
         match &mut self.writes_left {
             None => Ok(()),
@@ -107,8 +108,8 @@ impl Faults {
     }
 }
 
-/// The simulated disk of one instance. Clones are the same disk; it outlives the stores opened on
-/// it, as a disk outlives a process.
+/// The simulated disk of one database. Clones share the same disk. It outlives the stores that are
+/// opened on it, as a real disk outlives a process.
 #[derive(Clone, Default)]
 pub struct MemoryDisk {
     disk: Arc<Mutex<Disk>>,
@@ -125,13 +126,13 @@ impl MemoryDisk {
         MemoryDisk { disk: Arc::default(), faults: faults.clone() }
     }
 
-    /// How many writes a power failure now could lose.
+    /// Returns the number of unsynced writes, which a power failure could lose.
     pub fn pending_writes(&self) -> usize {
         self.lock().pending.len()
     }
 
-    /// A power failure that only the first `survivors` of the pending writes survive. Stores
-    /// opened before are of no more use: open them again. Writes work again afterwards.
+    /// Simulates a power failure that only the first `survivors` of the pending writes survive.
+    /// Stores that were opened before must be opened again. Also ends injected write failures.
     pub fn crash(&self, survivors: usize) {
         let mut disk = self.lock();
         let kept = survivors.min(disk.pending.len());
@@ -147,7 +148,8 @@ impl MemoryDisk {
         locked(&self.faults).writes_left = Some(0);
     }
 
-    /// Flips one bit of one stored value, both counted around; `false` if nothing is stored.
+    /// Flips one bit of one stored value. `row` and `bit` wrap around. Returns `false` if the disk
+    /// is empty.
     pub fn flip_bit(&self, row: usize, bit: usize) -> bool {
         let mut disk = self.lock();
         let sizes = disk.current.tables.iter().map(|(table, rows)| (*table, rows.len()));
@@ -181,7 +183,7 @@ impl MemoryDisk {
     }
 }
 
-/// A panic while the lock is held is a broken simulation; it does not excuse another.
+/// Locks `mutex` and ignores poisoning: one panic in a simulation should not cause a second one.
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -217,7 +219,7 @@ impl Engine for MemoryDisk {
     }
 
     fn is_read(&self) -> bool {
-        // A view is a copy.
+        // A view is an independent copy, so it does not keep the database open.
         false
     }
 

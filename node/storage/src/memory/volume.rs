@@ -21,8 +21,9 @@ struct Names {
     disks: BTreeMap<String, MemoryDisk>,
 }
 
-/// The simulated directory of a channel, with a [`MemoryDisk`] for each database in it. Clones are
-/// the same directory; it outlives the processes that work in it. All of it fails together.
+/// The simulated directory of a channel, with a [`MemoryDisk`] for each database in it. Clones
+/// share the same directory, which outlives the simulated processes. Injected failures affect all
+/// its disks and files together.
 #[derive(Clone, Default)]
 pub struct MemoryVolume {
     names: Arc<Mutex<Names>>,
@@ -35,19 +36,19 @@ impl MemoryVolume {
         MemoryVolume::default()
     }
 
-    /// Whether nothing was ever put here.
+    /// Whether the directory has no files and no databases.
     pub fn is_empty(&self) -> bool {
         let names = self.lock();
         names.files.is_empty() && names.disks.is_empty()
     }
 
-    /// How many writes a power failure now could lose.
+    /// Returns the number of unsynced writes, which a power failure could lose.
     pub fn pending_writes(&self) -> usize {
         self.lock().disks.values().map(MemoryDisk::pending_writes).sum()
     }
 
-    /// A power failure: of each database's pending writes only the first survive, as many as
-    /// `survivors` says when it is told how many there are. Writes work again afterwards.
+    /// Simulates a power failure. For each database, `survivors` receives the number of pending
+    /// writes, and returns how many of the oldest survive. Also ends injected write failures.
     pub fn crash(&self, mut survivors: impl FnMut(usize) -> usize) {
         for disk in self.lock().disks.values() {
             disk.crash(survivors(disk.pending_writes()));
@@ -55,19 +56,20 @@ impl MemoryVolume {
         self.work_again();
     }
 
-    /// Every write, sync and change of a name but the next `writes` fails, until a
-    /// [`crash`](MemoryVolume::crash) or [`work_again`](MemoryVolume::work_again).
+    /// Lets the next `writes` operations succeed. Every later write, sync or change of a directory
+    /// entry fails, until a [`crash`](MemoryVolume::crash) or
+    /// [`work_again`](MemoryVolume::work_again).
     pub fn fail_writes_after(&self, writes: u64) {
         locked(&self.faults).writes_left = Some(writes);
     }
 
-    /// Ends [`fail_writes_after`](MemoryVolume::fail_writes_after); what is unsynced stays so.
+    /// Ends [`fail_writes_after`](MemoryVolume::fail_writes_after). Unsynced writes stay unsynced.
     pub fn work_again(&self) {
         locked(&self.faults).writes_left = None;
     }
 
-    /// Flips one bit of what is stored: in a database, of a row, of its value, each counted around;
-    /// `false` if nothing is stored there.
+    /// Flips one bit of one value in one database. `database`, `row` and `bit` wrap around. Returns
+    /// `false` if that database is empty, or if there is none.
     pub fn flip_bit(&self, database: usize, row: usize, bit: usize) -> bool {
         let names = self.lock();
         let count = names.disks.len().max(1);
@@ -78,7 +80,7 @@ impl MemoryVolume {
         locked(&self.names)
     }
 
-    /// Locked for a change, unless changes fail.
+    /// Locks the directory entries for a change, or returns an injected failure.
     fn change(&self) -> io::Result<MutexGuard<'_, Names>> {
         locked(&self.faults).check().map_err(io::Error::other)?;
         Ok(self.lock())

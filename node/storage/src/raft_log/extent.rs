@@ -2,11 +2,11 @@
 
 use super::{HardState, SnapshotMark};
 
-/// Bounds and terms of the log. Terms never decrease and change with elections only, so a few
-/// runs tell the term of every entry without reading it.
+/// Bounds and terms of the log. Terms never decrease and change only with elections, so a few runs
+/// give the term of every entry without a disk read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Extent {
-    /// The log starts after this.
+    /// The index and term after which the log starts.
     pub(super) mark: SnapshotMark,
     pub(super) last: u64,
     pub(super) hard_state: HardState,
@@ -66,9 +66,11 @@ impl Extent {
         self.runs.drain(..covered.saturating_sub(1));
     }
 
-    /// Everything up to `mark` is in a snapshot. Whoever took it committed that far in a term at
-    /// least the mark's, so a lower hard state is behind what the ledger holds. A vote is synced
-    /// before it is sent: below the mark's term none was given in that term.
+    /// Empties the log, because a snapshot covers everything up to `mark`.
+    ///
+    /// The snapshot's source had committed up to the mark, in the mark's term or a later one, so a
+    /// lower hard state is raised to match. Clearing the vote is safe: a vote is synced before it
+    /// is sent, so a node whose stored term is below the mark's has not voted in the mark's term.
     pub(super) fn restart_after(&mut self, mark: SnapshotMark) {
         assert!(mark.index >= self.hard_state.commit, "a snapshot never takes back a commit");
         let mut hard_state = self.hard_state;
@@ -97,7 +99,7 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    /// A log of the given terms after index `base`, everything committed that is compacted.
+    /// Returns a log that starts after index `base`, with one entry for each of `terms`.
     fn log(base: u64, terms: &[u64]) -> Extent {
         let mut extent = Extent::new(SnapshotMark { index: base, term: 1 }, HardState::default());
         for (offset, term) in terms.iter().enumerate() {

@@ -1,8 +1,9 @@
 //! The persistent Raft log: entries and hard state.
 //!
-//! Each call is one atomic write, which is synced if the caller requests it. The node acknowledges a write to its peers
-//! only after the sync. Bounds, terms and hard state are cached in memory, and entries are read from disk. Cloned
-//! handles share one log, so the writer thread appends while the Raft thread reads.
+//! Each call is one atomic write, which is synced if the caller requests it. The node acknowledges
+//! a write to its peers only after the sync. Bounds, terms and hard state are cached in memory, and
+//! entries are read from disk. Cloned handles share one log, so the writer thread appends while the
+//! Raft thread reads.
 
 mod extent;
 
@@ -24,24 +25,24 @@ use crate::{
     mutated::mutated,
 };
 
-/// One entry. The payload is the consensus engine's; storage does not look into it.
+/// A Raft log entry. The payload belongs to the consensus engine, and is opaque to storage.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct LogEntry {
     /// Position in the log, from 1.
     pub index: u64,
     /// Term of the leader that appended it.
     pub term: u64,
-    /// What was proposed.
+    /// The proposed data.
     pub payload: Vec<u8>,
 }
 
-/// What a Raft node must not forget.
+/// The Raft state that must survive a restart: term, vote and commit index.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Encode, Decode)]
 pub struct HardState {
     /// The latest term seen.
     #[n(0)]
     pub term: u64,
-    /// Whom the node voted for in that term; 0 for nobody.
+    /// The candidate that the node voted for in that term, or 0 if it has not voted.
     #[n(1)]
     pub vote: NodeId,
     /// The highest index known to be committed. May lag behind.
@@ -60,18 +61,18 @@ pub struct SnapshotMark {
     pub term: u64,
 }
 
-/// One step of the log, applied in the order of the fields.
+/// One update of the log. Its fields are applied in declaration order.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct LogBatch {
-    /// Drops the whole log; it starts after the mark. Completes the installation of a snapshot.
+    /// Drops all entries, and restarts the log after this mark. Completes a snapshot installation.
     pub snapshot: Option<SnapshotMark>,
     /// Drops the entries from this index on: a new leader overwrites an uncommitted tail.
     pub truncate_from: Option<u64>,
-    /// Entries to append, without a hole.
+    /// Entries to append, without a gap.
     pub entries: Vec<LogEntry>,
     /// The hard state to store.
     pub hard_state: Option<HardState>,
-    /// Whether the call returns only once all of it is safe from a power failure.
+    /// Whether the call returns only after the write is synced to disk.
     pub sync: bool,
 }
 
@@ -91,7 +92,7 @@ pub struct RaftLog {
 
 impl RaftLog {
     /// Opens the log of `node` on the network of `genesis` in the database at `path`, and verifies
-    /// that it is whole.
+    /// that the log is intact.
     ///
     /// # Errors
     /// [`StorageError::Missing`], [`StorageError::Foreign`], [`StorageError::Corrupt`] and I/O
@@ -122,7 +123,7 @@ impl RaftLog {
     }
 
     /// Opens the log of `node` on the network of `genesis` on a simulated disk, and verifies that
-    /// it is whole.
+    /// the log is intact.
     ///
     /// # Errors
     /// [`StorageError::Missing`], [`StorageError::Foreign`] and [`StorageError::Corrupt`].
@@ -156,12 +157,12 @@ impl RaftLog {
         Ok(RaftLog { shared: Arc::new(shared) })
     }
 
-    /// Whose log it is.
+    /// Returns the identity of the log's owner.
     pub fn identity(&self) -> &StorageIdentity {
         &self.shared.identity
     }
 
-    /// Figures of its database.
+    /// Returns the metrics of the log's database.
     pub fn figures(&self) -> StoreFigures {
         self.shared.store.figures()
     }
@@ -174,12 +175,12 @@ impl RaftLog {
     /// Applies `batches` in order as one atomic write, synced if any of them asks for it.
     ///
     /// # Errors
-    /// I/O errors. After one, nothing can be written until restart, and what was not reported as
-    /// written must be taken as lost.
+    /// I/O errors. After one, nothing can be written until a restart, and the caller must treat
+    /// every write that was not reported as successful as lost.
     ///
     /// # Panics
-    /// If the batches break a rule of Raft: a hole, an overwritten committed or compacted entry,
-    /// a term or commit index that goes back, a second vote in a term.
+    /// If the batches break a rule of Raft: a gap, an overwritten committed or compacted entry, a
+    /// decreasing term or commit index, or a second vote in a term.
     pub fn append(&self, batches: &[LogBatch]) -> Result<(), StorageError> {
         let sync = batches.iter().any(|batch| batch.sync);
         self.write(sync, |extent, writes| {
@@ -189,10 +190,11 @@ impl RaftLog {
         })
     }
 
-    /// Drops the entries up to and including `index`. Not synced: losing it costs disk, not data.
+    /// Drops the entries up to and including `index`. The write is not synced, because losing it
+    /// costs only disk space.
     ///
-    /// The caller compacts only what the ledger has synced, because the log is what an unsynced
-    /// ledger is replayed from.
+    /// The caller must compact only entries that the ledger has synced, because unsynced blocks are
+    /// replayed from the log.
     ///
     /// # Errors
     /// I/O errors, as [`append`](RaftLog::append).
@@ -211,10 +213,10 @@ impl RaftLog {
         })
     }
 
-    /// Announces, synced, that the ledger is about to be replaced by the snapshot at `mark`.
+    /// Durably records that the ledger is about to be replaced by the snapshot at `mark`.
     ///
-    /// Should the process end between the replacement and the [`LogBatch`] with the same mark,
-    /// the ledger is ahead of the log; the announcement tells that from a lost log.
+    /// If the process stops between the replacement and the [`LogBatch`] with the same mark, the
+    /// ledger is ahead of the log. This announcement distinguishes that case from a lost log.
     ///
     /// # Errors
     /// I/O errors, as [`append`](RaftLog::append).
@@ -224,7 +226,7 @@ impl RaftLog {
         })
     }
 
-    /// Takes the announcement back: the ledger was not replaced.
+    /// Removes the announcement of an installation, and leaves the log's entries unchanged.
     ///
     /// # Errors
     /// I/O errors, as [`append`](RaftLog::append).
@@ -266,7 +268,7 @@ impl RaftLog {
         self.extent(|extent| extent.hard_state)
     }
 
-    /// What the log starts after.
+    /// Returns the index and term after which the log starts.
     pub fn mark(&self) -> SnapshotMark {
         self.extent(|extent| extent.mark)
     }
@@ -295,8 +297,8 @@ impl RaftLog {
         })
     }
 
-    /// The entries from `low` to before `high`, as many as their payloads fit into `max_bytes`,
-    /// but at least one.
+    /// Returns the entries from `low` (inclusive) to `high` (exclusive). Stops before the payloads
+    /// exceed `max_bytes` in total, but always includes the first entry.
     ///
     /// # Errors
     /// [`StorageError::Compacted`], [`StorageError::Unavailable`], [`StorageError::Corrupt`] and
@@ -388,8 +390,8 @@ where
     bytes.map(|bytes| decode(Table::RaftMeta, key, &bytes)).transpose()
 }
 
-/// Reads the whole log once, so that a hole or a lost tail is found at start and not when a peer
-/// asks for it.
+/// Reads the whole log once, so that a gap or a lost tail is detected at startup, and not when a
+/// peer requests the entries.
 fn read_extent(view: &View) -> Result<Extent, StorageError> {
     let mark = read_meta(view, meta::MARK)?.unwrap_or_default();
     let hard_state: HardState = read_meta(view, meta::HARD_STATE)?.unwrap_or_default();
@@ -413,7 +415,7 @@ fn read_extent(view: &View) -> Result<Extent, StorageError> {
     Ok(extent)
 }
 
-/// What errors name where there is no directory.
+/// Returns the path that errors show for in-memory storage.
 pub(crate) fn memory_path() -> &'static Path {
     Path::new("memory")
 }

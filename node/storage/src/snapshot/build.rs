@@ -18,10 +18,11 @@ use crate::{
 /// Longest head of a CBOR array of up to 2^32 items.
 const ARRAY_HEAD_BYTES: usize = 5;
 
-/// A snapshot being built. One that a crash left is removed when the channel is opened.
+/// Directory of a snapshot that is being built. After a crash, opening the channel removes it.
 pub(crate) const UNFINISHED: &str = "building.tmp";
 
-/// Snapshots kept: the newest, and the one before it that a peer may still be fetching.
+/// Number of snapshots to retain: the newest, and the previous one, which a peer may still be
+/// fetching.
 const SNAPSHOTS_KEPT: usize = 2;
 
 /// Cuts the state that `view` shows into chunks, hands each to `sink` in order and returns the
@@ -87,7 +88,7 @@ struct Packer {
 }
 
 impl Packer {
-    /// Adds an item; returns the chunk before it, if the item no longer fitted there.
+    /// Adds an item. If it does not fit, returns the full chunk and starts a new one with the item.
     fn push(&mut self, item: &Item) -> Option<Vec<u8>> {
         let bytes = cbor::encode(item);
         let full = ARRAY_HEAD_BYTES + self.items.len() + bytes.len() > SNAPSHOT_CHUNK_BYTES;
@@ -110,15 +111,15 @@ impl Packer {
     }
 }
 
-/// A snapshot kept as files, to be served in any order and again after a restart.
+/// A snapshot stored as files, so that its chunks can be served in any order and after a restart.
 pub struct SnapshotFiles {
     directory: PathBuf,
     manifest: Manifest,
 }
 
 impl SnapshotFiles {
-    /// Builds a snapshot of `view` below `parent`, or finds the one of that moment, and removes
-    /// old ones.
+    /// Builds a snapshot of `view` in `parent`, and removes old snapshots. Replaces an existing
+    /// snapshot of the same Raft index.
     ///
     /// # Errors
     /// As [`build`], and I/O errors.
@@ -126,11 +127,11 @@ impl SnapshotFiles {
         Self::build_within(parent, view, |_| true)
     }
 
-    /// The same as long as `has_room` says that there is room for so many bytes more. If it comes to nothing,
-    /// nothing is left of it.
+    /// Builds a snapshot like `build`, but first asks `has_room` whether the disk has space for
+    /// each chunk's size in bytes. After a failure, removes the unfinished snapshot.
     ///
     /// # Errors
-    /// As [`SnapshotFiles::build`]; [`StorageError::DiskFull`] if there is no room.
+    /// As [`SnapshotFiles::build`]; [`StorageError::DiskFull`] if `has_room` returns `false`.
     pub fn build_within(
         parent: &Path,
         view: &LedgerView,
@@ -138,7 +139,7 @@ impl SnapshotFiles {
     ) -> Result<SnapshotFiles, StorageError> {
         let built = Self::write(parent, view, has_room);
         if built.is_err() {
-            // What cannot be removed now goes at the next start.
+            // If the removal fails, the next start removes the directory.
             let _ = files::remove_directory(&parent.join(UNFINISHED));
         }
         built
@@ -172,7 +173,7 @@ impl SnapshotFiles {
         Ok(SnapshotFiles { directory, manifest })
     }
 
-    /// Removes all below `parent` but so many of the newest.
+    /// Removes all snapshots in `parent` except the newest `kept`.
     ///
     /// # Errors
     /// I/O errors.
@@ -202,7 +203,7 @@ impl SnapshotFiles {
         Ok(Some(SnapshotFiles { directory, manifest }))
     }
 
-    /// What the snapshot is of.
+    /// Returns the snapshot's manifest.
     pub fn manifest(&self) -> &Manifest {
         &self.manifest
     }
@@ -227,7 +228,7 @@ fn chunk_name(number: usize) -> String {
     format!("chunk-{number:05}")
 }
 
-/// Names sort by index: twenty digits hold every u64.
+/// Pads the index to twenty digits, enough for any `u64`, so that names sort by index.
 fn directory_name(index: u64) -> String {
     format!("snapshot-{index:020}")
 }

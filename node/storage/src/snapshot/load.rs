@@ -18,8 +18,8 @@ use crate::{
 
 /// Fills an empty ledger from the chunks of one snapshot.
 ///
-/// Checks what the manifest promises: every chunk's hash, the order of items, and that each
-/// record log has exactly the entries that its commitment names.
+/// Checks each chunk's hash against the manifest, the order of the items, and that each record log
+/// has exactly the entries that its commitment covers.
 pub struct SnapshotLoader {
     store: Store,
     manifest: Manifest,
@@ -55,22 +55,22 @@ impl SnapshotLoader {
         Ok(SnapshotLoader { store, manifest, loaded: 0, last: None, entries })
     }
 
-    /// What is being loaded.
+    /// Returns the manifest of the snapshot that is being loaded.
     pub fn manifest(&self) -> &Manifest {
         &self.manifest
     }
 
-    /// The number of the chunk to put next; `None` when all are there.
+    /// Returns the number of the next chunk to put, or `None` when all chunks are loaded.
     pub fn next_chunk(&self) -> Option<usize> {
         (self.loaded < self.manifest.chunks.len()).then_some(self.loaded)
     }
 
-    /// Puts the [next](SnapshotLoader::next_chunk) chunk. A refused chunk changes nothing: fetch
-    /// it again, from another peer.
+    /// Writes the [next](SnapshotLoader::next_chunk) chunk. A chunk that does not match the
+    /// manifest changes nothing, and the caller should fetch it again from another peer.
     ///
     /// # Errors
-    /// [`StorageError::BadSnapshot`] if it is not the chunk the manifest lists, or if the
-    /// manifest lists chunks that are no snapshot; I/O errors.
+    /// [`StorageError::BadSnapshot`] if the chunk is not the one that the manifest lists, or if the
+    /// listed chunks do not form a valid snapshot; I/O errors.
     pub fn put_chunk(&mut self, chunk: &[u8]) -> Result<(), StorageError> {
         let bad = |reason: &str| StorageError::BadSnapshot(reason.into());
         let hash = self.manifest.chunks.get(self.loaded).ok_or_else(|| bad("surplus chunk"))?;
@@ -91,14 +91,15 @@ impl SnapshotLoader {
             self.last = item;
         }
         self.store.write(batch, Durability::Buffered)?;
-        // Record logs come before entries, so those of the finished entries are written by now.
+        // Record log heads precede all entries, so the heads of the finished logs are stored by
+        // now.
         self.entries.check_finished(&self.store.view())?;
         self.loaded += 1;
         Ok(())
     }
 
-    /// Completes the ledger, checks it and syncs it: the long part of the work, done while the
-    /// node goes on with the ledger it has.
+    /// Completes the ledger, checks it and syncs it. This is the slow part of an installation, and
+    /// the node continues to use its old ledger meanwhile.
     ///
     /// `check` builds the state tree from the loaded ledger and compares its root.
     ///
@@ -136,14 +137,14 @@ pub struct LoadedSnapshot {
 }
 
 impl LoadedSnapshot {
-    /// The newest Raft entry in it.
+    /// Returns the newest Raft entry that the snapshot covers.
     pub fn mark(&self) -> SnapshotMark {
         self.mark
     }
 
-    /// Takes over, synced, from the ledger it replaces what is this node's own: signed checkpoints
-    /// and evidence. The old ledger takes no writes any more, so that nothing is signed there that
-    /// the new one does not know of.
+    /// Copies this node's local data (signed checkpoints and evidence) from the `old` ledger, and
+    /// syncs it. The old ledger then refuses writes, so that it cannot store a signed checkpoint
+    /// that the new ledger lacks.
     ///
     /// # Errors
     /// I/O errors.
@@ -152,16 +153,16 @@ impl LoadedSnapshot {
     }
 }
 
-/// Checks that the entries of each record log are those that its commitment names, which is under
-/// the state root: a false entry would be served and read by contracts, and found only when this
-/// node's roots differ from everybody's.
+/// Checks the entries of each record log against its commitment, which the state root covers.
+/// Without this check, a forged entry would be served and read by contracts, and would be detected
+/// only when this node's roots diverged from those of the other nodes.
 #[derive(Default)]
 struct EntryCheck {
     /// The record log being read and the commitment to its entries so far.
     current: Option<(Vec<u8>, Frontier)>,
     /// Record logs read to their end since the last check.
     finished: Vec<(Vec<u8>, Frontier)>,
-    /// Record logs checked.
+    /// Number of record logs checked so far.
     logs: usize,
 }
 
@@ -203,7 +204,7 @@ impl EntryCheck {
     fn finish(&mut self, view: &View) -> Result<(), StorageError> {
         self.finished.extend(self.current.take());
         self.check_finished(view)?;
-        // Each of the logs with entries was found and counted: none may be left without.
+        // Every log with entries was counted, so any further log has no entries, which is invalid.
         if view.scan_all(Table::RecordLogs).count() != self.logs {
             return Err(StorageError::BadSnapshot("a record log has no entries".into()));
         }

@@ -1,10 +1,11 @@
 //! Logical snapshots: the state at one Raft index, as sorted chunks of keys and values.
 //!
-//! Because it is logical and sorted, a snapshot is byte-identical on all nodes that applied the same Raft entry,
-//! regardless of release and disk. It holds the plain state, the record logs, and the newest block's leaf with its
-//! proof. It holds no blocks, other leaves or outcomes. The manifest lists the hashes of the chunks. The receiving node
-//! builds the state tree and the record logs from the snapshot, and compares their root with the manifest's root, which
-//! attested checkpoints confirm.
+//! Because it is logical and sorted, a snapshot is byte-identical on all nodes that applied the
+//! same Raft entry, regardless of release and disk. It holds the plain state, the record logs, and
+//! the newest block's leaf with its proof. It holds no blocks, other leaves or outcomes. The
+//! manifest lists the hashes of the chunks. The receiving node builds the state tree and the record
+//! logs from the snapshot, and compares their root with the manifest's root, which attested
+//! checkpoints confirm.
 
 mod build;
 mod load;
@@ -30,16 +31,17 @@ use crate::{
 /// Version of the manifest and the chunks.
 pub const SNAPSHOT_VERSION: u32 = 2;
 
-/// An encoded chunk is at most this long: one frame on the wire, one unit of resumption.
+/// Maximum size of an encoded chunk. A chunk is sent as one frame, and an interrupted transfer
+/// resumes at a chunk boundary.
 pub const SNAPSHOT_CHUNK_BYTES: usize = 1024 * 1024;
 
-/// Chunks of one snapshot: 64 GiB of state, with a manifest of two mebibytes.
+/// Maximum number of chunks in a snapshot: 64 GiB of state, with a manifest of 2 MiB.
 pub const MAX_SNAPSHOT_CHUNKS: usize = 65_536;
 
-/// An encoded manifest: its chunk hashes and room for the rest.
+/// Maximum size of an encoded manifest: the chunk hashes, plus 64 KiB for the other fields.
 pub const MAX_MANIFEST_BYTES: usize = MAX_SNAPSHOT_CHUNKS * 34 + 64 * 1024;
 
-/// What a snapshot is of, and what it consists of.
+/// The description of a snapshot: its position in the ledger, and the hashes of its chunks.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Manifest {
     #[n(0)]
@@ -53,7 +55,8 @@ pub struct Manifest {
     /// The log before its last leaf.
     #[n(3)]
     pub log_before: Frontier,
-    /// The last leaf: the block's own, on which every proof of the state rests. Before the first block there is none.
+    /// The block's own leaf, which is the last leaf of the log. Every state proof depends on it.
+    /// `None` before the first block.
     #[n(4)]
     #[cbor(with = "minicbor::bytes")]
     pub block_leaf: Option<Vec<u8>>,
@@ -72,8 +75,8 @@ impl Manifest {
         cbor::encode(self)
     }
 
-    /// Decodes a manifest and checks that it is consistent in itself. Whether it is true is for
-    /// the caller to check, against attested checkpoints.
+    /// Decodes a manifest and checks its internal consistency. The caller must check its
+    /// authenticity against attested checkpoints.
     ///
     /// # Errors
     /// [`StorageError::BadSnapshot`].
@@ -103,7 +106,8 @@ impl Manifest {
         Ok(manifest)
     }
 
-    /// The log's frontier after the block, and the nodes that proofs of the block's leaf and of all later ones need.
+    /// Returns the log's frontier after the block, and the nodes that are needed to prove the
+    /// block's leaf and all later leaves.
     pub(crate) fn log(&self) -> (Frontier, Vec<LogNode>) {
         let mut log = self.log_before.clone();
         let node = |(level, index, hash)| LogNode { level, index, hash };
@@ -126,7 +130,7 @@ fn chunk_hash(chunk: &[u8]) -> Hash {
     tagged("precinto/snapshot-chunk", &[chunk])
 }
 
-/// What an item of a chunk is, in the order in which a snapshot holds them.
+/// The kind of a chunk's item. A snapshot holds the kinds in this order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 #[cbor(index_only)]
 enum Kind {
@@ -136,7 +140,7 @@ enum Kind {
     /// State key -> count and commitment.
     #[n(1)]
     RecordLog,
-    /// State key with its length before it and the entry's index after it -> entry.
+    /// Length-prefixed state key, entry index -> entry.
     #[n(2)]
     RecordEntry,
 }
@@ -153,7 +157,7 @@ impl Kind {
     }
 }
 
-/// A pair of a snapshot. A chunk is the CBOR array of its items.
+/// A key-value pair of a snapshot. A chunk is the CBOR array of its items.
 #[derive(Encode, Decode)]
 struct Item {
     #[n(0)]

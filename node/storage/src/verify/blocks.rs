@@ -1,4 +1,5 @@
-//! Checks that blocks and their summaries are in order, linked, signed, and consistent with the Raft log.
+//! Checks that blocks and their summaries are in order, linked, signed, and consistent with the
+//! Raft log.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +25,7 @@ use crate::{
     raft_log::decode_entry,
 };
 
-/// Walks summaries and blocks; gives their number.
+/// Checks the summaries and blocks, and returns their total number.
 pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, StorageError> {
     let Some(begins_at) = pass.facts.begins_at else {
         let key = keys::number(head.height);
@@ -60,7 +61,7 @@ pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, Stora
         rows += 2;
         if let Some(summary) = &summary {
             check_order(pass, summary, before.as_ref());
-            // A ledger that began with a snapshot has its last block's summary alone.
+            // A ledger that started from a snapshot has only the summary of the snapshot's block.
             let without_bytes = height == begins_at && begins_at > 0;
             match block {
                 At::There(bytes) => {
@@ -111,7 +112,7 @@ fn check_order(pass: &mut Pass<'_>, summary: &BlockSummary, before: Option<&Bloc
     }
 }
 
-/// A block's surroundings.
+/// The data against which a block is checked.
 struct Place<'a> {
     summary: &'a BlockSummary,
     before: Option<&'a BlockSummary>,
@@ -154,7 +155,7 @@ fn check_block(pass: &mut Pass<'_>, place: Place<'_>, bytes: &[u8]) -> Result<()
     check_ordered(pass, header.raft_index, &key, bytes)
 }
 
-/// Where the Raft log still has the entry, it has the same bytes.
+/// Checks that the block equals its Raft log entry, if the log still has that entry.
 fn check_ordered(
     pass: &mut Pass<'_>,
     index: u64,
@@ -166,7 +167,7 @@ fn check_ordered(
         return Ok(());
     }
     let entry_key = keys::number(index);
-    // What the Raft log cannot tell is a finding of its own.
+    // Other checks report a missing or unreadable entry.
     let Ok(Some(body)) = raft.get(Table::RaftEntries, &entry_key) else { return Ok(()) };
     if decode_entry(&entry_key, body).is_ok_and(|entry| entry.payload != bytes) {
         let detail = format!("entry {index} of the Raft log is a different block");
@@ -179,13 +180,13 @@ fn check_ordered(
 pub(super) fn nodes(ledger: &View) -> impl Iterator<Item = Node> {
     let prefix = RegistryKey::nodes().as_bytes().to_vec();
     let end = keys::after_prefix(&prefix);
-    // What cannot be read is told elsewhere.
+    // Other checks report unreadable rows.
     ledger
         .rows(Table::State, prefix, end)
         .filter_map(|row| cbor::decode::<Node>(&row.ok()?.body.ok()?).ok())
 }
 
-/// Who may have led: the identity keys of all nodes that were ever registered.
+/// Returns the keys of all possible leaders: the identity keys of all nodes ever registered.
 fn leaders(ledger: &View) -> BTreeMap<KeyId, PublicKey> {
     let keys = nodes(ledger).filter_map(|node| PublicKey::from_bytes(&node.identity_key).ok());
     keys.map(|key| (key.key_id(), key)).collect()

@@ -15,7 +15,7 @@ use crate::{
     ledger::{CheckpointRecord, EvidenceRecord, HeadRecord, Signed, boundary},
 };
 
-/// Walks checkpoints and evidence; gives their number.
+/// Checks the checkpoints and the evidence, and returns their total number.
 pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, StorageError> {
     let key = |node: precinto_protocol::registry::Node| {
         Some((node.id, PublicKey::from_bytes(&node.attestation_key).ok()?))
@@ -52,7 +52,7 @@ pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, Stora
     Ok(rows + check_evidence(pass)?)
 }
 
-/// The record is that of the checkpoint in it, which the node signed.
+/// Checks that the key and the record match the encoded checkpoint, and that the node signed it.
 fn check_one(
     pass: &mut Pass<'_>,
     (node, size): (NodeId, u64),
@@ -79,7 +79,7 @@ fn check_one(
     }
 }
 
-/// A checkpoint is of a block boundary and has the log's root there.
+/// Checks that a checkpoint's size is at a block boundary, and that its root is the log's there.
 fn check_root(
     pass: &mut Pass<'_>,
     head: &HeadRecord,
@@ -92,7 +92,7 @@ fn check_root(
         return;
     }
     let Some(begins_at) = pass.facts.begins_at else { return };
-    // What lies before the snapshot, or in a damaged summary, is not known.
+    // The root is unknown if the size precedes the snapshot, or if a summary is damaged.
     let Some(boundary) = boundary(pass.ledger, (begins_at, head.height), size) else { return };
     if (boundary.log_size, boundary.log_root) != (size, root) {
         let detail =
@@ -101,10 +101,11 @@ fn check_root(
     }
 }
 
-/// What this node signed last is its largest checkpoint, and agrees with the log.
+/// Checks that the last signed size and root match the log, and that this node has no larger
+/// checkpoint.
 fn check_signed(pass: &mut Pass<'_>, head: &HeadRecord, own: Option<Signed>) {
     let at = (Table::Meta, meta::SIGNED);
-    // A damaged value is told by the check of values.
+    // `Check::Values` reports a damaged value.
     let Ok(stored) = pass.ledger.get(at.0, at.1) else { return };
     let signed = match stored.map(|bytes| decode::<Signed>(at.0, at.1, &bytes)).transpose() {
         Ok(signed) => signed,

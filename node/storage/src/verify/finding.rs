@@ -4,27 +4,28 @@ use std::fmt;
 
 use crate::{engine::Table, error::StorageError, keys};
 
-/// Findings kept per check: enough to see what is wrong, and bounded on a disk that is all wrong.
+/// Maximum number of findings retained per check: enough for a diagnosis, and a bound on memory for
+/// a badly damaged disk.
 pub const MAX_FINDINGS: usize = 100;
 
-/// What a finding endangers, and so what can be done about it.
+/// The kind of data that a finding affects, which determines the remedy.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Severity {
-    /// Nothing: the node deals with it by itself.
+    /// No data is at risk: the node handles the problem automatically.
     Notice,
-    /// Private records or their files. The ledger cannot give them back.
+    /// Private records or their files, which cannot be restored from the ledger.
     Vault,
-    /// An index or a hash that can be computed again from what is whole.
+    /// An index or a hash that can be recomputed from intact data.
     Derived,
-    /// A part of the ledger: it can be had again by executing blocks, or from a snapshot.
+    /// Ledger data, which can be restored by executing blocks again or from a snapshot.
     Ledger,
-    /// What this node promised its peers or signed. Nobody can give it back: the node must never
-    /// run again under its number.
+    /// This node's votes, acknowledged entries or signatures. They cannot be restored, so the node
+    /// must never run again under its id.
     Promise,
 }
 
 impl Severity {
-    /// Its name.
+    /// Returns the severity's name.
     pub fn name(self) -> &'static str {
         match self {
             Severity::Notice => "notice",
@@ -54,72 +55,73 @@ impl Severity {
     }
 }
 
-/// What is wrong.
+/// The kind of problem that a finding reports.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Problem {
-    /// A store is not there.
+    /// A store does not exist.
     StoreMissing,
     /// A store cannot be opened.
     StoreUnreadable,
-    /// A store is of another node, network or installation.
+    /// A store belongs to another node, network or installation.
     IdentityDiffers,
     /// The rest of a table cannot be read.
     TableUnreadable,
-    /// A value is not what was written under its key.
+    /// A value differs from the one that was written under its key.
     BadValue,
     /// A value of a format that this release does not know.
     UnknownFormat,
-    /// Not a key of its table.
+    /// A key is invalid for its table.
     BadKey,
-    /// A value that is whole, but not what belongs there.
+    /// A value has a valid checksum, but invalid contents.
     Undecodable,
-    /// Not there, although something else says it is.
+    /// An item is missing, although other data refers to it.
     Missing,
-    /// There, although nothing says it is.
+    /// An item exists, although no other data refers to it.
     Surplus,
     /// A number, term or time that does not follow the one before.
     OutOfOrder,
-    /// The Raft log ends before what was committed.
+    /// The Raft log ends before the commit index.
     LogTailLost,
     /// The hard state is older than the log.
     HardStateBehind,
-    /// The Raft log starts after what the ledger holds.
+    /// The Raft log starts after the ledger's last applied entry.
     LogStartsAfterLedger,
-    /// The ledger holds more than the Raft log.
+    /// The Raft log ends before the ledger's last applied entry.
     LogEndsBeforeLedger,
     /// The installation of a snapshot was interrupted.
     InstallUnfinished,
-    /// The ledger's block is not the Raft log's.
+    /// A block in the ledger differs from the corresponding Raft log entry.
     NotTheOrderedBlock,
-    /// A block does not name the one before it.
+    /// A block does not link to the previous block.
     BrokenChain,
-    /// A summary does not say what its block does.
+    /// A summary does not match its block.
     StaleSummary,
-    /// A signature that nobody registered made.
+    /// A signature was not made with a registered key.
     BadSignature,
-    /// A node of the log is not the hash of what is below it.
+    /// A node of the log is not the hash of its children.
     WrongNode,
-    /// A root is not that of the leaves.
+    /// A log root does not match the leaves.
     WrongRoot,
-    /// A leaf does not say what its block or outcome does.
+    /// A leaf does not match its block or outcome.
     WrongLeaf,
-    /// The index points elsewhere.
+    /// The transaction index points to another transaction's outcome.
     WrongIndex,
-    /// A record log's commitment is not that of its entries.
+    /// A record log's commitment does not match its entries.
     WrongFrontier,
-    /// The state root is not that of the state.
+    /// The state root does not match the stored state.
     WrongStateRoot,
     /// A checkpoint contradicts the log.
     CheckpointBesideLog,
-    /// A checkpoint of more leaves than the log has.
+    /// A checkpoint covers more leaves than the log has.
     CheckpointAboveLog,
-    /// What was signed last is not the largest own checkpoint.
+    /// The record of the last signed checkpoint is missing, or is below this node's largest
+    /// checkpoint.
     WrongSigned,
     /// A snapshot that is kept for peers is damaged.
     SnapshotDamaged,
-    /// Executing the blocks gives something else.
+    /// A stored value differs from the result of replaying the blocks.
     DiffersFromReplay,
-    /// Two of the member's records have one reference.
+    /// Two of the member's records have the same reference.
     DuplicateReference,
 }
 
@@ -180,23 +182,23 @@ impl Problem {
     }
 }
 
-/// One thing that is wrong.
+/// One problem that a check found.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Finding {
-    /// What.
+    /// The kind of problem.
     pub problem: Problem,
-    /// What it endangers.
+    /// The kind of data that is affected.
     pub severity: Severity,
-    /// Where: a table, or a store as a whole.
+    /// The name of the affected table, or of a whole store.
     pub table: &'static str,
-    /// Under which key, as people write it: numbers in decimal, hashes in hex.
+    /// The affected key in readable form: numbers in decimal, hashes in hex.
     pub key: String,
-    /// What does not fit, in words.
+    /// A description of the inconsistency.
     pub detail: String,
 }
 
 impl Finding {
-    /// What to do about it.
+    /// Returns the recommended action for the operator.
     pub fn hint(&self) -> &'static str {
         match self.problem {
             Problem::UnknownFormat => "a newer release wrote this data: use that release",
@@ -210,7 +212,7 @@ impl Finding {
     }
 }
 
-/// Findings under way.
+/// The findings that a check has collected so far.
 #[derive(Default)]
 pub(super) struct Findings {
     count: u64,
@@ -218,7 +220,7 @@ pub(super) struct Findings {
 }
 
 impl Findings {
-    /// Adds what is wrong with `key` of `table`.
+    /// Adds a finding for `key` of `table`.
     pub(super) fn add(
         &mut self,
         problem: Problem,
@@ -229,7 +231,7 @@ impl Findings {
         self.add_as(problem.severity(table), problem, (table, key), detail);
     }
 
-    /// Adds what concerns this node's own promises, wherever it is kept.
+    /// Adds a finding with an explicit severity, such as for signed data in a ledger table.
     pub(super) fn add_as(
         &mut self,
         severity: Severity,
@@ -241,7 +243,7 @@ impl Findings {
         self.keep(Finding { problem, severity, table, key, detail: detail.to_string() });
     }
 
-    /// Adds what is wrong with a store as a whole; `table` tells which.
+    /// Adds a finding for the whole store `name`. `table` only determines the severity.
     pub(super) fn add_store(
         &mut self,
         problem: Problem,
@@ -259,7 +261,7 @@ impl Findings {
             if self.kept.iter().any(|kept| kept.severity >= finding.severity) {
                 return;
             }
-            // By the gravest it is decided what can be repaired.
+            // Retain the most severe finding, because it determines what can be repaired.
             self.kept.pop();
         }
         self.kept.push(finding);
@@ -270,7 +272,7 @@ impl Findings {
     }
 }
 
-/// A key as people write it. A page is named by its first item.
+/// Formats a key for people. A page is identified by its first item.
 fn describe(table: Table, key: &[u8]) -> String {
     let number = |key: &[u8]| keys::parse_number(key).map(|number| number.to_string());
     let page = |key: &[u8]| {

@@ -9,20 +9,20 @@ use super::{
 };
 use crate::{engine::Table, error::StorageError, keys, pages};
 
-/// Walks outcomes and looks each up in the index; gives the number of both.
+/// Checks the outcomes and the transaction index, and returns the total number of entries in both.
 pub(super) fn outcomes(pass: &mut Pass<'_>) -> Result<u64, StorageError> {
     let walked = per_block(pass, Table::Outcomes, |summary| summary.outcomes, check_outcome)?;
     Ok(walked + transactions(pass)?)
 }
 
-/// Walks events; gives their number.
+/// Checks the events, and returns their number.
 pub(super) fn events(pass: &mut Pass<'_>) -> Result<u64, StorageError> {
     per_block(pass, Table::Events, |summary| summary.events, |_, _, _| Ok(()))
 }
 
 type CheckItem = fn(&mut Pass<'_>, (u64, u64), &[u8]) -> Result<(), StorageError>;
 
-/// Walks a table of pages per block, which has as many items as the summary says.
+/// Scans a paged table, and checks that each block has as many items as its summary counts.
 fn per_block(
     pass: &mut Pass<'_>,
     table: Table,
@@ -33,7 +33,7 @@ fn per_block(
     let Some(head) = pass.facts.head.as_ref() else { return Ok(0) };
     let mut summaries = Numbered::new(pass.ledger, Table::Summaries);
     let mut items = Run::new(pass.ledger, table, &[]);
-    // What a ledger began with has its summary alone.
+    // The block of a snapshot has no outcomes or events in the ledger.
     let from = if begins_at == 0 { 0 } else { begins_at + 1 };
     for height in from..=head.height {
         let prefix = keys::number(height);
@@ -57,7 +57,7 @@ fn per_block(
     Ok(rows)
 }
 
-/// An outcome: its record, its leaf, and where the index says it is.
+/// Checks that an outcome decodes, matches its leaf, and has an entry in the transaction index.
 fn check_outcome(
     pass: &mut Pass<'_>,
     (height, index): (u64, u64),
@@ -71,7 +71,7 @@ fn check_outcome(
         pass.found.add(Problem::Undecodable, Table::Outcomes, &key, "not an outcome");
         return Ok(());
     };
-    // A leaf that is missing is told by the check of the log.
+    // `Check::Log` reports a missing leaf.
     if let Ok(Some(leaf)) = pages::get(pass.ledger, Table::Leaves, &[], record.leaf) {
         let same = cbor::decode::<OutcomeLeaf>(&leaf).is_ok_and(|leaf| {
             (leaf.transaction.0, leaf.height, leaf.index) == (id, height, record.index)
@@ -83,7 +83,7 @@ fn check_outcome(
             pass.found.add(Problem::WrongLeaf, Table::Outcomes, &key, detail);
         }
     }
-    // Whether the entry leads back here is checked from the index.
+    // `transactions` checks that the index entry points to the right outcome.
     if matches!(pass.ledger.get(Table::Transactions, id.as_bytes()), Ok(None)) {
         let detail = format!("outcome {index} of block {height}");
         pass.found.add(Problem::Missing, Table::Transactions, id.as_bytes(), detail);
@@ -91,7 +91,7 @@ fn check_outcome(
     Ok(())
 }
 
-/// Each entry of the index leads to an outcome of its transaction.
+/// Checks that each index entry points to an outcome of its transaction.
 fn transactions(pass: &mut Pass<'_>) -> Result<u64, StorageError> {
     let mut rows = 0;
     for row in pass.ledger.rows(Table::Transactions, Vec::new(), None) {
@@ -119,7 +119,7 @@ fn transactions(pass: &mut Pass<'_>) -> Result<u64, StorageError> {
                 let detail = "the index points to another transaction's outcome";
                 pass.found.add(Problem::WrongIndex, Table::Transactions, &row.key, detail);
             }
-            // A page that cannot be read is told by the check of values.
+            // `Check::Values` reports an unreadable page.
             Some(_) => {}
         }
     }

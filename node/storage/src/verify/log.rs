@@ -1,4 +1,5 @@
-//! Checks the log: its leaves, the tree nodes and roots computed from them, and the contents of block leaves.
+//! Checks the log: its leaves, the tree nodes and roots computed from them, and the contents of
+//! block leaves.
 
 use precinto_protocol::{
     cbor,
@@ -20,7 +21,7 @@ use crate::{
     pages,
 };
 
-/// Walks the leaves; gives the number of leaves and nodes.
+/// Checks the log, and returns the total number of leaves and nodes.
 pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, StorageError> {
     let Some(begins_at) = pass.facts.begins_at else { return Ok(0) };
     let ledger = pass.ledger;
@@ -31,7 +32,7 @@ pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, Stora
     walk.block(pass, &begin)?;
     let mut checked_head = begins_at == head.height;
     for height in begins_at + 1..=head.height {
-        // A boundary that is not known is told elsewhere; the next one is checked instead.
+        // Other checks report an unreadable summary. Continue at the next block boundary.
         let Some(summary) = summary(&mut summaries, height)? else { continue };
         if summary.log_size < walk.frontier.size() || summary.log_size > head.frontier.size() {
             return Err(unknown(height, "the block's log size is out of order"));
@@ -50,7 +51,7 @@ fn unknown(height: u64, reason: &str) -> StorageError {
     StorageError::corrupt(Table::Summaries.name(), &keys::number(height), reason)
 }
 
-/// The summary at `height`, if it can be read; told elsewhere otherwise.
+/// Returns the summary at `height`, if it is readable. Other checks report one that is not.
 pub(super) fn summary(
     summaries: &mut Numbered<'_>,
     height: u64,
@@ -61,11 +62,11 @@ pub(super) fn summary(
     }
 }
 
-/// The tree as the leaves make it, beside the nodes as they are stored.
+/// A scan that recomputes the tree from the leaves, and compares it with the stored nodes.
 struct Walk<'a> {
     frontier: Frontier,
     leaves: Run<'a>,
-    /// By level.
+    /// The stored nodes, with one scan for each level.
     nodes: Vec<Run<'a>>,
     rows: u64,
 }
@@ -76,7 +77,7 @@ impl<'a> Walk<'a> {
         let ledger = pass.ledger;
         let mut nodes: Vec<_> =
             levels.map(|level| Run::new(ledger, Table::LogNodes, &[level])).collect();
-        // A snapshot brings the leaf of its block.
+        // A snapshot includes the leaf of its block.
         let size = begin.log_size.saturating_sub(1);
         let mut subtrees = Vec::new();
         for level in (0..u64::BITS as u8).rev().filter(|level| size >> level & 1 == 1) {
@@ -101,14 +102,14 @@ impl<'a> Walk<'a> {
         Ok(Walk { frontier, leaves: Run::new(ledger, Table::Leaves, &[]), nodes, rows: 0 })
     }
 
-    /// Appends a block's leaves and checks what it ends with.
+    /// Appends a block's leaves, and checks the resulting root and the block leaf.
     fn block(&mut self, pass: &mut Pass<'_>, summary: &BlockSummary) -> Result<(), StorageError> {
         let last = self.to(pass, summary.log_size)?;
         self.check_boundary(pass, summary, last.as_deref());
         Ok(())
     }
 
-    /// Appends the leaves up to `size`; gives the last one, if it can be read.
+    /// Appends the leaves up to `size`, and returns the last one, if it is readable.
     fn to(&mut self, pass: &mut Pass<'_>, size: u64) -> Result<Option<Vec<u8>>, StorageError> {
         let mut last = None;
         for index in self.frontier.size()..size {
@@ -128,7 +129,7 @@ impl<'a> Walk<'a> {
             };
             let hash = match &last {
                 Some(leaf) => leaf_hash(leaf),
-                // The walk goes on with what is stored as the leaf's hash.
+                // Continue with the stored hash of the leaf.
                 None => stored_leaf_hash(pass, index)?,
             };
             self.append(pass, hash)?;
@@ -158,7 +159,7 @@ impl<'a> Walk<'a> {
         Ok(())
     }
 
-    /// At the end of a block: the root, and what the block's own leaf says.
+    /// Checks the log root and the block's own leaf against the block's summary.
     fn check_boundary(&self, pass: &mut Pass<'_>, summary: &BlockSummary, leaf: Option<&[u8]>) {
         let key = keys::number(summary.height);
         if self.frontier.root() != summary.log_root {
@@ -206,7 +207,7 @@ fn stored_leaf_hash(pass: &Pass<'_>, index: u64) -> Result<Hash, StorageError> {
     })
 }
 
-/// A hash of another length is told as a wrong node: it equals none.
+/// Converts a stored hash. A wrong length gives the zero hash, which matches no computed node.
 fn to_hash(bytes: &[u8]) -> Hash {
     bytes.try_into().map_or(Hash::ZERO, Hash)
 }

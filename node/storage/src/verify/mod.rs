@@ -1,20 +1,24 @@
 //! Verifies all of a node's stored data, as far as that is possible without executing blocks.
 //!
 //! # Mental model
-//! An [`Examination`] opens both stores of a stopped node, and repairs, completes and removes nothing. Each [`Check`]
-//! scans some tables in key order, and reports each inconsistency as a [`Finding`]. Checks are independent: only
-//! [`Check::Values`] reports an unreadable value, and the other checks skip that value.
+//! An [`Examination`] opens both stores of a stopped node, and repairs, completes and removes
+//! nothing. Each [`Check`] scans some tables in key order, and reports each inconsistency as a
+//! [`Finding`]. Checks are independent: only [`Check::Values`] reports an unreadable value, and the
+//! other checks skip that value.
 //!
-//! This is the only part of storage that decodes the stored data. It knows the protocol's formats (blocks, leaves, log,
-//! state tree, checkpoints), but no rules of execution. Only a replay shows whether the state follows from the blocks;
-//! [`differences`] compares the stored ledger with the replayed one.
+//! This is the only part of storage that decodes the stored data. It knows the protocol's formats
+//! (blocks, leaves, log, state tree, checkpoints), but no rules of execution. Only a replay shows
+//! whether the state follows from the blocks; [`differences`] compares the stored ledger with the
+//! replayed one.
 //!
-//! A ledger that started from a snapshot has no earlier blocks, leaves, outcomes or events. Its remaining data is
-//! checked as usual, and [`Examination::begins_at`] reports where the ledger starts.
+//! A ledger that started from a snapshot has no earlier blocks, leaves, outcomes or events. Its
+//! remaining data is checked as usual, and [`Examination::begins_at`] reports where the ledger
+//! starts.
 //!
 //! # Invariants
 //! * Memory is bounded by one page per table, except for the state tree.
-//! * Each check counts all findings, and retains at most [`MAX_FINDINGS`], including one of the highest severity.
+//! * Each check counts all findings, and retains at most [`MAX_FINDINGS`], including one of the
+//!   highest severity.
 
 mod blocks;
 mod checkpoints;
@@ -49,13 +53,13 @@ use raft::LogFacts;
 /// A part of the examination.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Check {
-    /// Both stores are there, open, and this node's.
+    /// Both stores exist, can be opened, and belong to this node.
     Stores,
-    /// Every value of every table is what was written.
+    /// Every value of every table has a known format and a valid checksum.
     Values,
-    /// The Raft log has no hole and fits the hard state and the ledger.
+    /// The Raft log has no gap, and is consistent with the hard state and the ledger.
     RaftLog,
-    /// Blocks are chained, signed, those of the Raft log, and as their summaries say.
+    /// Blocks are chained and signed, and match the Raft log and their summaries.
     Blocks,
     /// Leaves, nodes and roots of the log.
     Log,
@@ -63,7 +67,7 @@ pub enum Check {
     Outcomes,
     /// Events.
     Events,
-    /// Entries of record logs and what commits to them.
+    /// Entries of record logs, and their commitments.
     RecordLogs,
     /// The root of the state tree.
     State,
@@ -74,7 +78,7 @@ pub enum Check {
 }
 
 impl Check {
-    /// All of them, in the order in which they are run.
+    /// All checks, in the order in which they are run.
     pub const ALL: [Check; 11] = [
         Check::Stores,
         Check::Values,
@@ -89,7 +93,7 @@ impl Check {
         Check::Snapshots,
     ];
 
-    /// Its name.
+    /// Returns the check's name.
     pub fn name(self) -> &'static str {
         match self {
             Check::Stores => "stores",
@@ -107,18 +111,18 @@ impl Check {
     }
 }
 
-/// How a check went.
+/// The result of one check.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Checked {
-    /// Which.
+    /// The check that was run.
     pub check: Check,
-    /// Rows, entries or items looked at.
+    /// Number of rows, entries or items examined.
     pub rows: u64,
-    /// How many findings there are; at most [`MAX_FINDINGS`] of them are in `findings`.
+    /// Total number of findings; at most [`MAX_FINDINGS`] of them are in `findings`.
     pub count: u64,
-    /// What was found.
+    /// The retained findings.
     pub findings: Vec<Finding>,
-    /// Why some or all of it could not be checked.
+    /// The reason why the check could not be completed, if any.
     pub unchecked: Option<String>,
 }
 
@@ -132,7 +136,7 @@ pub struct Examination {
     facts: Facts,
 }
 
-/// What checks tell the ones after them.
+/// Results that earlier checks pass to later checks.
 #[derive(Default)]
 struct Facts {
     log: Option<LogFacts>,
@@ -140,7 +144,7 @@ struct Facts {
     begins_at: Option<u64>,
 }
 
-/// What a check works with.
+/// The inputs of one ledger check, and the collector of its findings.
 struct Pass<'a> {
     genesis: Hash,
     node: NodeId,
@@ -150,15 +154,16 @@ struct Pass<'a> {
     found: &'a mut Findings,
 }
 
-/// Rows looked at; or why there are none.
+/// The number of rows examined, or the error that stopped the check.
 type Outcome = Result<u64, StorageError>;
 
 impl Examination {
-    /// Opens the storage of `node` on the network of `genesis`. What cannot be opened is a finding.
+    /// Opens the storage of `node` on the network of `genesis`. A store that cannot be opened is
+    /// reported as a finding.
     ///
     /// # Errors
-    /// [`StorageError::Missing`] if there is nothing, [`StorageError::InUse`] if the node runs,
-    /// and I/O errors.
+    /// [`StorageError::Missing`] if there is no storage, [`StorageError::InUse`] if the node is
+    /// running, and I/O errors.
     pub fn open(
         directory: &ChannelDirectory,
         node: NodeId,
@@ -185,18 +190,18 @@ impl Examination {
         Ok(Examination { directory, identity, raft, ledger, opening, facts })
     }
 
-    /// The height of the first block that is there: 0, or more if the ledger began with a snapshot.
-    /// Known once [`Check::RaftLog`] was run.
+    /// Returns the height at which the ledger starts: 0, or more if it started from a snapshot.
+    /// Known after [`Check::RaftLog`] has run.
     pub fn begins_at(&self) -> Option<u64> {
         self.facts.begins_at
     }
 
-    /// Whose storage it is.
+    /// Returns the identity of the storage's owner.
     pub fn identity(&self) -> StorageIdentity {
         self.identity
     }
 
-    /// The ledger, as far as it can be read; `None` if it cannot be opened.
+    /// Returns a view of the possibly damaged ledger, or `None` if the ledger cannot be opened.
     pub fn ledger(&self) -> Option<LedgerView> {
         self.ledger.clone().map(LedgerView::new)
     }
@@ -206,15 +211,17 @@ impl Examination {
         self.facts.head.as_ref().map(|head| head.height)
     }
 
-    /// The greatest height that has a summary: that of the newest block where the head does not tell.
+    /// Returns the greatest height that has a summary. This gives the newest block's height when
+    /// the head is unreadable.
     pub fn ends_at(&self) -> Option<u64> {
         let summaries = self.ledger.as_ref()?.rows(Table::Summaries, Vec::new(), None);
         keys::parse_number(&summaries.map_while(Result::ok).last()?.key)
     }
 
-    /// The committed block at `height`, which is the first one after Raft entry `after` and follows
-    /// the block of content `previous`: from the ledger or, where that has none that fits, from the
-    /// Raft log. `None` if neither has it. For use once [`Check::RaftLog`] was run.
+    /// Returns the committed block at `height`: the first block after Raft entry `after`, which
+    /// must link to the content hash `previous`. Reads it from the ledger, or from the Raft log if
+    /// the ledger has no matching block. Returns `None` if neither has it. Run [`Check::RaftLog`]
+    /// first.
     ///
     /// # Errors
     /// I/O errors.
@@ -251,7 +258,7 @@ impl Examination {
         Ok(None)
     }
 
-    /// Runs a check. Those that come earlier in [`Check::ALL`] are run first.
+    /// Runs a check. The caller must first run the checks that precede it in [`Check::ALL`].
     pub fn run(&mut self, check: Check) -> Checked {
         let mut found = Findings::default();
         let outcome = match check {
@@ -288,7 +295,7 @@ impl Examination {
 
     fn read_head(&self, found: &mut Findings) -> Option<HeadRecord> {
         let (table, key) = (Table::Meta, meta::HEAD);
-        // A damaged value is told by the check of values.
+        // `Check::Values` reports a damaged value.
         let bytes = self.ledger.as_ref()?.get(table, key).ok()??;
         match decode(table, key, &bytes) {
             Ok(head) => Some(head),
@@ -330,7 +337,7 @@ fn first_height(ledger: &View) -> Option<u64> {
     keys::parse_number(&first?.ok()?.key)
 }
 
-/// What is wrong, without what to do about it.
+/// Describes an error, without the advice that its message includes.
 fn reason(error: &StorageError) -> String {
     match error {
         StorageError::Corrupt { table, key, reason } => {
@@ -340,7 +347,7 @@ fn reason(error: &StorageError) -> String {
     }
 }
 
-/// A ledger without a head is one before its genesis, or cannot be checked.
+/// Checks a ledger without a readable head: valid before the genesis, and an error otherwise.
 fn without_head(ledger: &View) -> Outcome {
     let blocks = ledger.rows(Table::Summaries, Vec::new(), None).next();
     let absent = matches!(ledger.get(Table::Meta, meta::HEAD), Ok(None));
@@ -354,7 +361,7 @@ fn not_open(store: &str) -> StorageError {
     StorageError::Io(format!("the store {store} could not be opened"))
 }
 
-/// A store that could be opened and says whose it is.
+/// Returns the store and its identity, or adds a finding if either is unreadable.
 fn usable(
     opened: Result<Store, StorageError>,
     table: Table,

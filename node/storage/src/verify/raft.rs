@@ -1,4 +1,5 @@
-//! Checks that the Raft log is contiguous, ordered, and as long as the hard state and the ledger require.
+//! Checks that the Raft log is contiguous, ordered, and as long as the hard state and the ledger
+//! require.
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::block::Block;
@@ -14,15 +15,15 @@ use crate::{
     raft_log::decode_entry,
 };
 
-/// The longest entry that is neither a block nor empty: a change of the Raft group is a few bytes.
+/// Maximum size of an entry that is not a block. A Raft membership change takes a few bytes.
 const MAX_CHANGE_BYTES: usize = 64;
 
-/// What the log says of itself.
+/// The bounds, commit index and terms that a scan of the Raft log found.
 #[derive(Default)]
 pub(super) struct LogFacts {
     pub(super) mark: SnapshotMark,
     pub(super) last: u64,
-    /// Committed as far as this node has noted.
+    /// The commit index in this node's hard state.
     pub(super) committed: u64,
     /// The snapshot whose installation was announced.
     pub(super) announced: Option<SnapshotMark>,
@@ -44,7 +45,7 @@ impl LogFacts {
     }
 }
 
-/// Walks the log; gives what it says of itself and the number of its entries.
+/// Scans the Raft log, and returns its metadata and the number of its entries.
 pub(super) fn check(view: &View, found: &mut Findings) -> Result<(LogFacts, u64), StorageError> {
     let mark: SnapshotMark = read(view, meta::MARK, found).unwrap_or_default();
     let hard_state: HardState = read(view, meta::HARD_STATE, found).unwrap_or_default();
@@ -64,7 +65,7 @@ pub(super) fn check(view: &View, found: &mut Findings) -> Result<(LogFacts, u64)
             found.add(Problem::OutOfOrder, Table::RaftEntries, &row.key, detail);
         }
         facts.last = index.max(facts.last);
-        // A damaged value is told by the check of values.
+        // `Check::Values` reports a damaged value.
         let Ok(body) = row.body else { continue };
         match decode_entry(&row.key, body) {
             Ok(entry) if entry.term < term => {
@@ -109,7 +110,7 @@ fn check_hard_state(facts: &LogFacts, state: HardState, term: u64, found: &mut F
     }
 }
 
-/// Whether log and ledger fit together.
+/// Checks that the ledger's last applied entry is consistent with the Raft log.
 pub(super) fn check_ledger(facts: &LogFacts, head: &HeadRecord, found: &mut Findings) {
     let applied = head.applied;
     let key = (Table::Meta, meta::HEAD);
@@ -117,7 +118,7 @@ pub(super) fn check_ledger(facts: &LogFacts, head: &HeadRecord, found: &mut Find
         let detail = format!("a snapshot of entry {} was being installed", mark.index);
         found.add(Problem::InstallUnfinished, Table::RaftMeta, meta::INSTALLING, detail);
         if (applied.index, applied.term) == (mark.index, mark.term) {
-            // The next start completes it: the log is about to be reset to the ledger.
+            // The next start completes the installation, and resets the log to match the ledger.
             return;
         }
     }
@@ -137,7 +138,8 @@ pub(super) fn check_ledger(facts: &LogFacts, head: &HeadRecord, found: &mut Find
     }
 }
 
-/// An entry is empty, a block that names its place, or a short change of the Raft group.
+/// Checks that a payload is empty, a block with this index and term, or short enough to be a Raft
+/// membership change.
 fn check_payload(index: u64, term: u64, payload: &[u8]) -> Result<(), String> {
     match Block::decode(payload) {
         Ok(block) if (block.header.raft_index, block.header.term) == (index, term) => Ok(()),
@@ -147,7 +149,7 @@ fn check_payload(index: u64, term: u64, payload: &[u8]) -> Result<(), String> {
     }
 }
 
-/// A value of the Raft log's meta table. A damaged one is told by the check of values.
+/// Reads a value of the Raft log's meta table. `Check::Values` reports a damaged value.
 fn read<T>(view: &View, key: &[u8], found: &mut Findings) -> Option<T>
 where
     T: for<'b> Decode<'b, ()> + Encode<()>,

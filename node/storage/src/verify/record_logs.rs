@@ -13,11 +13,11 @@ struct Log {
     key: Vec<u8>,
     next: u64,
     entries: Frontier,
-    /// Whether each entry so far could be read: otherwise nothing is known of the commitment.
+    /// Whether all entries so far were readable. If not, the commitment cannot be checked.
     whole: bool,
 }
 
-/// Walks the entries; gives the number of entries and record logs.
+/// Checks the entries, and returns the total number of entries and record logs.
 pub(super) fn check(pass: &mut Pass<'_>) -> Result<u64, StorageError> {
     let (mut rows, mut logs) = (0, 0);
     let mut current: Option<Log> = None;
@@ -55,7 +55,7 @@ pub(super) fn check(pass: &mut Pass<'_>) -> Result<u64, StorageError> {
     Ok(rows + without_entries(pass, logs)?)
 }
 
-/// Compares a log that was read to its end with what is stored of it; gives 1 for a log counted.
+/// Compares a fully read record log with its stored head. Returns 1 if it has a head, otherwise 0.
 fn finish(pass: &mut Pass<'_>, log: Option<Log>) -> u64 {
     let Some(log) = log else { return 0 };
     let table = Table::RecordLogs;
@@ -70,7 +70,7 @@ fn finish(pass: &mut Pass<'_>, log: Option<Log>) -> u64 {
             );
             return 0;
         }
-        // Told by the check of values.
+        // `Check::Values` reports a damaged value.
         Err(_) => return 1,
     };
     match decode::<RecordLogHead>(table, &log.key, &stored) {
@@ -96,7 +96,7 @@ fn finish(pass: &mut Pass<'_>, log: Option<Log>) -> u64 {
     1
 }
 
-/// Names record logs without any entry; gives the number of record logs.
+/// Reports the record logs that have no entries, and returns the number of all record logs.
 fn without_entries(pass: &mut Pass<'_>, with_entries: u64) -> Result<u64, StorageError> {
     let mut rows = 0;
     for row in pass.ledger.rows(Table::RecordLogs, Vec::new(), None) {

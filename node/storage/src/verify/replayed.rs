@@ -13,8 +13,8 @@ use crate::{
     pages,
 };
 
-/// What executing blocks determines. How blocks came to this node, what it signed and what it heard
-/// is its own.
+/// Tables whose contents are determined by executing blocks. The other tables depend on this node:
+/// how it received the blocks, what it signed, and what its peers reported.
 const DETERMINED: [Table; 9] = [
     Table::State,
     Table::RecordLogs,
@@ -27,13 +27,13 @@ const DETERMINED: [Table; 9] = [
     Table::Events,
 ];
 
-/// Compares a ledger, row by row, with the one that a replay of its blocks made. Gives the number
-/// of rows, the number of differences, and as many of these as are [kept](super::MAX_FINDINGS).
+/// Compares a ledger, row by row, with the ledger that a replay of its blocks produced. Returns the
+/// number of rows, the number of differences, and the [kept](super::MAX_FINDINGS) differences.
 ///
-/// Both must have begun with the genesis and be of the same height.
+/// Both ledgers must start at the genesis and have the same height.
 ///
 /// # Errors
-/// A table that cannot be read to its end.
+/// Fails if a table cannot be read to its end.
 pub fn differences(
     stored: &LedgerView,
     replayed: &LedgerView,
@@ -97,8 +97,9 @@ fn compare(
     }
 }
 
-/// The rows of a table, but of outcomes each by itself and without its message. That is for people, no hash has it, and
-/// a later release may word it otherwise: longer, so that the outcomes after it are on other pages.
+/// Returns the rows of a table. Each outcome becomes a separate row without its message, because no
+/// hash covers the message and a later release may reword it. A message of a different length would
+/// also move the later outcomes to other pages.
 fn rows_of(view: &View, table: Table) -> Rows<'_> {
     let rows = view.rows(table, Vec::new(), None);
     if table != Table::Outcomes {
@@ -112,7 +113,7 @@ fn rows_of(view: &View, table: Table) -> Rows<'_> {
     }))
 }
 
-/// The outcomes of a page, as if each had a page of its own; `None` if it cannot be read.
+/// Splits a page of outcomes into one row per outcome. Returns `None` if the page is unreadable.
 fn outcomes(page: &Row) -> Option<Vec<Row>> {
     let (prefix, first) = keys::parse_page(&page.key)?;
     let items = pages::decode(Table::Outcomes, &page.key, page.body.as_ref().ok()?).ok()?;
@@ -128,7 +129,7 @@ fn without_message(outcome: Vec<u8>) -> Vec<u8> {
     [id.as_slice(), record.as_slice()].concat()
 }
 
-/// A value that cannot be read is told by the check of values.
+/// Whether both values are readable and differ. `Check::Values` reports an unreadable value.
 fn differ(ours: &Row, theirs: &Row) -> bool {
     matches!((&ours.body, &theirs.body), (Ok(ours), Ok(theirs)) if ours != theirs)
 }

@@ -9,18 +9,18 @@ use crate::{
     keys, pages,
 };
 
-/// What stands at an expected place.
+/// The result of looking for a row or item at its expected position.
 pub(super) enum At<T> {
-    /// This.
+    /// The value was found.
     There(T),
-    /// Something that cannot be read; told by the check of values.
+    /// The value is damaged. `Check::Values` reports it.
     Unreadable,
-    /// Nothing.
+    /// The value is missing.
     Absent,
 }
 
-/// A table whose keys are heights or Raft indices, walked upwards. What was not asked for is
-/// surplus.
+/// An ascending scan of a table whose keys are heights or Raft indices. Rows that the caller does
+/// not request are reported as surplus.
 pub(super) struct Numbered<'a> {
     table: Table,
     rows: Peekable<Rows<'a>>,
@@ -47,7 +47,7 @@ impl<'a> Numbered<'a> {
         }
     }
 
-    /// Whatever is left is surplus.
+    /// Reports all remaining rows as surplus.
     pub(super) fn finish(mut self, found: &mut Findings) -> Result<(), StorageError> {
         self.surplus_below(None, found)
     }
@@ -68,20 +68,21 @@ impl<'a> Numbered<'a> {
     }
 }
 
-/// A run of pages, walked upwards item by item. What was not asked for is surplus.
+/// An ascending scan of the items in a run of pages. Items that the caller does not request are
+/// reported as surplus.
 pub(super) struct Run<'a> {
     table: Table,
     rows: Rows<'a>,
     /// Items of the page being read, with their keys as if each were a page of its own.
     items: VecDeque<(Vec<u8>, Vec<u8>)>,
-    /// A page that cannot be read was passed, and no item since: what is absent may be in it.
+    /// Whether an unreadable page was skipped since the last item. An absent item may be in it.
     unreadable: bool,
-    /// Items handed out.
+    /// Number of items returned so far.
     pub(super) count: u64,
 }
 
 impl<'a> Run<'a> {
-    /// The run of the keys that start with `prefix`.
+    /// Starts a scan of the keys that start with `prefix`.
     pub(super) fn new(view: &'a View, table: Table, prefix: &[u8]) -> Run<'a> {
         let rows = view.rows(table, prefix.to_vec(), keys::after_prefix(prefix));
         Run { table, rows, items: VecDeque::new(), unreadable: false, count: 0 }
@@ -110,7 +111,7 @@ impl<'a> Run<'a> {
         Ok(if self.unreadable { At::Unreadable } else { At::Absent })
     }
 
-    /// Passes by the items of `prefix`, whose number is not known.
+    /// Skips the items of `prefix`. Used when their expected number is unknown.
     pub(super) fn skip(&mut self, prefix: &[u8], found: &mut Findings) -> Result<(), StorageError> {
         while self.fill(found)? {
             match self.items.front() {
@@ -122,7 +123,7 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    /// Whatever is left is surplus.
+    /// Reports all remaining items as surplus.
     pub(super) fn finish(mut self, found: &mut Findings) -> Result<(), StorageError> {
         while self.fill(found)? {
             self.drop_surplus(found);
@@ -137,7 +138,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Whether there is an item to look at.
+    /// Reads pages until an item is available. Returns `false` at the end of the scan.
     fn fill(&mut self, found: &mut Findings) -> Result<bool, StorageError> {
         while self.items.is_empty() {
             let Some(row) = self.rows.next().transpose()? else { return Ok(false) };

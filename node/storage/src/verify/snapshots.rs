@@ -5,7 +5,7 @@ use crate::{
     channel::ChannelDirectory, engine::Table, error::StorageError, snapshot::SnapshotFiles,
 };
 
-/// Reads every chunk; gives their number.
+/// Reads and verifies every chunk, and returns the number of valid chunks read.
 pub(super) fn check(
     directory: &ChannelDirectory,
     found: &mut Findings,
@@ -22,7 +22,7 @@ pub(super) fn check(
     })();
     match read {
         Err(error @ StorageError::BadSnapshot(_)) => {
-            // No table of a store: the nearest name is that of what snapshots are made of.
+            // Snapshots are in no table, so pass the table that they are built from.
             found.add_store(Problem::SnapshotDamaged, Table::State, "snapshots", error);
         }
         Err(error) => return Err(error),

@@ -16,7 +16,7 @@ use crate::{
     ledger::{BlockSummary, HeadRecord, RecordLogHead},
 };
 
-/// Compares the root of the state with that of the newest block; gives the number of keys.
+/// Compares the computed state root with the newest block's, and returns the number of keys.
 pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, StorageError> {
     let key = keys::number(head.height);
     let summary = pass.ledger.get(Table::Summaries, &key)?;
@@ -38,7 +38,7 @@ pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, Stora
     Ok(rows)
 }
 
-/// The tree, or the key that is there twice. A value that cannot be read ends it.
+/// Builds the state tree, or returns the key that occurs twice. Fails at an unreadable value.
 fn root(pass: &Pass<'_>) -> Result<Result<Trie, Vec<u8>>, StorageError> {
     let entries = |table| pass.ledger.rows(table, Vec::new(), None);
     let mut plain = entries(Table::State).map(plain_entry).peekable();

@@ -35,7 +35,7 @@ fn check_table(view: &View, table: Table, found: &mut Findings) -> u64 {
                 _ => Problem::BadValue,
             };
             if (table, row.key.as_slice()) == (Table::Meta, meta::SIGNED) {
-                // What this node signed last: a rebuilt ledger could not take it over.
+                // A rebuilt ledger could not recover the last signed size and root.
                 found.add_as(Severity::Promise, problem, (table, &row.key), reason(&error));
             } else {
                 found.add(problem, table, &row.key, reason(&error));
@@ -46,7 +46,7 @@ fn check_table(view: &View, table: Table, found: &mut Findings) -> u64 {
     rows
 }
 
-/// The finding names table and key by itself.
+/// Describes an error without its table and key, which the finding already has.
 fn reason(error: &StorageError) -> String {
     match error {
         StorageError::Corrupt { reason, .. } => reason.clone(),
