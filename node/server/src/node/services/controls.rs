@@ -1,4 +1,4 @@
-//! The three projections of control results, which read each document once for all.
+//! The three projections of control results. They share a single read of each document.
 
 use precinto_api::NodeError;
 use precinto_protocol::records::Version;
@@ -17,7 +17,8 @@ pub(in crate::node) struct Controls {
     pub(in crate::node) counters: Projected<Counters>,
     pub(in crate::node) seizures: Projected<Seizures>,
     pub(in crate::node) rates: Projected<Rates>,
-    /// Whether the rates are built. They take far more memory than the counters, and only scoring needs them.
+    /// Whether the rates are built. They take far more memory than the counters, and only scoring
+    /// needs them.
     pub(in crate::node) has_rates: bool,
 }
 

@@ -9,7 +9,8 @@ use precinto_protocol::{
 };
 use precinto_records::RecordType;
 
-/// Longest owner in a cursor, in bytes: more than any member's id, and short enough for a state key.
+/// Maximum length of the owner in a cursor, in bytes. It exceeds every member id, and still fits in
+/// a state key.
 const MAX_OWNER_BYTES: usize = 32;
 
 /// Owner and id of a record. As a cursor it is written `owner.id`.

@@ -1,9 +1,11 @@
-//! Keeps an in-memory value, such as a projection or the feed's journal, current with the ledger and the vault.
-//! The value advances when a reader requests it, and the first pass after a start covers all records.
+//! Keeps an in-memory value, such as a projection or the feed's journal, current with the ledger
+//! and the vault. The value advances when a reader requests it, and the first pass after a start
+//! covers all records.
 //!
-//! A record is reconsidered when the ledger has a new version of it, when its document arrives, when its authorization
-//! changes, and at a time that the [`Tracker`] chooses. All records are reconsidered when an agreement changes, and at
-//! midnight UTC, when agreements begin and end. Short steps let a node stop while it reads a large vault.
+//! A record is reconsidered when the ledger has a new version of it, when its document arrives,
+//! when its authorization changes, and at a time that the [`Tracker`] chooses. All records are
+//! reconsidered when an agreement changes, and at midnight UTC, when agreements begin and end.
+//! Short steps let a node stop while it reads a large vault.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -34,21 +36,22 @@ use super::{
 };
 use crate::node::{health::clock::wall_clock_ms, owner, port::internal};
 
-/// Records of each kind of work in one step.
+/// Maximum number of records that one step handles for each kind of work.
 const STEP: usize = 2000;
 
-/// Time ahead beyond which a record is not scheduled, in milliseconds: a daily pass sees the record before then.
+/// Records are scheduled at most this far ahead, in milliseconds. The daily pass schedules later
+/// times before they are due.
 const HORIZON_MS: u64 = 2 * DAY_MS;
 
-/// Longest wait of a request for a current value, before it uses an incomplete one.
+/// Maximum time that a request waits for a current value before it uses an incomplete one.
 const PATIENCE: Duration = Duration::from_secs(1);
 
 /// A value that is computed incrementally from the newest versions of records.
 pub(in crate::node) trait Tracker: Default + Send + Sync + 'static {
-    /// Name of the index in reports of its progress.
+    /// Name of the index in progress reports.
     const NAME: &str;
 
-    /// Types of the records.
+    /// The record types to follow.
     const TYPES: &[RecordType];
 
     /// Whether a record is also reconsidered when the node delivers or erases it.
@@ -63,14 +66,15 @@ pub(in crate::node) trait Tracker: Default + Send + Sync + 'static {
     ) -> Result<Schedule, NodeError>;
 }
 
-/// Occasions to reconsider records, each with the index of its record.
+/// The times or events at which to reconsider records, each with the index of its record.
 pub(in crate::node) type Schedule = Vec<(usize, Again)>;
 
-/// The next occasion to reconsider a record that does not change.
+/// The next time or event at which to reconsider a record, even if the record does not change.
 pub(in crate::node) enum Again {
     /// Unix time in milliseconds.
     At(u64),
-    /// The next delivery to this node. Records from another node of the same member have no arrival number.
+    /// The next delivery to this node. The arrival log cannot be used for this, because records
+    /// from another node of the same member have no arrival number.
     OnDelivery,
 }
 
@@ -80,7 +84,7 @@ pub(in crate::node) struct Live<T> {
     follower: Arc<RwLock<Follower<T>>>,
 }
 
-/// Read access to a value, which does not change meanwhile.
+/// A read guard on a value. The value does not change while the guard is held.
 pub(in crate::node) type Snapshot<T> = OwnedRwLockReadGuard<Follower<T>, T>;
 
 impl<T: Tracker> Live<T> {
@@ -93,12 +97,12 @@ impl<T: Tracker> Live<T> {
         self.follower.read().await.day.is_some()
     }
 
-    /// Returns the value after a short wait at most, and whether it is current.
+    /// Returns the value, and whether it is current. Waits only briefly for it to become current.
     pub(in crate::node) async fn latest(&self) -> Result<(Snapshot<T>, bool), NodeError> {
         self.within(PATIENCE).await
     }
 
-    /// The same with another wait.
+    /// Like `latest`, but waits up to `wait` for the value to become current.
     pub(in crate::node) async fn within(
         &self,
         wait: Duration,
@@ -109,8 +113,8 @@ impl<T: Tracker> Live<T> {
         }
     }
 
-    /// Changes the value for a reason other than a record. `change` may block, and returns whether all records must be
-    /// reconsidered.
+    /// Changes the value for a reason other than a record. `change` may block, and returns whether
+    /// all records must be reconsidered.
     pub(in crate::node) async fn change(
         &self,
         change: impl FnOnce(&mut T) -> bool + Send + 'static,
@@ -157,7 +161,7 @@ struct Pass {
 /// A value, and the position up to which it has followed the ledger and the vault.
 pub(in crate::node) struct Follower<T> {
     tracker: T,
-    /// Records to reconsider at a time; 0 is now.
+    /// Records to reconsider, each with its due time. A time of 0 means now.
     due: BTreeSet<(u64, RecordRef)>,
     /// Records to reconsider [`Again::OnDelivery`].
     awaited: BTreeSet<RecordRef>,
@@ -197,7 +201,8 @@ impl<T: Tracker> Follower<T> {
         let now_ms = wall_clock_ms();
         self.day == Some(Date::of_ms(now_ms))
             && !self.has_work(now_ms)
-            // Not the announced height: a client can learn of a commit before it is announced.
+            // Use the ledger's head, not the announced height: a client can learn of a commit
+            // before it is announced.
             && end_of(&exchange.ledger.view()).is_ok_and(|end| self.next_event >= end)
             && self.next_arrival > exchange.vault.newest_arrival()
             && self.deliveries.has_changed().is_ok_and(|changed| !changed)
@@ -210,7 +215,8 @@ impl<T: Tracker> Follower<T> {
 
     /// Does a bounded part of the outstanding work. Returns whether the value is current.
     fn step(&mut self, exchange: &Exchange) -> Result<bool, NodeError> {
-        // The vault first: the ledger that is read afterwards has each of these versions.
+        // Read the vault first, so that the ledger state read afterwards has every version that has
+        // arrived.
         let has_all_arrivals = self.follow_arrivals(exchange)?;
         self.follow_touched();
         let now_ms = wall_clock_ms();
@@ -311,7 +317,8 @@ impl<T: Tracker> Follower<T> {
         if self.next_event >= end {
             return Ok(true);
         }
-        // A snapshot leaves a gap. Its own block has a summary but no events, so the summary before the block decides.
+        // Installing a snapshot leaves a gap in the events. The snapshot's own block has a summary
+        // but no events, so check the summary of the previous block.
         let block = view
             .summary(self.next_event.height.saturating_sub(1))
             .map_err(|error| internal(&error.into()))?;

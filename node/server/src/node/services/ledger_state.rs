@@ -36,35 +36,36 @@ pub(in crate::node) use self::signed::{Signed, can_have_photos, shares_photos};
 use super::cursor::{RecordKey, bad_cursor};
 use crate::node::port::internal;
 
-/// Entries of one read of the state.
+/// Maximum number of entries in one scan of the state.
 const PAGE: usize = 1000;
 
-/// Versions of one record that a search through its history reads.
+/// Maximum number of versions that a search through one record's history reads.
 const MAX_EARLIER: usize = 1000;
 
-/// A version on the ledger, and the transaction that put it there.
+/// A version on the ledger, and the transaction that recorded it.
 pub(in crate::node) type Standing = (Version<Facts>, TransactionId);
 
-/// See the module.
+/// A reader of the records and agreements in one consistent ledger state.
 pub(in crate::node) struct Notarized {
     state: StatePort,
     /// Ids of the contracts that were looked up in this state, by name.
     contracts: Mutex<BTreeMap<&'static str, Option<u32>>>,
-    /// All mutual recognition arrangements, once they were needed.
+    /// All mutual recognition arrangements, cached on first use.
     arrangements: OnceLock<Vec<aeo::Mra>>,
-    /// The authorization that was found last. One decision on an operator's details needs it up to three times.
+    /// The last authorization found. One decision on an operator's details needs it up to three
+    /// times.
     last_authorization: Mutex<Option<Authorization>>,
-    /// Whether any member has ordered the erasure of received copies, once that was needed.
+    /// Whether any member has ordered the erasure of received copies, cached on first use.
     has_copy_orders: OnceLock<bool>,
 }
 
 impl Notarized {
-    /// As of the newest state.
+    /// Creates a reader of the newest state.
     pub(in crate::node) fn newest(ledger: &LedgerCell) -> Result<Notarized, NodeError> {
         Notarized::of(ledger.view())
     }
 
-    /// As of the state of a view.
+    /// Creates a reader of the state of `view`.
     pub(in crate::node) fn of(view: LedgerView) -> Result<Notarized, NodeError> {
         Ok(Notarized {
             state: StatePort(view),
@@ -75,12 +76,12 @@ impl Notarized {
         })
     }
 
-    /// All that the ledger has in this state.
+    /// Returns the underlying view of the whole ledger.
     pub(in crate::node) fn view(&self) -> &LedgerView {
         &self.state.0
     }
 
-    /// The newest version of a record.
+    /// Returns the newest version of a record.
     pub(in crate::node) fn version(
         &self,
         it: &RecordRef,
@@ -90,14 +91,14 @@ impl Notarized {
         read(self.state.get(&key))?.map(version).transpose()
     }
 
-    /// The same, with the transaction that put it there.
+    /// Returns the newest version of a record, with the transaction that recorded it.
     pub(in crate::node) fn record(&self, it: &RecordRef) -> Result<Option<Standing>, NodeError> {
         let Some(key) = self.about(HISTORY, it)? else { return Ok(None) };
         let Some(log) = read(self.state.record_log(&key))? else { return Ok(None) };
         self.entry(it.record_type, &key, log.size() - 1)
     }
 
-    /// The version of a record with this number.
+    /// Returns the version of a record with this number, and the transaction that recorded it.
     pub(in crate::node) fn numbered(
         &self,
         it: &RecordRef,
@@ -122,8 +123,8 @@ impl Notarized {
         numbers.filter_map(move |it| self.numbered(&record, it).transpose()).map(|it| Ok(it?.0))
     }
 
-    /// Hands the newest versions of all of a member's records of a type to `see`. None, if the network does not have
-    /// their contract.
+    /// Passes the newest version of each of a member's records of one type to `see`. Does nothing
+    /// if the network does not have the contract for that type.
     pub(in crate::node) fn each(
         &self,
         record_type: RecordType,
@@ -133,8 +134,8 @@ impl Notarized {
         self.each_after(record_type, Some(member), None, |version| see(version).map(|()| true))
     }
 
-    /// Passes the newest versions of one member's or of all members' records to `see`, in the order of
-    /// owner and id, after a position and until `see` returns false.
+    /// Passes the newest versions of one member's or of all members' records to `see`, in the order
+    /// of owner and id, after a position and until `see` returns false.
     pub(in crate::node) fn each_after(
         &self,
         record_type: RecordType,
@@ -152,7 +153,8 @@ impl Notarized {
         self.walk_after(&prefix, after, |bytes| see(read(decode_version(record_type, bytes))?))
     }
 
-    /// Returns the prefix of the keys that have the newest versions of a type; `None` if the network lacks its contract.
+    /// Returns the key prefix under which the newest versions of a type are stored; `None` if the
+    /// network does not have the type's contract.
     pub(in crate::node) fn records_prefix(
         &self,
         of: RecordType,
@@ -171,7 +173,7 @@ impl Notarized {
         self.value(&key(self.contract(model::CONTRACT)?, &[model::ACTIVE, member.as_bytes()]))
     }
 
-    /// Returns an owner's tables; none if the network does not have the contract of tables.
+    /// Returns an owner's tables; none if the network does not have the tables contract.
     pub(in crate::node) fn tables(&self, owner: &str) -> Result<Vec<Table>, NodeError> {
         let Some(contract) = self.contract_id(tables::CONTRACT)? else { return Ok(Vec::new()) };
         self.all(&key(contract, &[tables::TABLE, owner.as_bytes()]))
@@ -198,8 +200,9 @@ impl Notarized {
         Ok(read(cbor::decode::<RecordLogEntry>(&bytes))?.member)
     }
 
-    /// Hands the versions of a table that were not withdrawn to `see`, the latest first day first, until it says that it has
-    /// seen enough. None, if the network does not have the contract of tables.
+    /// Passes a table's versions that are not withdrawn to `see`, until `see` returns false. The
+    /// version with the latest start date comes first. Does nothing if the network does not have
+    /// the tables contract.
     pub(in crate::node) fn each_edition(
         &self,
         owner: &str,
@@ -221,14 +224,14 @@ impl Notarized {
         self.walk(&prefix, |bytes| Ok(see(read(cbor::decode(bytes))?)))
     }
 
-    /// How many periods a member's node has notarized of its reading. `None`, if the network does not have the contract for
-    /// it.
+    /// Returns the number of access reports that a member's node has notarized, one per period;
+    /// `None` if the network does not have the agreements contract.
     pub(in crate::node) fn readings(&self, node: (&str, NodeId)) -> Result<Option<u64>, NodeError> {
         let Some(key) = self.reading_key(node)? else { return Ok(None) };
         Ok(Some(read(self.state.record_log(&key))?.map_or(0, |log| log.size())))
     }
 
-    /// One of them, by its number from 0, with what the ledger says of it.
+    /// Returns a node's notarized access report by its zero-based number, with its log entry.
     pub(in crate::node) fn reading(
         &self,
         node: (&str, NodeId),
@@ -248,13 +251,14 @@ impl Notarized {
         Ok(contract.map(|it| key(it, &[READING, member.as_bytes(), &node.to_be_bytes()])))
     }
 
-    /// After how long nodes notarize what was read there, in milliseconds.
+    /// Returns the length of the period that one access report covers, in milliseconds.
     pub(in crate::node) fn reading_period_ms(&self) -> Result<u64, NodeError> {
         let period_ms = Registry::new(&self.state).parameter(parameter::READING_PERIOD_MS);
         Ok(read(period_ms)?.filter(|it| *it > 0).unwrap_or(PERIOD_MS))
     }
 
-    /// Whether a reporting period ends at `until_ms`, under the current length or under one that a proposal has replaced since.
+    /// Whether a reporting period ends at `until_ms`, under the current period length or under a
+    /// length that a proposal has replaced since then.
     pub(in crate::node) fn ends_reading_period(&self, until_ms: u64) -> Result<bool, NodeError> {
         if until_ms.is_multiple_of(self.reading_period_ms()?) {
             return Ok(true);
@@ -278,13 +282,16 @@ impl Notarized {
         Ok(false)
     }
 
-    /// Ledger time, milliseconds since 1970.
+    /// Returns the ledger time, as Unix time in milliseconds.
     pub(in crate::node) fn time_ms(&self) -> Result<u64, NodeError> {
         Ok(read(self.view().head())?.map_or(0, |head| head.block.time_ms))
     }
 
-    /// The agreements that a member has signed: no others give it anything, or take anything from it, however many somebody
-    /// proposes. None, if the network does not have their contract. A removed member has left them at its removal.
+    /// Returns the agreements that a member has signed; none if the network does not have the
+    /// agreements contract.
+    ///
+    /// Only these agreements give the member rights or obligations, however many others are
+    /// proposed. A removed member counts as having left its agreements at the time of its removal.
     pub(in crate::node) fn agreements(&self, member: &str) -> Result<Signed, NodeError> {
         let Some(contract) = self.contract_id(agreements::CONTRACT)? else {
             return Ok(Signed::default());
@@ -301,7 +308,7 @@ impl Notarized {
         Ok(Signed::new(signed))
     }
 
-    /// The authorization that a member gave this number.
+    /// Returns the authorization that a member granted under this number.
     pub(in crate::node) fn authorization(
         &self,
         member: &str,
@@ -340,7 +347,7 @@ impl Notarized {
         Ok(all)
     }
 
-    /// Hands the values under a prefix to `see`, until it says that it has seen enough.
+    /// Passes the values under a prefix to `see`, until `see` returns false.
     fn walk(
         &self,
         prefix: &StateKey,
@@ -369,7 +376,8 @@ impl Notarized {
         }
     }
 
-    /// Where something about a record stands. `None` if no member can have that name: it may be of a request.
+    /// Returns the state key of a record under the component `what`. Returns `None` if the owner's
+    /// name is too long for a key, which is possible because the name may come from a request.
     fn about(&self, what: &[u8], record: &RecordRef) -> Result<Option<StateKey>, NodeError> {
         let contract = self.contract(contract_of(record.record_type))?;
         Ok(try_key(contract, &[what, record.owner.as_bytes(), &record.id.0]))
@@ -416,7 +424,7 @@ fn key(contract: u32, components: &[&[u8]]) -> StateKey {
     try_key(contract, components).expect("names of members and ids are short")
 }
 
-/// `None` if the components are too long for a key.
+/// Builds a state key; `None` if the components are too long.
 fn try_key(contract: u32, components: &[&[u8]]) -> Option<StateKey> {
     components.iter().try_fold(StateKey::new(contract), |key, it| key.component(it).ok())
 }
@@ -425,7 +433,7 @@ fn read<T, E: Into<anyhow::Error>>(result: Result<T, E>) -> Result<T, NodeError>
     result.map_err(|error| internal(&error.into()))
 }
 
-/// The contract of records that come here: the interface takes no others.
+/// Returns the contract of a notarized record type. The API accepts no other types.
 pub(in crate::node) fn contract_of(record_type: RecordType) -> &'static str {
     contract(record_type).expect("only types that are notarized come here")
 }
@@ -445,7 +453,8 @@ mod tests {
 
     const AGREEMENTS: u32 = 5;
 
-    /// What a ledger has that has the contracts of agreements and control results, and these agreements.
+    /// Builds a ledger with the contracts for agreements and control results, and with these
+    /// agreements.
     fn notarized(agreements: &[Agreement]) -> Notarized {
         let contract = |(id, name): (u32, &str)| {
             let (name, policies) = (name.to_owned(), Vec::new());

@@ -1,4 +1,4 @@
-//! The progress of the indexes that are loading, which requests read without waiting for an index.
+//! The progress of the indexes that are loading. Requests can read it without waiting for an index.
 
 use std::{
     collections::BTreeMap,
@@ -9,7 +9,7 @@ use std::{
 use precinto_api::{LoadProgress, NodeError};
 use tokio::time::{Instant, sleep};
 
-/// The number of examined records and their total, by name of index.
+/// The number of examined records and the total number of records, by index name.
 #[derive(Default)]
 pub(in crate::node) struct Loading(Mutex<BTreeMap<&'static str, (u64, u64)>>);
 
@@ -17,7 +17,7 @@ impl Loading {
     /// Records the progress of an index; `None` when the index is complete.
     pub(in crate::node) fn set(&self, index: &'static str, progress: Option<(u64, u64)>) {
         match progress {
-            // The total is read from another state than the records.
+            // The total comes from a different ledger state than the records, so it may be too low.
             Some((done, total)) => self.indexes().insert(index, (done, total.max(done))),
             None => self.indexes().remove(index),
         };
@@ -32,7 +32,8 @@ impl Loading {
         self.indexes().iter().map(progress).collect()
     }
 
-    /// Waits while an index is loading and advances within each `pause`, but not beyond `limit`.
+    /// Waits while an index is loading and makes progress within each `pause`, but not beyond
+    /// `limit`.
     pub(in crate::node) async fn give_way(&self, pause: Duration, limit: Instant) {
         let mut before = Vec::new();
         loop {

@@ -1,4 +1,5 @@
-//! The services that read the ledger and the vault: records, their exchange, search, the library and analytics.
+//! The services that read the ledger and the vault: records, their exchange, search, the library
+//! and analytics.
 //!
 //! The overview of [`records`] follows a record from the HTTP request to a partner's feed.
 

@@ -28,7 +28,8 @@ impl OfflineLedger {
         self.0.ledger.view().clone()
     }
 
-    /// Passes the newest version of each of a member's records to `see`, one record type after the other.
+    /// Passes the newest version of each of a member's records to `see`, one record type after the
+    /// other.
     pub fn each_record(
         &self,
         member: &str,
@@ -49,7 +50,8 @@ impl OfflineLedger {
         Ok(self.0.ledger.version(record)?.map(|it| it.map(drop)))
     }
 
-    /// Returns the version that filed an own document, with the document's state; `None` if it was never notarized.
+    /// Returns the version that filed one of the owner's documents, with the document's state;
+    /// `None` if the document was never notarized.
     pub fn version_with(
         &self,
         record: &RecordRef,
@@ -65,7 +67,8 @@ impl OfflineLedger {
         Ok(Some((ledger.filing_of(record_type, version)?.map(drop), state)))
     }
 
-    /// Returns the versions of own and common tables that a member has published and not withdrawn, the oldest first.
+    /// Returns the versions of own and common tables that a member has published and not withdrawn,
+    /// the oldest first.
     pub fn published_by(&self, member: &str) -> anyhow::Result<Vec<(TableKind, TableVersion)>> {
         let mut published = Vec::new();
         for table in [self.0.ledger.tables(COMMON)?, self.0.ledger.tables(member)?].concat() {

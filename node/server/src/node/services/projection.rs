@@ -1,8 +1,9 @@
 //! In-memory projections of the records of one type that the member may use now. They are never
 //! written to disk.
 //!
-//! An update has three parts, so that projections of the same type can share the second: [`Projected::review`] finds the
-//! documents that are needed, [`each_document`] reads them on several cores, and [`Projected::add`] includes them.
+//! An update has three parts, so that projections of the same type can share the second:
+//! [`Projected::review`] finds the documents that are needed, [`each_document`] reads them on
+//! several cores, and [`Projected::add`] includes them.
 
 mod documents;
 
@@ -29,7 +30,7 @@ use crate::node::health::clock::wall_clock_ms;
 
 /// A value that is computed incrementally from documents.
 pub(in crate::node) trait Projection: Default + Send + Sync + 'static {
-    /// Name of the index in reports of its progress.
+    /// Name of the index in progress reports.
     const NAME: &str;
 
     /// Type of the records.
@@ -38,7 +39,7 @@ pub(in crate::node) trait Projection: Default + Send + Sync + 'static {
     /// The data that is needed to include a record.
     type Read: Send;
 
-    /// The data that is needed to take a record out again.
+    /// The data that is needed to remove a record again.
     type Item: Send + Sync;
 
     /// Returns the basis for including the newest version of a record, if there is one now.
@@ -56,14 +57,14 @@ pub(in crate::node) trait Projection: Default + Send + Sync + 'static {
     /// Adds a record.
     fn include(&mut self, version: &Version<Facts>, read: Self::Read) -> Self::Item;
 
-    /// Takes a record of `owner` out.
+    /// Removes a record of `owner`.
     fn exclude(&mut self, owner: &str, item: Self::Item);
 }
 
 /// A projection that follows the ledger and the vault, shared between requests.
 pub(in crate::node) type Live<P> = follower::Live<Projected<P>>;
 
-/// What a projection has of a record.
+/// The data that a projection stores for one included record.
 struct Counted<T> {
     /// See [`content`].
     content: u64,
@@ -101,8 +102,8 @@ impl<T> Counted<T> {
     }
 }
 
-/// Returns a digest of the version, the fields that the copy lacks, and what the basis decides.
-/// The digest is short, so its key is secret.
+/// Returns a digest of the version, the fields that the copy lacks, and the restrictions of the
+/// basis. The digest has only 64 bits, so it uses a secret key.
 fn content(version: &Version<Facts>, lacking: &[String], basis: Basis<'_>) -> u64 {
     static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
     KEY.hash_one((
@@ -127,8 +128,8 @@ impl<P: Projection> Default for Projected<P> {
 }
 
 impl<P: Projection> Projected<P> {
-    /// Takes out the records that have changed or lost their basis, and schedules those that stay. Returns the basis of
-    /// each version whose document must be read.
+    /// Removes the records that have changed or lost their basis, and schedules those that stay.
+    /// Returns the basis of each version whose document must be read.
     pub(in crate::node) fn review<'a>(
         &mut self,
         exchange: &Exchange,
@@ -158,7 +159,8 @@ impl<P: Projection> Projected<P> {
         versions.iter().enumerate().map(review).collect()
     }
 
-    /// Includes a record that [`Projected::review`] asked for. Returns the time at which to reconsider the record.
+    /// Includes a record that [`Projected::review`] asked for. Returns the time at which to
+    /// reconsider the record.
     pub(in crate::node) fn add(
         &mut self,
         version: &Version<Facts>,

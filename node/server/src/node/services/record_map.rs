@@ -1,19 +1,20 @@
-//! A map with an entry for each of millions of records.
+//! A compact map that can hold an entry for each of millions of records.
 
 use std::collections::BTreeMap;
 
 use precinto_protocol::records::RecordId;
 
-/// Most entries of a chunk.
+/// Maximum number of entries in a chunk.
 const MAX_CHUNK: usize = 64;
 
-/// Entries by which a chunk grows.
+/// Number of entries by which a chunk's capacity grows.
 const GROWTH: usize = 8;
 
-/// Values by record id, in about the memory of the entries themselves. A `BTreeMap` takes twice that, because a pass
-/// over the ledger inserts in ascending order, which leaves each of its nodes half empty.
+/// A map from record id to value that needs little more memory than its entries. A `BTreeMap` needs
+/// twice as much, because a pass over the ledger inserts in ascending order, which leaves each tree
+/// node half empty.
 pub(in crate::node) struct RecordMap<V> {
-    /// Sorted chunks, none of them empty. A chunk has the ids from its key to that of the next chunk.
+    /// Sorted, non-empty chunks. A chunk holds the ids from its own key up to the next chunk's key.
     chunks: BTreeMap<RecordId, Vec<(RecordId, V)>>,
 }
 
@@ -30,7 +31,7 @@ impl<V> RecordMap<V> {
         Some(&chunk[at].1)
     }
 
-    /// Adds a value, in place of any that the record has.
+    /// Inserts a value, replacing any existing value of the record.
     pub(in crate::node) fn insert(&mut self, id: RecordId, value: V) {
         let chunk = match self.chunks.range_mut(..=id).next_back() {
             Some((_, chunk)) => chunk,

@@ -1,8 +1,9 @@
-//! The one decision on a read of a record: which fields the reader gets, and what the owner's access report says.
+//! The single place that decides on a read of a record: which fields the reader gets, and what the
+//! owner's access report says.
 //!
-//! The fields that an agreement in force withholds are removed, also from a copy that a wider agreement delivered. A copy that
-//! no agreement covers stays readable, but not for a purpose. Projections and training include only
-//! covered records, through the same [`Basis`].
+//! The fields that an agreement in force withholds are removed, also from a copy that a wider
+//! agreement delivered. A copy that no agreement covers stays readable, but not for a purpose.
+//! Projections and training include only covered records, through the same [`Basis`].
 
 use std::collections::BTreeSet;
 
@@ -46,7 +47,8 @@ pub(in crate::node) struct Access {
 }
 
 impl Exchange {
-    /// Decides on a read of a partner's copy that `grants` cover and that lacks the fields `lacking`; `None` refuses the read.
+    /// Returns the terms for reading a partner's copy that `grants` cover and that lacks the fields
+    /// `lacking`. `None` means that the read is refused.
     fn terms<'a>(
         &self,
         agreed: &'a Agreed,
@@ -56,7 +58,8 @@ impl Exchange {
         purpose: Option<Purpose>,
     ) -> Result<Option<Terms<'a>>, NodeError> {
         let agreements = agreed.agreements.of(version);
-        // An earlier version that is out of an agreement's scope must not show what the agreement withholds of the newest.
+        // An earlier version that is outside an agreement's scope must not reveal fields that the
+        // agreement withholds from the newest version.
         if grants.is_empty() && version.number != newest.number {
             grants = agreed.ledger.grants(agreements, &self.member, record_type, newest)?;
         }
@@ -64,7 +67,8 @@ impl Exchange {
         if purpose.is_some() && basis.is_none() {
             return Ok(None);
         }
-        // Either party can suspend or leave an agreement, which must not undo a narrowing.
+        // Either party can suspend or leave an agreement. If that agreement replaced a wider one,
+        // its withheld fields must stay hidden.
         let basis = basis.or_else(|| {
             let last = agreed.signed_with(&version.member, record_type)?;
             let agreement =
@@ -79,7 +83,7 @@ impl Exchange {
         Ok(Some(Terms { basis, grants }))
     }
 
-    /// Returns what may be read of a version's copy, for one purpose or for any.
+    /// Returns the readable part of a version's copy, for one purpose or for any.
     pub(in crate::node) fn access(
         &self,
         agreed: &Agreed,
@@ -106,8 +110,8 @@ impl Exchange {
             return Ok(None);
         };
         terms.basis.map_or(Ok(()), |it| it.restrict(&mut entry))?;
-        // A current copy that ends is fetched again while another agreement shares the same fields. Its use for a purpose
-        // ends with the agreements for that purpose.
+        // When a current copy expires, it is fetched again as long as another agreement shares the
+        // same fields. Its use for a purpose ends with the agreements for that purpose.
         if state.is_usable() && (ends_ms.is_some() || purpose.is_some()) {
             let filed_ms = agreed.ledger.filing_of(record_type, version)?.recorded_ms;
             let all = terms.grants.iter().map(|it| &it.agreement.terms);
@@ -124,8 +128,8 @@ impl Exchange {
         Ok(Some(Access { entry, sharing: Some(sharing), state }))
     }
 
-    /// Counts one read of each record for its owner's next access report. Refuses a file whose record is not shared for the
-    /// reader's purpose.
+    /// Counts one read of each record for its owner's next access report. Refuses a file whose
+    /// record is not shared for the reader's purpose.
     pub(in crate::node) fn note_reads(
         &self,
         reader: &Reader,
@@ -136,7 +140,7 @@ impl Exchange {
         if records.is_empty() {
             return Ok(());
         }
-        // The ledger and the vault are read faster in the order of their keys.
+        // The ledger and the vault are faster to read in key order.
         records.sort_unstable();
         let (agreed, mut read) = (Agreed::newest(&self.ledger, &self.member)?, Vec::new());
         for record in records {
@@ -175,7 +179,7 @@ impl Exchange {
                         || self.shares_files_for(&agreed, of, purpose)?)
                 {
                     purposes.push(purpose);
-                    // The marker of `Reads::training`.
+                    // An empty list of roles marks a read for training; see `Reads::training`.
                     if reader.trains && roles.contains(&Role::Analyst) {
                         roles.clear();
                     }
@@ -189,7 +193,8 @@ impl Exchange {
         self.vault.note_reads(&read, wall_clock_ms()).map_err(vault_error)
     }
 
-    /// Whether every readable file of a record is shared for a purpose. A download is not limited to one purpose.
+    /// Whether every readable file of a record is shared for a purpose. A download is not limited
+    /// to one purpose.
     fn shares_files_for(
         &self,
         agreed: &Agreed,

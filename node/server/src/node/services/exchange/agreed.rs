@@ -18,20 +18,21 @@ use crate::node::{
     },
 };
 
-/// Records and a member's agreements in one state.
+/// The records and one member's agreements, in one ledger state.
 pub(in crate::node) struct Agreed {
     pub ledger: Notarized,
     pub agreements: Signed,
 }
 
 impl Agreed {
-    /// As of the newest state.
+    /// Reads the member's agreements from the newest state.
     pub(in crate::node) fn newest(ledger: &LedgerCell, member: &str) -> Result<Agreed, NodeError> {
         let ledger = Notarized::newest(ledger)?;
         Ok(Agreed { agreements: ledger.agreements(member)?, ledger })
     }
 
-    /// Returns the newest version of a record. A peer may name a type whose contract the network does not have.
+    /// Returns the newest version of a record. A peer may name a type whose contract the network
+    /// does not have.
     pub(in crate::node) fn version(
         &self,
         record: &RecordRef,
@@ -42,7 +43,8 @@ impl Agreed {
         }
     }
 
-    /// Returns the agreements as they apply together to a version: for its delivery, and for a read without a purpose.
+    /// Returns the agreements as they apply together to a version: for its delivery, and for a read
+    /// without a purpose.
     pub(super) fn together(
         &self,
         receiver: &str,
@@ -54,7 +56,8 @@ impl Agreed {
         Ok(if has_photos { self.agreements.with_photos() } else { each })
     }
 
-    /// Returns the agreement for a type that `partner` signed last, whether or not it is still in force.
+    /// Returns the agreement for a type that `partner` signed last, whether or not it is still in
+    /// force.
     pub(super) fn signed_with(&self, partner: &str, record_type: RecordType) -> Option<&Agreement> {
         let of_type =
             |it: &&Agreement| it.terms.shares.iter().any(|it| it.record_type == record_type);
@@ -66,7 +69,8 @@ impl Agreed {
         signed.max_by_key(|(signed_ms, _)| *signed_ms).map(|(_, it)| it)
     }
 
-    /// Whether a new version can change the delivery counters: it is a withdrawal, or an agreement shares its type.
+    /// Whether a new version can change the delivery counters: it is a withdrawal, or an agreement
+    /// shares its type.
     pub(in crate::node) fn affects_deliveries(
         &self,
         (record_type, version): &(RecordType, Version<Facts>),
@@ -75,13 +79,15 @@ impl Agreed {
         version.withdrawn.is_some() || shares.any(|it| it.record_type == *record_type)
     }
 
-    /// Whether an agreement shares operators' details by the types, the roles or the consent of their authorization.
+    /// Whether an agreement shares operators' details by the types, the roles or the consent of
+    /// their authorization.
     pub(in crate::node) fn depends_on_authorizations(&self) -> bool {
         self.agreements.iter().any(|it| is_limited_by_authorization(it) || is_for_recognition(it))
     }
 
-    /// Whether `receiver` must neither use nor retain a copy that lacks the fields `withheld`: the operator does not consent, and
-    /// no agreement for another purpose shares all that the copy has.
+    /// Whether `receiver` must neither use nor retain a copy that lacks the fields `withheld`. That
+    /// is the case if the operator does not consent, and no agreement for another purpose shares
+    /// all fields of the copy.
     pub(in crate::node) fn bars_copy(
         &self,
         receiver: &str,
@@ -128,7 +134,8 @@ impl Ledger for Agreed {
     }
 }
 
-/// An error of the exchange's decisions: the ledger's as it is, any other as one of this node.
+/// Converts an error of the exchange rules. A ledger error is returned unchanged, and any other
+/// becomes an internal error.
 pub(super) fn undecided(error: anyhow::Error) -> NodeError {
     error.downcast().unwrap_or_else(|error| internal(&error))
 }

@@ -1,4 +1,5 @@
-//! The purposes for which a partner's control result may raise an alert, or count against a named firm.
+//! The purposes for which a partner's control result may raise an alert, or count against a named
+//! firm.
 
 use std::collections::BTreeSet;
 
@@ -30,7 +31,8 @@ pub(in crate::node) struct AlertDocument {
 }
 
 impl Exchange {
-    /// Returns the basis for an alert from the newest version of a control result, if there is one now.
+    /// Returns the basis for an alert from the newest version of a control result, if there is one
+    /// now.
     pub(in crate::node) fn alert_basis<'a>(
         &self,
         agreed: &'a Agreed,
@@ -39,8 +41,8 @@ impl Exchange {
         self.basis_by(agreed, (RecordType::ControlResult, version), for_alerts)
     }
 
-    /// Returns the fields of a partner's version that may appear in an alert. The version may be replaced or withdrawn,
-    /// because the alert then says what no longer holds.
+    /// Returns the fields of a partner's version that may appear in an alert. The version may be
+    /// replaced or withdrawn, because an alert also reports findings that no longer hold.
     pub(in crate::node) fn alert_document(
         &self,
         agreed: &Agreed,
@@ -52,8 +54,8 @@ impl Exchange {
         let held = agreed.held(&self.member, subject, Some(&copy))?;
         let (basis, copy) = match for_alerts(&held.grants) {
             Some(basis) => (Some(basis), held.state.is_readable().then_some(copy)),
-            // The end of an agreement must not hide which firm a retracted finding named. The alert then shows no more than
-            // the result's own page does.
+            // The end of an agreement must not hide which firm a retracted finding named. The alert
+            // then shows no more than the result's own page does.
             None if version.number != newest.number => (
                 self.former_alert_basis(agreed, version),
                 self.access(agreed, subject, copy, None)?.map(|it| it.entry),
@@ -68,7 +70,8 @@ impl Exchange {
         Ok(Some(AlertDocument { document, ends_ms, hides_operators }))
     }
 
-    /// Returns an agreement that has shared a partner's version for alerts, even if it is no longer in force.
+    /// Returns an agreement that has shared a partner's version for alerts, even if it is no longer
+    /// in force.
     pub(in crate::node) fn former_alert_basis<'a>(
         &self,
         agreed: &'a Agreed,
@@ -92,7 +95,8 @@ impl Exchange {
         })
     }
 
-    /// Returns the last version of a partner's result that an agreement shares for alerts, or else the newest.
+    /// Returns the last version of a partner's result that an agreement shares for alerts, or else
+    /// the newest.
     pub(super) fn last_for_alerts(
         &self,
         agreed: &Agreed,
@@ -112,8 +116,8 @@ impl Exchange {
         Ok(newest)
     }
 
-    /// Returns the partners whose control results can raise no alert on a firm: their sharing is suspended, has no purpose that
-    /// permits alerts, or withholds the operators.
+    /// Returns the partners whose control results cannot raise an alert on a firm, because their
+    /// sharing is suspended, has no purpose that permits alerts, or withholds the operators.
     pub(in crate::node) fn without_alerts(&self, agreed: &Agreed) -> Vec<MemberId> {
         let is_without = |owner: &&MemberId| {
             let (receiver, record_type) = (&*self.member, RecordType::ControlResult);
@@ -161,7 +165,8 @@ fn for_alerts<'a>(grants: &[Grant<'a>]) -> Option<Basis<'a>> {
         .map(Basis::under)
 }
 
-/// Whether an agreement withholds the operators, or a field without which a finding counts against none.
+/// Whether an agreement withholds the operators, or a field that is needed to attribute a finding
+/// to an operator.
 fn hides_operators(grant: &Grant<'_>) -> bool {
     grant.share.withheld.iter().any(is_of_operators)
 }

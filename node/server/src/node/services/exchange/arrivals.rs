@@ -9,7 +9,8 @@ use super::{Exchange, vault_error};
 use crate::node::services::ledger_state::Notarized;
 
 impl Exchange {
-    /// At most `limit` of these events from a place on. The height of each is the number of the arrival.
+    /// Returns at most `limit` of the `<contract>.received` events, starting at the cursor `from`.
+    /// The height of each event is its arrival number.
     pub(in crate::node) fn received(
         &self,
         from: Cursor,
@@ -40,8 +41,9 @@ impl Exchange {
     }
 }
 
-/// Number of the first arrival from a place on. A place beyond the next arrival is one of a vault that was lost since: this
-/// one has begun to count anew, and all that is in it is news.
+/// Returns the number of the first arrival at or after a cursor. A cursor beyond the next arrival
+/// belongs to a vault that has since been lost. The current vault restarted the numbering, so all
+/// of its arrivals are new to the client.
 fn first_number(from: Cursor, newest: u64) -> u64 {
     let first = from.height.saturating_add(u64::from(from.index > 0));
     if first > newest.saturating_add(1) { 0 } else { first }

@@ -1,8 +1,10 @@
-//! Replicates the files of the member's records between its nodes, and fetches lost files back from partners.
+//! Replicates the files of the member's records between its nodes, and fetches lost files back from
+//! partners.
 //!
-//! The vault lists the files that its records refer to. The node scans that list when records arrive from another node
-//! of the member, and again while a file is missing, because the other node may get the file later than the record. A
-//! client's request for a file does not wait for the scan, but fetches the file directly.
+//! The vault lists the files that its records refer to. The node scans that list when records
+//! arrive from another node of the member, and again while a file is missing, because the other
+//! node may get the file later than the record. A client's request for a file does not wait for the
+//! scan, but fetches the file directly.
 
 use std::{sync::Arc, time::Duration};
 
@@ -15,22 +17,23 @@ use tokio::time::{Instant, sleep, timeout};
 use super::{Exchange, vault_error};
 use crate::node::owner;
 
-/// After how long a file that was not to be had is asked for again.
+/// Pause before a file that could not be fetched is requested again.
 const AGAIN: Duration = Duration::from_secs(60);
 
-/// How many times as long as it was looked through the vault is left alone: that takes seconds with a million files.
+/// Pause after a scan of the vault, as a multiple of the scan's duration. A scan takes seconds with
+/// a million files.
 const REST: u32 = 9;
 
-/// Files that are copied before it is looked for more.
+/// Number of missing files to copy before the scan continues.
 const FILES: usize = 100;
 
-/// A file that is not here, where a record refers to it.
+/// A missing file, and the record that refers to it.
 struct Lacking {
     reference: Reference,
     record: RecordRef,
 }
 
-/// Copies what is lacking, for the life of the node.
+/// Copies missing files, for the life of the node.
 pub(super) async fn copy(exchange: Arc<Exchange>) {
     loop {
         let (looked, has_all) = exchange.copy_files().await;
@@ -44,8 +47,8 @@ pub(super) async fn copy(exchange: Arc<Exchange>) {
 }
 
 impl Exchange {
-    /// Copies the files that are lacking, one after the other. Returns how long it took to find them, and whether all are
-    /// here now.
+    /// Copies the missing files one by one. Returns the time spent on finding them, and whether no
+    /// file is left to retry.
     async fn copy_files(self: &Arc<Self>) -> (Duration, bool) {
         let (mut looked, mut has_all) = (Duration::ZERO, true);
         let mut after = (Hash::ZERO, Hash::ZERO);
@@ -63,7 +66,7 @@ impl Exchange {
             for it in lacking {
                 match self.copy_file(&it).await {
                     Ok(()) => {}
-                    // The record was taken back, or replaced by one without it.
+                    // The record was withdrawn, or replaced by a version without this file.
                     Err(error) if error.code == codes::UNKNOWN_FILE => {}
                     // Another node of the member may still get the file.
                     Err(error) if error.code == codes::FILE_LOST => {
@@ -78,7 +81,7 @@ impl Exchange {
         }
     }
 
-    /// The next files of own records that are not here.
+    /// Returns the next batch of missing files of own records.
     fn lacking_files(&self, after: &Reference) -> Result<Vec<Lacking>, VaultError> {
         let mut lacking = Vec::new();
         for reference in self.vault.references(after) {
@@ -91,7 +94,9 @@ impl Exchange {
         Ok(lacking)
     }
 
-    /// What of this is to be copied. Nothing, where the vault is damaged: that is told when somebody reads it.
+    /// Returns the file to copy for a reference, if the file is missing and the record is an own
+    /// one. Returns `None` if the vault is damaged there: the damage is reported when a client
+    /// reads it.
     fn lacking(&self, reference: Reference) -> Option<Lacking> {
         let (file, commitment) = &reference;
         if self.vault.file(file).ok()?.is_some_and(|it| it.complete) {
@@ -103,7 +108,8 @@ impl Exchange {
         (record.owner == self.member).then_some(Lacking { reference, record })
     }
 
-    /// Copies a file as long as there is room for what this member's people write: nobody has asked for it.
+    /// Copies a file chunk by chunk. No user has requested the file, so copying stops when disk
+    /// space is low, to leave space for writes by this member's users.
     async fn copy_file(self: &Arc<Self>, lacking: &Lacking) -> Result<(), NodeError> {
         let file = lacking.reference.0;
         loop {

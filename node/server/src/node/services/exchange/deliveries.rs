@@ -1,7 +1,7 @@
 //! Counters of deliveries and of outstanding erasures.
 //!
-//! Records with the same status at every partner form a class. There are few classes, so a report adds up classes
-//! instead of reading records.
+//! Records with the same status at every partner form a class. There are few classes, so a report
+//! adds up classes instead of reading records.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -21,7 +21,7 @@ use crate::node::services::{
     record_map::RecordMap,
 };
 
-/// Number of records that a report of outstanding erasures or of losses names for each member.
+/// Maximum number of records per member that a report of outstanding erasures or of losses lists.
 pub(super) const LISTED: usize = 20;
 
 /// The status of a record at one partner, under one agreement.
@@ -44,17 +44,18 @@ enum State {
     Missing,
 }
 
-/// Every record has this pointer, which the `Vec` keeps to one word.
+/// The deliveries that the records of one class have in common. Every record stores this pointer,
+/// and the `Vec` keeps it one word wide, unlike a slice.
 type Class = Arc<Vec<Delivery>>;
 
-/// A record among those of one owner.
+/// The key of a record among the records of one owner.
 type Key = (RecordType, RecordId);
 
 /// The records of one class.
 #[derive(Default)]
 struct Tally {
     count: u64,
-    /// Number of records by recorded time, only in a class with an outstanding delivery.
+    /// Number of records by recorded time. Filled only for a class with an outstanding delivery.
     times: BTreeMap<u64, u64>,
 }
 
@@ -63,7 +64,8 @@ pub(super) struct Counters {
     classes: BTreeMap<Class, Tally>,
     /// Class and recorded time of each shared record, by owner and type.
     records: BTreeMap<(MemberId, RecordType), RecordMap<(Class, u64)>>,
-    /// For each partner, the own records that it has yet to erase, with the time since which it must.
+    /// For each partner, the own records that it has yet to erase, with the time at which each
+    /// erasure became due.
     unerased: BTreeMap<MemberId, BTreeMap<Key, u64>>,
 }
 
@@ -88,7 +90,8 @@ impl Tracker for Counters {
 }
 
 impl Counters {
-    /// Counts the newest version of a record. Returns the time at which its first retention period ends.
+    /// Counts the newest version of a record. Returns the time at which its first retention period
+    /// ends.
     fn count(
         &mut self,
         exchange: &Exchange,
@@ -154,7 +157,8 @@ impl Counters {
     }
 }
 
-/// Returns the time since which the holder of a delivered copy must erase it, if it must.
+/// Returns the time at which the holder of a delivered copy became obliged to erase it; `None` if
+/// the holder may keep it.
 fn must_erase_since(
     agreed: &Agreed,
     version: &Version<Facts>,
@@ -172,7 +176,8 @@ fn must_erase_since(
     agreed.ledger.lacks_consent_since(&agreed.agreements, &holder.member, version)
 }
 
-/// Returns the receivers of an own record, or this member as the receiver of a partner's record, with their grants.
+/// Returns the receivers of an own record, or this member as the receiver of a partner's record,
+/// with their grants.
 fn grants<'a>(
     exchange: &'a Exchange,
     agreed: &'a Agreed,

@@ -1,4 +1,5 @@
-//! The records of operators' details by authorization, so that a change of an authorization needs no pass over all records.
+//! An index from authorizations to the records of operators' details, so that a change of an
+//! authorization needs no pass over all records.
 
 use std::collections::BTreeSet;
 
@@ -17,8 +18,9 @@ use super::Agreed;
 pub(in crate::node) struct DetailsIndex(BTreeSet<(MemberId, String, RecordId)>);
 
 impl DetailsIndex {
-    /// Adds a record if its sharing depends on an authorization, and returns the time of the next scheduled change. Call this
-    /// before deciding about the record, so that no change falls between the two.
+    /// Adds a record if its sharing depends on an authorization, and returns the time of the next
+    /// scheduled change. Call this before deciding about the record, so that no change falls
+    /// between the two.
     pub(in crate::node) fn watch(
         &mut self,
         agreed: &Agreed,

@@ -1,15 +1,18 @@
-//! Erases records that their owner withdrew or whose retention period has ended, and declares the erasure.
+//! Erases records that their owner withdrew or whose retention period has ended, and declares the
+//! erasure.
 //!
-//! After a withdrawal for the reason `rights`, every holder, including the owner, erases all of its versions and
-//! declares that on the ledger, so missing declarations are visible. Each node declares only for its own copy, and only
-//! after the vault has wiped the keys and search tokens from all of its files.
+//! After a withdrawal for the reason `rights`, every holder, including the owner, erases all of its
+//! versions and declares that on the ledger, so missing declarations are visible. Each node
+//! declares only for its own copy, and only after the vault has wiped the keys and search tokens
+//! from all of its files.
 //!
-//! A partner also erases an operator's details that lack a needed consent, and fetches them again if the consent
-//! returns. A partner's supervisor can order the erasure of that member's copies. [`replaced`](super::replaced) erases
-//! single versions.
+//! A partner also erases an operator's details that lack a needed consent, and fetches them again
+//! if the consent returns. A partner's supervisor can order the erasure of that member's copies.
+//! [`replaced`](super::replaced) erases single versions.
 //!
-//! A vault restored from a backup may hold records that were erased since. A starting node therefore catches up with
-//! the ledger before it shows private records, and repeats those erasures.
+//! A vault restored from a backup may hold records that were erased since. A starting node
+//! therefore catches up with the ledger before it shows private records, and repeats those
+//! erasures.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -28,20 +31,20 @@ use crate::{
     vault_copy,
 };
 
-/// How often it is looked whether a destruction is to be declared, or has to be once more.
+/// Interval at which the node checks for erasures to declare, or to declare again.
 const DECLARE_EVERY: Duration = Duration::from_secs(3);
 
 /// Pause after a round, as a multiple of its duration: a wipe rewrites the whole search index.
 const REST: u32 = 4;
 
-/// Declarations of one look: the time of many records may be over on one day.
+/// Maximum number of declarations in one round. Many records may expire on the same day.
 const DECLARED_AT_ONCE: usize = 100;
 
-/// Records that are deleted in one write.
+/// Maximum number of records that are erased in one write.
 const DESTROYED_AT_ONCE: usize = 1000;
 
 impl Exchange {
-    /// Destroys all that is here of records, also what never reached the ledger.
+    /// Erases all stored documents of these records, including those that never reached the ledger.
     pub(super) fn erase(&self, ledger: &Notarized, records: &[RecordRef]) -> Result<(), NodeError> {
         for some in records.chunks(DESTROYED_AT_ONCE) {
             let (mut last, mut here) = (BTreeSet::new(), Vec::new());
@@ -59,13 +62,13 @@ impl Exchange {
         Ok(())
     }
 
-    /// All that is here of a record.
+    /// Returns the commitments of all stored documents of a record.
     pub(super) fn versions(&self, record: &RecordRef) -> Result<Vec<Hash>, NodeError> {
         let RecordRef { owner, record_type, id } = record;
         self.vault.versions(record_type.name(), owner, id).map_err(vault_error)
     }
 
-    /// Destroys what was given for a time that is over.
+    /// Erases the copies whose retention period has ended.
     fn destroy_ended(&self, ledger: &Notarized) -> Result<(), NodeError> {
         loop {
             let (mut ended, mut records) = (Vec::new(), BTreeSet::new());
@@ -90,7 +93,8 @@ impl Exchange {
         }
     }
 
-    /// Destroys versions, which are the last ones here of some records.
+    /// Erases `versions`. `last_of` lists the records that then have no version left on this node,
+    /// so that their erasure must be declared.
     fn destroy(
         &self,
         ledger: &Notarized,
@@ -102,7 +106,8 @@ impl Exchange {
             let before = self.declared_ms(ledger, &record)?;
             noted.push((record, before));
         }
-        // Noted first: should the node stop in between, the rest is destroyed before anything is declared.
+        // Persist the erasure first. If the node stops between the two writes, it erases the
+        // remaining versions before it declares anything.
         self.vault.note_destroyed(&noted).map_err(vault_error)?;
         self.vault.destroy_all(versions).map_err(vault_error)?;
         self.touch(noted.iter().map(|(record, _)| record.clone()).collect());
@@ -122,9 +127,9 @@ impl Exchange {
         Ok(own.map(|it| it.declared_ms))
     }
 
-    /// Wipes the vault and declares destructions, for the life of the node.
+    /// Wipes the vault and declares erasures, for the life of the node.
     pub(in crate::node) async fn declare(self: Arc<Self>) {
-        // A wipe that the last run has left undone does not wait for a leader.
+        // Finish any wipe left over from the last run, without waiting for a leader.
         let this = self.clone();
         if let Err(error) = owner::blocking(move || this.wipe()).await {
             tracing::error!(%error, "failed to wipe erased records");
@@ -153,7 +158,7 @@ impl Exchange {
         self.destroy_ended(&ledger)?;
         let mut undeclared = self.vault.undeclared().map_err(vault_error)?;
         undeclared.truncate(DECLARED_AT_ONCE);
-        // What a crash has left of them.
+        // Erase any versions of these records that a crash left behind.
         let records: Vec<RecordRef> = undeclared.iter().map(|(record, _)| record.clone()).collect();
         self.erase(&ledger, &records)?;
         let (replaced, mut orders) = (self.replaced.undeclared(DECLARED_AT_ONCE), Vec::new());
@@ -161,7 +166,8 @@ impl Exchange {
             orders = self.follow_orders(&Agreed::newest(&self.ledger, &self.member)?, replaced)?;
         }
         self.wipe()?;
-        // The copy for a running backup may still have their keys.
+        // The vault copy of a running backup may still have the erased keys, so declare nothing
+        // yet.
         if vault_copy::exists(&self.vault) {
             return Ok(());
         }

@@ -21,7 +21,7 @@ use precinto_storage::{LedgerView, Position};
 use super::DetailsIndex;
 use crate::node::port::internal;
 
-/// Events of one read.
+/// Maximum number of events in one read.
 const EVENTS: usize = 1000;
 
 /// The relevant content of a page of events.
@@ -29,8 +29,8 @@ const EVENTS: usize = 1000;
 pub(in crate::node) struct News {
     pub versions: Vec<(RecordType, Version<Facts>)>,
     pub agreements_changed: bool,
-    /// Records with an order of erasure, and the follower's records of operators' details whose authorization was granted
-    /// or changed.
+    /// Records with an erasure order, and those records of operators' details that the follower
+    /// watches and whose authorization was granted or changed.
     pub affected: Vec<RecordRef>,
     /// Records whose erasure a node has declared.
     pub destroyed: Vec<RecordRef>,
@@ -51,16 +51,18 @@ impl News {
     }
 }
 
-/// Reads events for all followers of one ledger. Irrelevant events that one follower has read are skipped for the others.
+/// Reads events for all followers of one ledger. Irrelevant events that one follower has read are
+/// skipped for the others.
 #[derive(Default)]
 pub(in crate::node) struct EventReader {
-    /// The newest known range without a relevant event. Unless the range is empty, it ends directly after an event.
+    /// The newest known range without a relevant event. Unless the range is empty, it ends directly
+    /// after an event.
     irrelevant: Mutex<Range<Position>>,
 }
 
 impl EventReader {
-    /// Returns the next page from a position on; `None` after the last event. The view must have all blocks from
-    /// that position to its head.
+    /// Returns the next page from a position on; `None` after the last event. The view must have
+    /// all blocks from that position to its head.
     pub(in crate::node) fn read(
         &self,
         view: &LedgerView,
@@ -68,7 +70,8 @@ impl EventReader {
         details: &DetailsIndex,
     ) -> Result<Option<News>, NodeError> {
         let read = |start| read_page(view, start, details);
-        // The events of authorizations are irrelevant to the other followers, so the skipped range may have some.
+        // The events of authorizations are irrelevant to the other followers, so the skipped range
+        // may have some.
         if details.is_empty() { self.read_with(from, read) } else { read(from) }
     }
 
@@ -100,7 +103,8 @@ impl EventReader {
     }
 }
 
-/// Whether others may be shared from now on than before. Of destroyed records there may be many at once.
+/// Whether an event may change which records are shared. Erasure events do not count, because many
+/// of them can occur together.
 fn changes_agreements(event: &Event) -> bool {
     if event.contract == governance::CONTRACT && event.topic == "governance.proposal" {
         // An enacted proposal may have removed a member, which ends its agreements.

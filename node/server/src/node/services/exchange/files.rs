@@ -1,4 +1,5 @@
-//! Chunked transfers: the files of records, on demand, and records that are too large for one reply.
+//! Chunked transfers: the files of records, on demand, and records that are too large for one
+//! reply.
 
 use std::{
     collections::BTreeSet,
@@ -27,10 +28,10 @@ use super::{
 };
 use crate::node::{messages::PeerRequest, owner, services::ledger_state::Notarized};
 
-/// How long a node may take for a chunk.
+/// Timeout of a request for one chunk.
 const CHUNK_WITHIN: Duration = Duration::from_secs(20);
 
-/// What the vault has of a chunk.
+/// The result of looking up a chunk in the vault.
 enum Held {
     Content(Vec<u8>),
     /// The chunk was never fetched.
@@ -40,7 +41,8 @@ enum Held {
 }
 
 impl Exchange {
-    /// A chunk for `from`; `None` if it may not have it, or it is not here, and `Some(None)` if the file is lost.
+    /// Returns a chunk for the node `from`. Returns `None` if that node may not have the chunk or
+    /// this node does not hold it, and `Some(None)` if the file is lost.
     pub(in crate::node) async fn give_chunk(
         self: &Arc<Self>,
         from: NodeId,
@@ -51,7 +53,7 @@ impl Exchange {
         if !self.is_up_to_date().await {
             return None;
         }
-        // It may have been retired while it waited.
+        // The node may have been retired while it waited.
         let member = self.member_of(from)?;
         let this = self.clone();
         let given = owner::blocking(move || this.chunk_as_agreed((&member, from), &asked)).await;
@@ -88,7 +90,8 @@ impl Exchange {
         Ok((given.is_some() || asked.file.is_some_and(is_lost)).then_some(given))
     }
 
-    /// Who has a part of something has been given the record, whatever else he asked for.
+    /// Charges a chunk to the receiver's quota, and records the delivery. A node that received any
+    /// chunk counts as a holder of the record, whatever else it requested.
     fn note_chunk(
         &self,
         release: Release,
@@ -127,7 +130,8 @@ impl Exchange {
         Ok(content.map(|content| GivenChunk { bytes: state.bytes, content }))
     }
 
-    /// Fetches a record that is too large for an answer. Nothing, unless all of it comes.
+    /// Fetches a record that is too large for one reply. Returns `Given::Nothing` unless all chunks
+    /// arrive.
     pub(super) async fn in_chunks(&self, node: NodeId, record: Wanted) -> Given {
         let request = |index| PeerRequest::Chunk(WantedChunk { record, file: None, index });
         let Some(all) = self.download(node, MAX_GIVEN_BYTES, request).await else {
@@ -159,15 +163,16 @@ impl Exchange {
         }
     }
 
-    /// Requests a chunk; `None` without a reply, and `Some(None)` for the reply null.
+    /// Requests a chunk. Returns `None` if there is no valid reply, and `Some(None)` if the reply
+    /// is null.
     async fn ask_chunk(&self, node: NodeId, request: PeerRequest) -> Option<Option<GivenChunk>> {
         let body = cbor::encode(&request);
         let answer = self.network.request(node, RequestLane::Request, body, CHUNK_WITHIN).await;
         cbor::decode(&answer.ok()?).ok()
     }
 
-    /// A chunk of a file of a record that is here: from the vault, or else from a node of the record's owner, or from a
-    /// holder of an own record.
+    /// Returns a chunk of a stored record's file. If the vault lacks the chunk, fetches it from a
+    /// node of the record's owner or, for an own record, also from a holder.
     pub(in crate::node) async fn chunk(
         self: &Arc<Self>,
         record: RecordRef,
@@ -187,7 +192,7 @@ impl Exchange {
         let is_own = owner == self.member;
         let mut requests: Vec<_> =
             self.nodes_of(&owner).into_iter().map(|it| (it, false)).collect();
-        // Decided before the holders are read, which a running recovery may still add to.
+        // Decide this before reading the holders, because a running recovery may still add some.
         let mut is_lost = is_own && self.may_be_lost(&wanted.record)?;
         if is_own {
             requests.extend(self.active_holders(&wanted.record)?.into_iter().map(|it| (it, true)));
@@ -225,8 +230,9 @@ impl Exchange {
             .map_or_else(|| NodeError::new(codes::FILE_NOT_HERE, message).retryable(), vault_error))
     }
 
-    /// Whether an own record's file is lost if no holder has it: all holders are known, and the record is older than this
-    /// run. The files of a newer record may still be attached.
+    /// Whether an own record's file counts as lost if no holder has it. That requires that all
+    /// holders are known, and that the record was recorded before this node started. The files of a
+    /// newer record may still be attached.
     fn may_be_lost(&self, record: &Wanted) -> Result<bool, NodeError> {
         let version = Notarized::newest(&self.ledger)?.version(&self.own(record))?;
         Ok(version.is_some_and(|it| {
@@ -282,7 +288,7 @@ impl Exchange {
         })
     }
 
-    /// A chunk that is here, or what its owner must be asked for.
+    /// Reads a chunk from the vault, or returns the request with which to fetch it.
     fn own_chunk(&self, record: RecordRef, file: Hash, index: u32) -> Result<Held, NodeError> {
         let entry = self.entry_with(&record, file)?;
         let RecordRef { record_type, id, .. } = record;
@@ -295,7 +301,8 @@ impl Exchange {
         }
     }
 
-    /// A chunk that was not taken. What a partner gave instead of a file is worth an alarm.
+    /// Converts the error for a chunk that the vault rejected. Raises an alarm if the file does not
+    /// match its digest, as when a partner sent other content.
     pub(in crate::node) fn refused(&self, error: VaultError) -> NodeError {
         match error {
             VaultError::Chunk(rule) => NodeError::new(codes::WRONG_CHUNK, rule),
@@ -309,7 +316,8 @@ impl Exchange {
     }
 }
 
-/// Whether a share shows the digest of a record's file: who does not learn that does not get the file.
+/// Whether a share reveals the digest of a record's file. A receiver that may not see the digest
+/// does not get the file.
 fn shows(share: &Share, entry: &Entry, file: &Hash) -> bool {
     let digest = Value::Text(file.to_hex());
     let shown = |it: &Field| it.value == digest && !share.withholds(&it.pointer);
@@ -317,7 +325,7 @@ fn shows(share: &Share, entry: &Entry, file: &Hash) -> bool {
     record.is_ok_and(|record| record.fields().iter().any(shown))
 }
 
-/// A part of what is given of a record.
+/// Returns one chunk of the encoded reply for a record.
 fn record_chunk(given: &Given, index: u32) -> Option<GivenChunk> {
     if matches!(given, Given::Nothing(_)) {
         return None;

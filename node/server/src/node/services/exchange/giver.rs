@@ -16,11 +16,12 @@ use super::{
 };
 use crate::node::{ledger::submit::now, owner};
 
-/// How long this node may be behind the one that asks.
+/// Maximum wait for this node to reach the height of the requesting node.
 const EXECUTED_WITHIN: Duration = Duration::from_secs(2);
 
 impl Exchange {
-    /// What `from` gets of what it asks for. `None` if it is no node of the channel, or what is agreed cannot be told.
+    /// Returns the reply to a request for records from the node `from`. Returns `None` if `from` is
+    /// not a node of the channel, or if the current agreements cannot be determined.
     pub(in crate::node) async fn give(
         self: &Arc<Self>,
         from: NodeId,
@@ -37,18 +38,19 @@ impl Exchange {
             return None;
         }
         let _turn = self.quotas.turn(&member).await;
-        // After the wait for its turn, which may be longer than agreements count.
+        // Check this after waiting for the turn, because the wait may outlast the confirmation that
+        // the agreements are current.
         if !self.is_up_to_date().await {
             return None;
         }
-        // It may have been retired while it waited.
+        // The node may have been retired while it waited.
         let member = self.member_of(from)?;
         let this = self.clone();
         let given = owner::blocking(move || this.give_as_agreed((&member, from), ask)).await;
         given.ok()
     }
 
-    /// Whether this node may go by the agreements that it knows.
+    /// Whether this node's view of the agreements is recent enough to act on.
     pub(super) async fn is_up_to_date(&self) -> bool {
         let mut confirmed = self.confirmed.lock().await;
         let asked = now().steady;
@@ -87,12 +89,12 @@ impl Exchange {
         Ok(given)
     }
 
-    /// Whether a member is within its quota. Nodes of the own one have none.
+    /// Whether a member is within its quota. This node's own member has no quota.
     pub(super) fn may_have_more(&self, member: &MemberId) -> bool {
         *member == self.member || self.quotas.allows(member, Instant::now())
     }
 
-    /// Counts what was given to a member.
+    /// Charges delivered records and bytes to a member's quota.
     pub(super) fn charge(&self, member: &MemberId, records: usize, bytes: usize) {
         if *member == self.member {
             return;

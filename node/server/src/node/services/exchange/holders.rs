@@ -12,8 +12,9 @@ use precinto_records::RecordType;
 use super::{Agreed, Exchange, vault_error};
 use crate::node::services::ledger_state::Notarized;
 
-/// Returns the time at which a node declared the erasure of a delivered copy. A declaration before the delivery concerns an
-/// earlier copy. This node's clock dates a delivery and may be ahead, so any declaration after `final_ms` counts too.
+/// Returns the time at which a node declared the erasure of a delivered copy. A declaration made
+/// before the delivery concerns an earlier copy. A delivery is dated by this node's clock, which
+/// may be ahead, so any declaration after `final_ms` counts too.
 fn declared_ms(destructions: &[Destruction], release: &Release, final_ms: u64) -> Option<u64> {
     let is_of_release = |it: &&Destruction| {
         (&it.holder, it.node) == (&release.member, release.node)
@@ -22,7 +23,7 @@ fn declared_ms(destructions: &[Destruction], release: &Release, final_ms: u64) -
     destructions.iter().find(is_of_release).map(|it| it.declared_ms)
 }
 
-/// The same for a record that can be delivered again.
+/// Like `declared_ms`, for a record that can be delivered again.
 pub(super) fn erased_ms(destructions: &[Destruction], release: &Release) -> Option<u64> {
     declared_ms(destructions, release, u64::MAX)
 }
@@ -32,7 +33,7 @@ pub(super) struct Erasures {
     whole: Vec<Destruction>,
     /// Ledger time of a withdrawal for `rights`, after which nothing is delivered; else `u64::MAX`.
     final_ms: u64,
-    /// The order to erase the replaced versions, with the declarations that follow it.
+    /// The order to erase the replaced versions, with the declarations made for it.
     replaced: Option<(EraseReplaced, Vec<Destruction>)>,
 }
 
@@ -46,7 +47,7 @@ impl Erasures {
         Ok(Erasures { whole: ledger.destructions(record)?, final_ms, replaced })
     }
 
-    /// Returns the time since which a node holds no version, by its declaration.
+    /// Returns the time at which a node declared that it no longer holds any version.
     pub(super) fn whole_ms(
         &self,
         ledger: &Notarized,
@@ -76,7 +77,8 @@ impl Erasures {
 }
 
 impl Exchange {
-    /// To which nodes a record of this node's member was given, and whether they have destroyed it.
+    /// Returns the nodes that received a record of this node's member, and whether they have erased
+    /// it.
     pub(in crate::node) fn holders(
         &self,
         record_type: RecordType,

@@ -1,7 +1,8 @@
 //! Keeps the member's [`IdKeys`] equal on all of its nodes, with a copy that outlasts the vault.
 //!
-//! A node without a key gets the keys from another node of its member. It creates a key only if no older node can supply one,
-//! and first waits for its own records, because the index must then recognize their references.
+//! A node without a key gets the keys from another node of its member. It creates a key only if no
+//! older node can supply one, and first waits for its own records, because the index must then
+//! recognize their references.
 
 use std::{
     collections::BTreeMap,
@@ -37,7 +38,7 @@ const POLL: Duration = Duration::from_millis(200);
 /// Pause before the keys are exchanged with the same node again.
 const AGAIN: Duration = Duration::from_secs(300);
 
-/// Longest wait for a peer's reply, and of a client's request for the first key.
+/// Maximum wait for a peer's reply. A client's request also waits this long for the first key.
 const WAIT: Duration = Duration::from_secs(10);
 
 /// Longest wait for partners that may hold own records, before a node without a key creates one.
@@ -48,7 +49,8 @@ pub(in crate::node) struct IdStore {
     keys: watch::Sender<IdKeys>,
     /// The copy outside the vault. The lock is held while the keys change.
     file: Mutex<PathBuf>,
-    /// Whether the vault key encrypts the copy. A vault key in the same directory would protect nothing.
+    /// Whether the vault key encrypts the copy. A vault key in the same directory would protect
+    /// nothing.
     is_encrypted: bool,
     secrets: Secrets,
 }
@@ -89,7 +91,8 @@ impl IdStore {
         self.keys.borrow().clone()
     }
 
-    /// Writes the keys again, with the present vault key. A failure is only logged: a node with a full disk must start.
+    /// Writes the keys again, with the current vault key. A failure is only logged, because a node
+    /// with a full disk must still start.
     pub(in crate::node) fn save(&self, vault: &Vault) {
         self.add(vault, &IdKeys::default());
     }
@@ -154,7 +157,8 @@ impl Exchange {
         // A node of an earlier release always refuses. A busy or lagging node does so for a moment.
         let mut refusing_since: BTreeMap<NodeId, Instant> = BTreeMap::new();
         loop {
-            // Read before the nodes: a node that has a recovery status has caught up, and knows them all.
+            // Read this before the list of nodes: a node that has a recovery status has caught up,
+            // so it knows all nodes.
             let mut may_create = self
                 .recovery
                 .borrow()

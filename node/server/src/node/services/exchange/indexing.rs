@@ -9,7 +9,7 @@ use tokio::time::sleep;
 use super::Exchange;
 use crate::node::owner;
 
-/// Pause between two steps, in which readers and writers get the vault.
+/// Pause between two steps, so that readers and writers can use the vault.
 const STEP_PAUSE: Duration = Duration::from_millis(2);
 
 /// Pause after a failure, such as a full disk.

@@ -15,7 +15,8 @@ use crate::node::{health::clock::wall_clock_ms, owner, services::ledger_state::N
 /// Shortest pause between two comparisons.
 const COMPARE_EVERY: Duration = Duration::from_secs(10);
 
-/// Pause as a multiple of a comparison's duration: it reads all own records, and may use a hundredth of a core.
+/// Pause after a comparison, as a multiple of its duration. A comparison reads all own records, and
+/// this pause limits it to 1 % of a core.
 const REST: u32 = 99;
 
 /// Time that a record may take to arrive from another node of the same member, in milliseconds.
@@ -51,7 +52,8 @@ pub fn each_expected(
 }
 
 impl Exchange {
-    /// Raises the alarm `vault` whenever more own records are missing, or more data was found damaged, than before.
+    /// Raises the alarm `vault` whenever more own records are missing, or more data was found
+    /// damaged, than before.
     pub(in crate::node) async fn watch_vault(self: Arc<Self>) {
         let [missing, damaged] =
             ["missing", "damaged"].map(|it| self.metrics.vault_defects.with_label_values(&[it]));

@@ -1,19 +1,22 @@
 //! Shares records between the members' nodes, under their agreements.
 //!
 //! # Mental model
-//! `precinto-exchange` decides which records to send, accept and request again. This module supplies threads, timeouts
-//! and the network. Delivery is pull-based, so a node that was offline misses nothing:
+//! `precinto-exchange` decides which records to send, accept and request again. This module
+//! supplies threads, timeouts and the network. Delivery is pull-based, so a node that was offline
+//! misses nothing:
 //!
-//! 1. The receiver ([`taker`]) follows the ledger, which lists all versions and agreements. It requests the records
-//!    that it may have and lacks from a node of their owner.
-//! 2. The sender ([`giver`]) checks the agreements again, records the delivery, and replies with the allowed fields.
-//! 3. The receiver checks the reply against the ledger's commitment, validates the record ([`opened`]), stores it in
-//!    its vault, and acknowledges it with the next request.
+//! 1. The receiver ([`taker`]) follows the ledger, which lists all versions and agreements. It
+//!    requests the records that it may have and lacks from a node of their owner.
+//! 2. The sender ([`giver`]) checks the agreements again, records the delivery, and replies with
+//!    the allowed fields.
+//! 3. The receiver checks the reply against the ledger's commitment, validates the record
+//!    ([`opened`]), stores it in its vault, and acknowledges it with the next request.
 //! 4. The arrival reaches the receiver's feed through `follower` and `records::changes`.
 //!
-//! Files, such as images, are fetched on demand, and replicated between a member's nodes ([`copying`]). Those nodes
-//! share all records and their [`id_keys`]. The files of common [`tables`] need no agreement. Owners get access reports
-//! ([`reading`]), can have all copies erased ([`erasure`]), and get lost records back from partners ([`recovery`]).
+//! Files, such as images, are fetched on demand, and replicated between a member's nodes
+//! ([`copying`]). Those nodes share all records and their [`id_keys`]. The files of common
+//! [`tables`] need no agreement. Owners get access reports ([`reading`]), can have all copies
+//! erased ([`erasure`]), and get lost records back from partners ([`recovery`]).
 
 mod access;
 mod agreed;
@@ -97,78 +100,81 @@ use crate::node::{
     port::{disk_full, internal},
 };
 
-/// How long a leader may take to say that this node is up to date: an election, and half of what a
-/// partner waits for an answer.
+/// Maximum wait for the leader to confirm that this node is up to date. It allows for an election,
+/// and is half of a partner's request timeout.
 const CONFIRMED_WITHIN: Duration = Duration::from_secs(5);
 
-/// Pause before a node that starts asks again whether it is.
+/// Pause before a starting node checks again whether it has caught up.
 const CATCH_UP_PAUSE: Duration = Duration::from_millis(250);
 
 /// Both sides of the exchange at one node.
 pub(in crate::node) struct Exchange {
-    /// This node.
+    /// This node's id.
     pub node: NodeId,
-    /// Its member.
+    /// The member that this node belongs to.
     pub member: MemberId,
-    /// When the channel began, milliseconds since 1970.
+    /// Creation time of the channel, as Unix time in milliseconds.
     pub created_ms: u64,
-    /// Where records lie.
+    /// The store of private records and their files.
     pub vault: Arc<Vault>,
-    /// What has been agreed and notarized.
+    /// The ledger, with the agreements and the notarized versions.
     pub ledger: LedgerCell,
-    /// Has the newest state tree, which counts records without reading them.
+    /// Provides the newest state tree, which can count records without reading them.
     pub provable: Provable,
     /// The progress of the indexes.
     pub loading: Loading,
     /// Reads the events that concern records and agreements.
     pub events: EventReader,
-    /// What this node has executed.
+    /// The height of the last block that this node has executed.
     pub heights: watch::Receiver<u64>,
-    /// All nodes.
+    /// All registered nodes.
     pub nodes: Registered,
-    /// The way to them.
+    /// Sends requests to other nodes.
     pub network: NetworkHandle,
-    /// Tells whether this node is up to date.
+    /// Confirms whether this node is up to date.
     pub raft: RaftHandle,
-    /// Declares destructions.
+    /// Submits this node's own calls: erasure declarations and access reports.
     pub calls: OwnCalls,
-    /// Checks what arrives. Its owner had other tables of codes, so it knows none.
+    /// Validates received records. It has no code tables, because a record's owner used different
+    /// ones.
     pub checker: Checker,
-    /// Number of the newest record of others that has come.
+    /// The arrival number of the newest record received from another member.
     pub arrived: watch::Sender<u64>,
-    /// Told when records of this member have come from another node.
+    /// Notified when records of this member have arrived from another node.
     pub own_arrived: Notify,
-    /// Notified when further own records are missing or damaged.
+    /// Notified when more own records are missing or damaged than before.
     pub own_missing: Notify,
     /// The result of the last pass of the [`recovery`]; `None` before the first has ended.
     pub recovery: watch::Sender<Option<Recovery>>,
     /// Files of own records that no other node could return.
     pub lost_files: std::sync::Mutex<BTreeSet<(Wanted, Hash)>>,
-    /// The work for orders to erase replaced versions.
+    /// The in-memory state for the erasure of replaced versions.
     pub replaced: replaced::Replaced,
-    /// Number of fetched files that were wrong. It selects the node that is asked first.
+    /// Number of fetched chunks that could not be stored, such as those of a wrong file. It rotates
+    /// the node that is asked first.
     pub wrong_files: AtomicUsize,
     /// Start of this run, Unix time in milliseconds.
     pub started_ms: u64,
     /// The member's id keys.
     pub ids: IdStore,
-    /// What others fetch here.
+    /// The hourly limits on fetching by other members, and their usage.
     pub quotas: Quotas,
-    /// Tells whether there is room for more.
+    /// Reports whether the disk is full.
     pub halt: Halt,
-    /// The disk.
+    /// Reports the free disk space.
     pub disk: Arc<Disk>,
     /// Whether the node reaches a quorum.
     pub link: Link,
     /// The channel `main`, unless this is that channel.
     pub main: Option<MainChannel>,
-    /// Figures.
+    /// The node's Prometheus metrics.
     pub metrics: Arc<Metrics>,
-    /// When the ledger was last known to be up to date.
+    /// The time at which the ledger was last known to be up to date.
     pub confirmed: Mutex<Confirmed>,
-    /// Whether it was since the node started.
+    /// Whether the node has caught up with the ledger at least once since it started.
     pub has_caught_up: AtomicBool,
-    /// Announces the records that were delivered, acknowledged or erased here, after the vault has stored that.
+    /// Announces the records that were delivered, acknowledged or erased here, after the vault has
+    /// stored the change.
     pub touched: broadcast::Sender<Vec<RecordRef>>,
 }
 
@@ -178,7 +184,7 @@ fn not_caught_up() -> NodeError {
 }
 
 impl Exchange {
-    /// Decides by a state of the ledger, now.
+    /// Returns the exchange rules for one ledger state and the current time.
     fn clerk<'a>(&'a self, agreed: &'a Agreed) -> Clerk<'a, Agreed, Vault> {
         Clerk { member: &self.member, ledger: agreed, store: &self.vault, now_ms: wall_clock_ms() }
     }
@@ -190,7 +196,8 @@ impl Exchange {
 
     /// Announces a change of these records' delivery status.
     fn touch(&self, records: Vec<RecordRef>) {
-        // Before the counters subscribe there is no receiver, and their first pass sees the change.
+        // Sending fails until the counters subscribe. That is harmless, because their first pass
+        // sees the change.
         let _ = self.touched.send(records);
     }
 
@@ -198,24 +205,25 @@ impl Exchange {
         RecordRef { owner: self.member.clone(), record_type: record.record_type, id: record.id }
     }
 
-    /// Refuses what would need room on a full disk.
+    /// Fails if the disk is full.
     pub(in crate::node) fn check_room(&self) -> Result<(), NodeError> {
         if self.halt.disk_full() { Err(disk_full()) } else { Ok(()) }
     }
 
-    /// Refuses records and files of an owner that need room. What others own is refused while there is still room for what this
-    /// member's people write.
+    /// Fails if there is no disk space for an owner's records and files. Other members' data is
+    /// refused earlier, so that space remains for writes by this member's users.
     fn check_room_for(&self, owner: &MemberId) -> Result<(), NodeError> {
         if *owner == self.member { self.check_room() } else { self.check_spare_room() }
     }
 
-    /// Refuses what nobody at this node has asked for while there is little room.
+    /// Fails if disk space is low. Guards writes that no user of this node has requested.
     fn check_spare_room(&self) -> Result<(), NodeError> {
         if self.disk.has_spare_room() { Ok(()) } else { Err(disk_full()) }
     }
 
-    /// Refuses to show private records before this node has caught up with the ledger once: what was taken back while it was
-    /// off, or since the backup that it was restored from, it does not know earlier.
+    /// Fails until this node has caught up with the ledger once. Private records must not be shown
+    /// before that, because the node does not know which ones were withdrawn while it was offline,
+    /// or since the backup from which it was restored.
     pub(in crate::node) async fn check_caught_up(&self) -> Result<(), NodeError> {
         if self.has_caught_up.load(Ordering::Relaxed) {
             return Ok(());
@@ -227,8 +235,9 @@ impl Exchange {
         Ok(())
     }
 
-    /// Like [`Exchange::check_caught_up`], but lets the only node of a member serve that member's records, which no other
-    /// node can have erased. [`Exchange::check_owner`] then refuses partners' copies.
+    /// Like [`Exchange::check_caught_up`], but lets the only node of a member serve that member's
+    /// records, which no other node can have erased. [`Exchange::check_owner`] then refuses
+    /// partners' copies.
     pub(in crate::node) async fn check_own_records(&self) -> Result<(), NodeError> {
         let is_alone =
             || self.member_of(self.node).is_some() && self.nodes_of(&self.member).is_empty();
@@ -241,26 +250,28 @@ impl Exchange {
         if is_known { Ok(()) } else { Err(not_caught_up()) }
     }
 
-    /// Whether private records can be shown. Unlike [`Exchange::check_caught_up`], does not wait for an election.
+    /// Whether private records can be shown. Unlike [`Exchange::check_caught_up`], does not wait
+    /// for an election.
     pub(in crate::node) async fn is_ready(&self) -> bool {
         self.has_caught_up.load(Ordering::Relaxed)
             || (self.raft.status().leader.is_some() && self.check_caught_up().await.is_ok())
     }
 
-    /// Waits until this node has caught up. Earlier it would ask for what was taken back since, and would not know what it has
-    /// declared itself.
+    /// Waits until this node has caught up. Before that, the node would request records that have
+    /// since been withdrawn, and would not know its own declarations.
     async fn caught_up(&self) {
         while self.check_caught_up().await.is_err() {
             sleep(CATCH_UP_PAUSE).await;
         }
     }
 
-    /// Whether this node knows all that was on the ledger when it was asked. Nobody knows without a leader.
+    /// Whether this node has executed everything that was committed at the time of the call.
+    /// Returns false if no leader confirms that.
     async fn hears_leader(&self) -> bool {
         self.raft.read_barrier(CONFIRMED_WITHIN).await
     }
 
-    /// Wraps the keys of records anew after the vault got another key. They can be used meanwhile.
+    /// Re-wraps the record keys after the vault key has changed. The records stay usable meanwhile.
     pub(in crate::node) fn rewrap(&self) {
         match self.vault.rewrap() {
             Ok(0) => {}
@@ -271,7 +282,7 @@ impl Exchange {
         }
     }
 
-    /// The member of an active node that may receive records.
+    /// Returns the member of a node, if the node is active and may receive records.
     fn member_of(&self, node: NodeId) -> Option<MemberId> {
         let member =
             self.nodes.borrow().iter().find(|it| it.id == node && it.is_active())?.member.clone();
@@ -280,7 +291,7 @@ impl Exchange {
         is_member.then_some(member)
     }
 
-    /// Other nodes of a member, those that are connected first.
+    /// Returns a member's active nodes other than this one, with the connected nodes first.
     pub(in crate::node) fn nodes_of(&self, member: &MemberId) -> Vec<NodeId> {
         let connected = |node: NodeId| {
             self.network.peers().iter().any(|peer| peer.node == node && peer.connected)

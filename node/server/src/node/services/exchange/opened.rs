@@ -1,18 +1,19 @@
-//! Validates a delivered record that matches its commitment, and builds its vault entry with the search terms.
+//! Validates a delivered record that matches its commitment, and builds its vault entry with the
+//! search terms.
 
 use precinto_exchange::{Entry, Opening, Proven, Wanted};
 use precinto_protocol::{identity::MemberId, records::Version};
 use precinto_records::{Checker, Facts, Record, Schema};
 
-/// Newer than this program.
+/// Error code for a schema that is newer than this binary.
 const UNKNOWN_SCHEMA: &str = "unknown-schema";
-/// Not valid under the schema that its owner stated.
+/// Error code for a record that is invalid under the schema that its owner stated.
 const INVALID_RECORD: &str = "invalid-record";
 
-/// Makes an entry of a given record; `now_ms` is the present time.
+/// Builds the vault entry of a delivered record. `now_ms` is the current time.
 ///
 /// # Errors
-/// The code of what is wrong.
+/// `UNKNOWN_SCHEMA` or `INVALID_RECORD`.
 pub(super) fn open(
     checker: &Checker,
     (wanted, version): (&Wanted, &Version<Facts>),
@@ -37,7 +38,7 @@ pub(super) fn open(
     Ok(entry(&version.member, wanted, &record, opening, text))
 }
 
-/// A record as the vault keeps it.
+/// Builds the vault entry of a record, with its search terms.
 pub(in crate::node) fn entry(
     owner: &MemberId,
     wanted: &Wanted,
@@ -80,7 +81,8 @@ mod tests {
 
     const RECORDS: u64 = 2000;
 
-    /// More than the records themselves: a fifth, and 350 bytes for each, mostly for its search terms.
+    /// Returns the disk budget for `documents` bytes: 20 % more, plus 350 bytes per record, mostly
+    /// for search terms.
     const fn room_for(documents: u64) -> u64 {
         documents + documents / 5 + RECORDS * 350
     }
@@ -112,7 +114,7 @@ mod tests {
 
         let directory = tempfile::tempdir().unwrap();
         Vault::open(directory.path(), &[7; 32]).unwrap().put(&entries).unwrap();
-        // Its tables are written when it is opened again.
+        // The vault writes its SST files when it is reopened.
         drop(Vault::open(directory.path(), &[7; 32]).unwrap());
         let files = fs::read_dir(directory.path()).unwrap().map(Result::unwrap);
         let tables = files.filter(|it| it.path().extension().is_some_and(|it| it == "sst"));

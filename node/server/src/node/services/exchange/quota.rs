@@ -1,8 +1,8 @@
 //! Hourly limits on the records and bytes that each other member may fetch from this node.
 //!
-//! A partner that fetches all records every hour suggests a compromised node. The limit is far above the needs of a
-//! partner that was offline for days, and reaching it raises an alarm. One member's requests are served one at a time,
-//! so that the member cannot occupy the node.
+//! A partner that fetches all records every hour suggests a compromised node. The limit is far
+//! above the needs of a partner that was offline for days, and reaching it raises an alarm. One
+//! member's requests are served one at a time, so that the member cannot occupy the node.
 
 use std::{
     collections::BTreeMap,
@@ -13,29 +13,29 @@ use std::{
 use precinto_protocol::identity::MemberId;
 use tokio::sync::OwnedMutexGuard;
 
-/// The time that a quota is for.
+/// The period to which a quota applies.
 const HOUR: Duration = Duration::from_secs(60 * 60);
 
-/// What the nodes of one other member may fetch in an hour.
+/// The hourly limit on fetching, for all nodes of one other member together.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Quota {
-    /// Records.
+    /// Maximum number of records.
     pub records: u64,
-    /// Bytes of records and their files.
+    /// Maximum number of bytes of records and their files.
     pub bytes: u64,
 }
 
-/// What a member has fetched.
+/// One member's usage of its quota.
 #[derive(Default)]
 struct Fetched {
-    /// When its present hour began.
+    /// Start of the member's current hour.
     since: Option<Instant>,
     records: u64,
     bytes: u64,
     turn: Arc<tokio::sync::Mutex<()>>,
 }
 
-/// What all members have fetched: there are no more than the registry has.
+/// The quota usage of all members. The registry bounds the number of entries.
 pub(in crate::node) struct Quotas {
     quota: Quota,
     fetched: Mutex<BTreeMap<MemberId, Fetched>>,
@@ -46,13 +46,13 @@ impl Quotas {
         Quotas { quota, fetched: Mutex::default() }
     }
 
-    /// Waits until nothing else is given to a member.
+    /// Waits until no other request of this member is being served.
     pub(super) async fn turn(&self, member: &MemberId) -> OwnedMutexGuard<()> {
         let turn = self.with(member, |fetched| fetched.turn.clone());
         turn.lock_owned().await
     }
 
-    /// Whether a member may have more now. The last answer may go beyond the quota.
+    /// Whether a member is still within its quota. The last allowed reply may exceed the quota.
     pub(super) fn allows(&self, member: &MemberId, now: Instant) -> bool {
         self.with(member, |fetched| {
             if fetched.since.is_none_or(|since| now.duration_since(since) >= HOUR) {
@@ -62,7 +62,7 @@ impl Quotas {
         })
     }
 
-    /// Counts what a member was given; whether that has just used up its quota.
+    /// Adds a delivery to a member's usage. Returns whether this delivery exhausted the quota.
     pub(super) fn charge(&self, member: &MemberId, records: u64, bytes: u64) -> bool {
         self.with(member, |fetched| {
             let before = self.is_over(fetched);

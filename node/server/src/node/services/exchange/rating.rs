@@ -1,7 +1,9 @@
-//! The one rule for the control results that enter a rate: in charts, in training and in scoring.
+//! The single rule that decides which control results count towards a rate, in charts, training and
+//! scoring.
 //!
-//! An agreement with categories delivers only findings, whose hit rate would be 100 %. A partner's result therefore counts only
-//! under an agreement without categories, and with the fields that this agreement shares.
+//! An agreement with categories delivers only findings, whose hit rate would be 100 %. A partner's
+//! result therefore counts only under an agreement without categories, and with the fields that
+//! this agreement shares.
 
 use precinto_api::NodeError;
 use precinto_protocol::{
@@ -18,8 +20,8 @@ const RATED: [&str; 4] =
     ["/selection/reason", "/selection/model", "/lines/0/hs", "/lines/0/origin"];
 
 impl Exchange {
-    /// Returns the basis for counting the newest version of a control result, for one purpose or for any. The result enters a
-    /// rate unless the basis is [`Basis::findings_only`].
+    /// Returns the basis for counting the newest version of a control result, for one purpose or
+    /// for any. The result counts towards a rate unless the basis is [`Basis::findings_only`].
     pub(in crate::node) fn rate_basis<'a>(
         &self,
         agreed: &'a Agreed,
@@ -49,8 +51,9 @@ impl Exchange {
     }
 }
 
-/// Whether a partner's findings can lack a rated field that `share` gives its clean results. The agreement that withholds the
-/// fewest fields delivers a result, and for a finding that can be one with categories instead of one of the `complete` ones.
+/// Whether a partner's findings can lack a rated field that `share` reveals in the partner's clean
+/// results. A result is delivered under the agreement that withholds the fewest fields. For a
+/// finding, that can be an agreement with categories instead of one of the `complete` ones.
 fn hides_from_findings(
     all: &[Agreement],
     asked: &Asked<'_>,

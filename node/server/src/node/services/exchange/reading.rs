@@ -1,9 +1,10 @@
-//! Access reports (*readings*): a node reports reads of partners' records, and collects the reports about its own.
+//! Access reports (*readings*): a node reports reads of partners' records, and collects the reports
+//! about its own.
 //!
-//! After each period of ledger time, a node lists for every other member the reads of that member's records, and
-//! notarizes the root hash of all lists ([`precinto_protocol::agreements::reading`]). The owners' nodes see the root
-//! and request their lists. A node thus commits to its report before any request, and an owner notices a withheld
-//! report.
+//! After each period of ledger time, a node lists for every other member the reads of that member's
+//! records, and notarizes the root hash of all lists ([`precinto_protocol::agreements::reading`]).
+//! The owners' nodes see the root and request their lists. A node thus commits to its report before
+//! any request, and an owner notices a withheld report.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -23,13 +24,14 @@ use crate::node::{
     health::clock::wall_clock_ms, messages::PeerRequest, owner, services::ledger_state::Notarized,
 };
 
-/// How often it is looked whether a period is over here, and whether somebody has notarized another one.
+/// Interval at which the node checks whether a reporting period has ended, and whether another node
+/// has notarized a new report.
 const LOOK_EVERY: Duration = Duration::from_secs(3);
 
-/// How long a node may take to tell.
+/// Timeout of a request for an access report.
 const TOLD_WITHIN: Duration = Duration::from_secs(20);
 
-/// Something that a node has notarized, and has not told yet.
+/// An access report that a node has notarized but not yet delivered.
 struct Unheard {
     member: MemberId,
     reading: Reading,
@@ -38,10 +40,11 @@ struct Unheard {
 }
 
 impl Exchange {
-    /// Tells and hears, for the life of the node.
+    /// Notarizes this node's access reports and collects those of partners, for the life of the
+    /// node.
     pub(in crate::node) async fn account_for_reading(self: Arc<Self>) {
         let (mut timer, began_ms) = (interval(LOOK_EVERY), wall_clock_ms());
-        // A new node must not take the past for news while it catches up.
+        // While a new node catches up, it must not mistake old reports for new ones.
         while !self.is_up_to_date().await {
             timer.tick().await;
         }
@@ -66,7 +69,7 @@ impl Exchange {
         }
     }
 
-    /// Lists what was read here, and notarizes it, if a period is over.
+    /// Builds and notarizes this node's access report, if a period has ended.
     fn notarize_reading(&self) -> Result<(), NodeError> {
         let ledger = Notarized::newest(&self.ledger)?;
         let own = (&*self.member, self.node);
@@ -81,7 +84,8 @@ impl Exchange {
         if over_ms <= last_ms {
             return Ok(());
         }
-        // What was listed and is not on the ledger yet is sent again: it may have been lost on its way.
+        // A report that was built but is not on the ledger yet is submitted again, because the
+        // transaction may have been lost.
         let listed = self.vault.newest_lists().map_err(vault_error)?;
         let (until_ms, root) = match listed.filter(|(until_ms, _)| *until_ms > last_ms) {
             Some(listed) => listed,
@@ -95,13 +99,14 @@ impl Exchange {
         Ok(())
     }
 
-    /// Also those whose nodes are being replaced.
+    /// Returns all other members, including those whose nodes are being replaced.
     fn other_members(&self) -> BTreeSet<MemberId> {
         let nodes = self.nodes.borrow();
         nodes.iter().map(|it| it.member.clone()).filter(|it| *it != self.member).collect()
     }
 
-    /// What `from` is told of the period that ended then; nothing, if that is not here.
+    /// Returns the access report for the member of the node `from`, for the period that ended at
+    /// `until_ms`; `None` if this node does not have it.
     pub(in crate::node) fn tell(
         &self,
         from: NodeId,
@@ -111,8 +116,9 @@ impl Exchange {
         self.vault.list(until_ms, &member).map_err(vault_error)
     }
 
-    /// Of each node of another member the first period that it has notarized and not told. Of one that was never asked, only what it
-    /// has notarized since this node began.
+    /// Returns, for each active node of another member, the first report that it has notarized but
+    /// not delivered. For a node that was never asked, only reports notarized since this node
+    /// started (`began_ms`) count.
     fn unheard(&self, began_ms: u64) -> Result<Vec<Unheard>, NodeError> {
         let ledger = Notarized::newest(&self.ledger)?;
         let (nodes, mut unheard) = (self.nodes.borrow().clone(), Vec::new());
@@ -136,7 +142,8 @@ impl Exchange {
         Ok(unheard)
     }
 
-    /// Asks a node for what it has notarized. If it does not answer, it is asked again.
+    /// Requests a notarized report from a node. If the node does not reply, a later round repeats
+    /// the request.
     async fn ask_for_reading(self: &Arc<Self>, it: Unheard) {
         let body = cbor::encode(&PeerRequest::Reading(it.reading.until_ms));
         let answer = self.network.request(it.reading.node, RequestLane::Request, body, TOLD_WITHIN);
@@ -148,11 +155,12 @@ impl Exchange {
         }
     }
 
-    /// Takes what a node tells if it is what it has notarized.
+    /// Stores a delivered report if it matches the notarized root, and raises an alarm otherwise.
     fn hear(&self, it: Unheard, told: Option<ToldList>) -> Result<(), NodeError> {
         let Unheard { member, reading, transaction, mut teller } = it;
         let is_due = Notarized::newest(&self.ledger)?.ends_reading_period(reading.until_ms)?;
-        // Whoever notarized at other times could do so all the time, and fill this disk.
+        // Accept a report only for the end of a period. Otherwise a node could notarize reports
+        // constantly and fill this node's disk.
         let told = told.filter(|_| is_due);
         let opened = told.and_then(|told| told.open(&self.member, &reading.root).zip(Some(told)));
         let Some((read, list)) = opened else {
@@ -169,7 +177,7 @@ impl Exchange {
         self.vault.hear(&teller, &heard, read.reads).map_err(vault_error)
     }
 
-    /// What a node has notarized in a transaction, if it has told that.
+    /// Returns the access report that a transaction notarized, if its node has delivered it.
     pub(in crate::node) fn told(
         &self,
         transaction: &TransactionId,

@@ -1,9 +1,12 @@
-//! The owner's side of a recovery: fetches own records that the vault lacks, and learns which partners hold copies.
+//! The owner's side of a recovery: fetches own records that the vault lacks, and learns which
+//! partners hold copies.
 //!
-//! A node cannot tell that its vault was restored, so it passes over all own records after every start. The *sources* of a record
-//! are the member's other nodes, and the nodes of every member that ever signed an agreement for its type. Each source is
-//! asked for the missing versions, and once for each start about the records whose delivery to it is not on file. A record is
-//! lost when every source has replied without it. While a source does not reply, the record counts as missing.
+//! A node cannot detect that its vault was restored, so it passes over all own records after every
+//! start. The *sources* of a record are the member's other nodes, and the nodes of every member
+//! that ever signed an agreement for its type. Each source is asked for the missing versions. Once
+//! per start, it is also asked about the records for which no delivery to it is recorded. A record
+//! is lost when every source has replied without it. While a source does not reply, the record
+//! counts as missing.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
@@ -36,10 +39,11 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(600);
 /// Pause after a complete pass: a partner may get a lost record back from its own backup.
 const AGAIN: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// Longest time for which a pass gives way to loading indexes. Requests wait for those, and an intact vault needs no recovery.
+/// Maximum time for which a pass yields to indexes that are loading. Requests wait for those
+/// indexes, and an intact vault needs no recovery.
 const GIVE_WAY: Duration = Duration::from_secs(180);
 
-/// Earlier versions of one record that are recovered: as many as filing compares.
+/// Maximum number of earlier versions to recover per record. Filing compares the same number.
 const MAX_EARLIER: u32 = 1000;
 
 /// A node that may hold copies.
@@ -48,11 +52,13 @@ type Source = (MemberId, NodeId);
 /// An own record in a pass.
 struct Own {
     record_type: RecordType,
-    /// The versions with different documents, the newest first, each with whether the vault lacks it.
+    /// The versions with different documents, the newest first, each with whether the vault lacks
+    /// it.
     versions: Vec<(Version<Facts>, bool)>,
-    /// The nodes whose delivery of the newest version is on file.
+    /// The nodes with a recorded delivery of the newest version.
     known_holders: Vec<NodeId>,
-    /// Whether another node of the member has the newest version, which the ordinary exchange then fetches.
+    /// Whether another node of the member has the newest version, which the ordinary exchange then
+    /// fetches.
     is_at_sibling: bool,
 }
 
@@ -73,7 +79,8 @@ struct Page {
     sources: Vec<Source>,
 }
 
-/// The positions of a record in its [`Page`] and of a version in that record, and the query about that version.
+/// The positions of a record in its [`Page`] and of a version in that record, and the query about
+/// that version.
 type Query = (usize, usize, Reclaim);
 
 impl Page {
@@ -82,7 +89,8 @@ impl Page {
         for (index, own) in self.records.iter().enumerate() {
             let is_unknown = !is_sibling && !is_surveyed && !own.known_holders.contains(&node);
             let is_left_to_exchange = own.is_missing() && (is_sibling || own.is_at_sibling);
-            // The oldest first, so that the newest copy is the one on file.
+            // Query the oldest version first, so that the recorded delivery ends up naming the
+            // newest copy.
             for (version, (_, is_lacking)) in own.versions.iter().enumerate().rev() {
                 if *is_lacking || is_unknown {
                     let with_content = *is_lacking && !(version == 0 && is_left_to_exchange);
@@ -99,7 +107,8 @@ impl Page {
 }
 
 impl Exchange {
-    /// Repeats passes until one is complete, and again when the vault lacks further records.
+    /// Repeats passes until one is complete, and starts again when more records are missing from
+    /// the vault.
     pub(in crate::node) async fn recover(self: Arc<Self>) {
         self.caught_up().await;
         // The sources that have yet to report their copies; before the first pass, all of them.
@@ -135,7 +144,8 @@ impl Exchange {
         self.network.peers().iter().filter(|it| it.connected).map(|it| it.node).collect()
     }
 
-    /// Passes over all own records. A record filed at another node since this node's start does not count as missing.
+    /// Passes over all own records. A record filed at another node since this node's start does not
+    /// count as missing.
     async fn pass(self: &Arc<Self>, unsurveyed: Option<&[NodeId]>) -> Result<Recovery, NodeError> {
         let (mut status, mut give_way_until) = (Recovery::default(), Instant::now() + GIVE_WAY);
         for record_type in NOTARIZED {
@@ -230,7 +240,8 @@ impl Exchange {
         Ok(Own { record_type, versions, known_holders, is_at_sibling: false })
     }
 
-    /// Queries one source about a page, and stores the replies. Also returns whether the source replied to everything.
+    /// Queries one source about a page, and stores the replies. Also returns whether the source
+    /// replied to everything.
     async fn query(
         self: &Arc<Self>,
         source: &Source,
@@ -257,7 +268,8 @@ impl Exchange {
         Ok((page, true))
     }
 
-    /// Stores the returned documents that match their commitments, and files the source as a holder.
+    /// Stores the returned documents that match their commitments, and records the source as a
+    /// holder.
     fn take_back(
         &self,
         (member, node): &Source,
@@ -301,7 +313,7 @@ impl Exchange {
         if !entries.is_empty() {
             self.vault.put(&entries).map_err(vault_error)?;
             tracing::info!(node, versions = entries.len(), "recovered own records");
-            // An erasure that was ordered meanwhile has found nothing to erase.
+            // An erasure that was ordered in the meantime found nothing to erase, so repeat it.
             let agreed = Agreed::newest(&self.ledger, &self.member)?;
             for record in &touched {
                 let Some(newest) = agreed.version(record)? else { continue };
@@ -318,7 +330,8 @@ impl Exchange {
         Ok(page)
     }
 
-    /// Returns the delivery to file for a partner's copy; `None` if that would replace the delivery of a newer version.
+    /// Returns the delivery to record for a partner's copy; `None` if it would replace the delivery
+    /// of a newer version.
     fn found_copy(
         &self,
         agreed: &Agreed,
@@ -358,7 +371,8 @@ impl Exchange {
         })
     }
 
-    /// Marks an owner's versions as lost, unless the ledger has replaced or withdrawn them meanwhile.
+    /// Marks an owner's versions as lost, unless the ledger has replaced or withdrawn them
+    /// meanwhile.
     pub(super) fn mark_lost(&self, owner: &MemberId, versions: &[Wanted]) -> Result<(), NodeError> {
         let marked = self.vault.mark_lost(owner, versions).map_err(vault_error)?;
         if marked.is_empty() {
@@ -379,7 +393,7 @@ impl Exchange {
         Ok(())
     }
 
-    /// Ends the loss of a record that was filed again or withdrawn.
+    /// Removes the lost mark from a record that was filed again or withdrawn.
     pub(super) fn review_loss(&self, record_type: RecordType, newest: &Version<Facts>) {
         let record = RecordKey::of(newest).with(record_type);
         let ended = self
@@ -390,7 +404,7 @@ impl Exchange {
         }
     }
 
-    /// Whether the unfinished recovery may still bring an own version that the vault lacks.
+    /// Whether the unfinished recovery may still return an own version that the vault lacks.
     pub(in crate::node) fn may_return(
         &self,
         record_type: RecordType,

@@ -35,7 +35,7 @@ impl Exchange {
         let (mut id, of) = (ids[0], (&self.member, record_type));
         let mut found = versions(ledger, of, &ids)?;
         if found.iter().all(|it| it.withdrawn.is_some()) {
-            // The key of a record's id may be lost.
+            // The key from which a record's id was derived may be lost, so search the index too.
             let stored = indexed(&self.vault, of, reference)?;
             for other in &stored {
                 if self.vault.proposal(record_type, other).map_err(vault_error)?.is_some() {
@@ -71,7 +71,8 @@ impl<'a> Duplicates<'a> {
         Ok(Duplicates { ledger: Notarized::of(view)?, vault, keys })
     }
 
-    /// Describes another record with the reference of an own record, unless that one was withdrawn without an erasure.
+    /// Describes another record that has the same reference as an own record. Ignores a record that
+    /// was withdrawn without an erasure.
     pub fn of(&self, record_type: RecordType, entry: &Entry) -> Result<Option<String>, NodeError> {
         let Some(reference) = reference_of(entry) else { return Ok(None) };
         let of = (&entry.member, record_type);

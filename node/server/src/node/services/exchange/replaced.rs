@@ -1,8 +1,10 @@
-//! Erases the replaced versions of a record, at its owner's order or at the end of their retention period.
+//! Erases the replaced versions of a record, at its owner's order or at the end of their retention
+//! period.
 //!
-//! The owner's nodes and the nodes of every member that ever had an agreement for the record's type declare that they have
-//! followed an order, whether or not they held such a version. A node therefore stores nothing about an order: after a
-//! restart or a restore, its first pass over the ledger erases and declares what is left.
+//! The owner's nodes, and the nodes of every member that ever had an agreement for the record's
+//! type, declare that they have carried out an order, whether or not they held such a version. A
+//! node therefore stores nothing about an order: after a restart or a restore, its first pass over
+//! the ledger erases and declares what is left.
 
 use std::{
     collections::{BTreeSet, VecDeque},
@@ -24,8 +26,8 @@ use crate::node::{
     services::{cursor::RecordKey, ledger_state::Notarized},
 };
 
-/// Time in which a signed call may still reach the ledger: it expires after five minutes of ledger time, from which this
-/// node's clock may differ.
+/// Time within which a signed call may still reach the ledger, in milliseconds. A call expires
+/// after five minutes of ledger time, and this node's clock may differ from ledger time.
 pub(in crate::node) const UNDER_WAY_MS: u64 = 6 * 60 * 1000;
 
 /// A stored correction that may not be on the ledger yet.
@@ -36,12 +38,12 @@ struct Correction {
     drafted_ms: u64,
 }
 
-/// What the erasure of replaced versions keeps in memory.
+/// The in-memory state for the erasure of replaced versions.
 #[derive(Default)]
 pub(in crate::node) struct Replaced {
     /// The corrections of the last [`UNDER_WAY_MS`], the oldest first. An erasure spares them.
     corrections: Mutex<VecDeque<Correction>>,
-    /// Records whose order this node has followed, but not declared.
+    /// Records whose order this node has carried out, but not yet declared.
     undeclared: Mutex<BTreeSet<RecordRef>>,
 }
 
@@ -50,7 +52,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Replaced {
-    /// Notes a correction, before the vault stores its document.
+    /// Protects a correction from erasure. Call this before the vault stores its document.
     pub(in crate::node) fn spare(&self, commitment: Hash, follows: u32) {
         let (mut all, drafted_ms) = (lock(&self.corrections), wall_clock_ms());
         while all.pop_front_if(|it| it.drafted_ms + UNDER_WAY_MS < drafted_ms).is_some() {}
@@ -64,8 +66,9 @@ impl Replaced {
 }
 
 impl Exchange {
-    /// Erases the replaced versions of a record that this node may no longer hold. Returns true, and erases nothing, if all
-    /// copies have expired: the caller then erases and declares the whole record.
+    /// Erases the replaced versions of a record that this node may no longer hold. Returns true,
+    /// and erases nothing, if all copies have expired: the caller then erases and declares the
+    /// whole record.
     pub(super) fn erase_replaced(
         &self,
         agreed: &Agreed,
@@ -108,7 +111,8 @@ impl Exchange {
         Ok(false)
     }
 
-    /// Erases the drafts of an own record that can never become a version. Returns whether there were any.
+    /// Erases the drafts of an own record that can never become a version. Returns whether there
+    /// were any.
     pub(in crate::node) fn erase_left_over(&self, record: &RecordRef) -> Result<bool, NodeError> {
         let mut due = Vec::new();
         for commitment in self.versions(record)? {
@@ -117,7 +121,8 @@ impl Exchange {
         Ok(self.vault.destroy_all(&due).map_err(vault_error)? > 0)
     }
 
-    /// Whether an own document can never become a version, such as the second copy of a filing that was sent twice.
+    /// Whether an own document can never become a version, such as the second copy of a filing that
+    /// was sent twice.
     fn is_left_over(&self, record: &RecordRef, commitment: &Hash) -> Result<bool, NodeError> {
         let proposal = self.vault.proposal(record.record_type, &record.id).map_err(vault_error)?;
         let follows = lock(&self.replaced.corrections)
@@ -126,7 +131,8 @@ impl Exchange {
                 it.commitment == *commitment && wall_clock_ms() <= it.drafted_ms + UNDER_WAY_MS
             })
             .map(|it| it.follows);
-        // Read last: a document that is neither proposed nor under way any longer may just have been notarized.
+        // Read the ledger last: a document that is no longer proposed or in flight may just have
+        // been notarized.
         let ledger = Notarized::newest(&self.ledger)?;
         let Some(newest) = ledger.version(record)? else { return Ok(false) };
         Ok(proposal.is_none_or(|it| it.record.commitment != *commitment)
@@ -139,7 +145,8 @@ impl Exchange {
         Ok(declared.iter().any(|it| it.holder == self.member && it.node == self.node))
     }
 
-    /// Follows the orders that some records have in one state of the ledger. Returns those whose declaration is outstanding.
+    /// Carries out the erasure orders that one ledger state has for `records`. Returns the orders
+    /// whose declaration is outstanding.
     pub(super) fn follow_orders(
         &self,
         agreed: &Agreed,
@@ -150,14 +157,14 @@ impl Exchange {
             let order = agreed.ledger.replaced_order(&record)?;
             let Some((order, newest)) = order.zip(agreed.version(&record)?) else { continue };
             lock(&self.replaced.undeclared).remove(&record);
-            // Notes the record again, unless its declaration is on the ledger.
+            // This marks the record as undeclared again, unless its declaration is on the ledger.
             self.erase_replaced(agreed, (record.record_type, &newest))?;
             orders.extend((!self.has_declared(&agreed.ledger, &order)?).then_some(order));
         }
         Ok(orders)
     }
 
-    /// Declares that this node has followed an order. The vault must be wiped before.
+    /// Declares that this node has carried out an order. The vault must be wiped first.
     pub(super) fn declare_replaced(&self, order: EraseReplaced) {
         let args = cbor::encode(&ReplacedDestroyed::new(order, self.member.clone(), self.node));
         self.calls.submit(agreements::CONTRACT, ReplacedDestroyed::METHOD, args);

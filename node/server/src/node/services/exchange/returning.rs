@@ -1,4 +1,5 @@
-//! The holder's side of a recovery: copies and their files are returned to the nodes of their owner.
+//! The holder's side of a recovery: copies and their files are returned to the nodes of their
+//! owner.
 
 use std::sync::Arc;
 
@@ -13,7 +14,8 @@ use super::{Agreed, Exchange, agreed::undecided, vault_error};
 use crate::node::owner;
 
 impl Exchange {
-    /// Replies to a node's queries about its member's records; `None` if there is no reliable reply.
+    /// Replies to a node's queries about its member's records; `None` if there is no reliable
+    /// reply.
     pub(in crate::node) async fn give_back(
         self: &Arc<Self>,
         from: NodeId,
@@ -25,7 +27,8 @@ impl Exchange {
         self.for_owner(from, reply).await
     }
 
-    /// Returns a chunk of a file that the node's member delivered, or `Some(None)` if this node has no such file.
+    /// Returns a chunk of a file that the node's member delivered, or `Some(None)` if this node has
+    /// no such file.
     pub(in crate::node) async fn give_chunk_back(
         self: &Arc<Self>,
         from: NodeId,
@@ -58,7 +61,8 @@ impl Exchange {
         self.for_owner(from, reply).await
     }
 
-    /// Runs `reply` for the member of an active node, in that member's turn and on a current ledger.
+    /// Runs `reply` for the member of an active node, in that member's turn and on a current
+    /// ledger.
     async fn for_owner<T: Send + 'static>(
         self: &Arc<Self>,
         from: NodeId,

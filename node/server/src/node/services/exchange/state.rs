@@ -1,5 +1,5 @@
-//! The one function that gives the state of a copy. Display, search, counts, training, delivery, recovery and erasure all
-//! follow from that [`CopyState`].
+//! The single function that determines the state of a copy. Display, search, counts, training,
+//! delivery, recovery and erasure all depend on that [`CopyState`].
 
 use precinto_api::NodeError;
 use precinto_exchange::Entry;
@@ -37,7 +37,8 @@ pub(in crate::node) struct Held<'a> {
 }
 
 impl Agreed {
-    /// Returns the state of a member's `copy` of a version; without a copy, the state that a new one would have.
+    /// Returns the state of a member's `copy` of a version; without a copy, the state that a new
+    /// one would have.
     pub(in crate::node) fn held(
         &self,
         holder: &str,
@@ -69,7 +70,8 @@ impl Agreed {
         Ok(Held { state: facts.state(), grants, ends_ms })
     }
 
-    /// Returns the version and the state of a stored document; `None` if the record has no version with that document.
+    /// Returns the version and the state of a stored document; `None` if the record has no version
+    /// with that document.
     pub(in crate::node) fn held_copy(
         &self,
         holder: &str,

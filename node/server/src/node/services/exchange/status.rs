@@ -25,7 +25,8 @@ const FOLLOW_EVERY: Duration = Duration::from_secs(2);
 /// Pause after a failed update, so that a damaged vault does not flood the log.
 const RETRY_AFTER: Duration = Duration::from_secs(30);
 
-/// Longest wait of a request while all records are counted, after a start or a change of an agreement.
+/// Maximum time that a request waits while all records are counted, after a start or a change of an
+/// agreement.
 const WAIT: Duration = Duration::from_secs(20);
 
 /// The delivery counters of one channel.
@@ -48,7 +49,8 @@ impl Status {
         loop {
             match self.read().await {
                 Ok(ExchangeStatus { mut partners, .. }) => {
-                    // A removed member's gauges drop to zero; otherwise their alerts would never end.
+                    // A removed member's gauges drop to zero; otherwise their alerts would never
+                    // end.
                     for member in &known {
                         if !partners.iter().any(|it| it.member == *member) {
                             partners.push(Partner { member: member.clone(), ..Partner::default() });
@@ -147,7 +149,8 @@ impl Exchange {
         owners
     }
 
-    /// How far a partner's nodes have told who reads this member's records there.
+    /// Adds to `partner` the number of access reports that its nodes have not delivered, and the
+    /// time up to which all of them have reported.
     fn count_told(&self, ledger: &Notarized, partner: &mut Partner) -> Result<(), NodeError> {
         let mut told_ms = Vec::new();
         for node in self.nodes_of(&partner.member) {

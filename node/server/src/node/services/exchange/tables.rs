@@ -1,8 +1,9 @@
-//! Distributes the files of reference tables that need no agreement: common tables to all nodes, and a member's tables to its
-//! own nodes.
+//! Distributes the files of reference tables that need no agreement: common tables to all nodes,
+//! and a member's tables to its own nodes.
 //!
-//! Any member can publish any digest, so a digest on the ledger does not make a file public. A node serves a file as a common
-//! table only if its own member published the file, or if the node itself received the whole file as a common table.
+//! Any member can publish any digest, so a digest on the ledger does not make a file public. A node
+//! serves a file as a common table only if its own member published the file, or if the node itself
+//! received the whole file as a common table.
 
 use std::{sync::Arc, time::Duration};
 
@@ -23,7 +24,8 @@ use crate::node::{messages::PeerRequest, owner, services::ledger_state::Notarize
 /// Size of the largest file that is fetched: the limit of `precinto table publish`.
 const MAX_TABLE_BYTES: u64 = 256 << 20;
 
-/// Interval at which the ledger is checked for publications, and the first pause before a missing file is requested again.
+/// Interval at which the ledger is checked for publications, and the first pause before a missing
+/// file is requested again.
 const POLL_EVERY: Duration = Duration::from_millis(500);
 
 /// Longest pause between two searches for missing files.
@@ -52,7 +54,8 @@ impl Exchange {
         Ok([ledger.tables(COMMON)?, ledger.tables(&self.member)?].concat())
     }
 
-    /// Returns the common and own versions that are not withdrawn and have a wanted file, each with its publisher.
+    /// Returns the versions of common and own tables that are not withdrawn and whose file
+    /// `is_wanted` accepts, each with its publisher.
     fn publications(
         &self,
         is_wanted: impl Fn(&Hash) -> bool,
@@ -72,7 +75,8 @@ impl Exchange {
         self.vault.file(file).ok().flatten().filter(|it| it.complete).map(|it| it.bytes)
     }
 
-    /// Requests the missing files of common and own tables, or `only` one of them. A file that no node delivers stays missing.
+    /// Requests the missing files of common and own tables, or `only` one of them. A file that no
+    /// node delivers stays missing.
     pub(in crate::node) async fn fetch_tables(
         self: &Arc<Self>,
         only: Option<Hash>,
@@ -108,7 +112,8 @@ impl Exchange {
         Ok(())
     }
 
-    /// Stores a received file. Returns false, and stores nothing, if the content has another digest.
+    /// Stores a received file. Returns false, and stores nothing, if the content has another
+    /// digest.
     fn store_table(&self, file: &Hash, common: bool, content: &[u8]) -> Result<bool, NodeError> {
         if sha256(&[content]) != *file {
             return Ok(false);
@@ -122,7 +127,8 @@ impl Exchange {
         Ok(true)
     }
 
-    /// Returns a chunk of a table's file for another node; `None` if the file is missing, or that node may not have it.
+    /// Returns a chunk of a table's file for another node; `None` if the file is missing, or that
+    /// node may not have it.
     pub(in crate::node) async fn give_table(
         self: &Arc<Self>,
         from: NodeId,
@@ -157,7 +163,8 @@ impl Exchange {
             && !self.is_private(file, true)?)
     }
 
-    /// Returns a partner's record of a table, through which the member may read the table's file now.
+    /// Returns a partner's record of a table, through which the member may read the table's file
+    /// now.
     pub(in crate::node) fn sharing_record(&self, file: &Hash) -> Option<RecordRef> {
         let record_type = RecordType::ReferenceTable;
         let entries = self.vault.referring(file).filter_map(|it| self.vault.get(&it.ok()?).ok()?);
@@ -167,7 +174,8 @@ impl Exchange {
             .find(|it| self.entry_with(it, *file).is_ok())
     }
 
-    /// Whether a file is here only as part of a partner's record, so that the agreements apply to it.
+    /// Whether a file is here only as part of a partner's record, so that the agreements apply to
+    /// it.
     pub(in crate::node) fn is_partners_table(&self, file: &Hash) -> Result<bool, NodeError> {
         let is_description = |it: Result<Hash, VaultError>| {
             it.and_then(|it| self.vault.get(&it))
@@ -178,8 +186,9 @@ impl Exchange {
             && !self.publications(|it| it == file)?.iter().any(|(it, _)| it.owner == self.member))
     }
 
-    /// Whether a file must not leave this node as a table, because it belongs to a record of another type. A partner's table
-    /// must not leave as a `common` one either, unless this member has the same table, or published the file first.
+    /// Whether a file must not be served as a table, because it belongs to a record of another
+    /// type. A partner's table must not be served as a `common` table either, unless this member
+    /// has the same table, or the file was published before the partner's record was filed.
     pub(in crate::node) fn is_private(&self, file: &Hash, common: bool) -> Result<bool, NodeError> {
         if self.vault.is_common(file).map_err(vault_error)? {
             return Ok(false);

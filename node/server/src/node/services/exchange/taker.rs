@@ -1,4 +1,5 @@
-//! The receiver: finds missing records in the ledger, fetches them from their owners, and stores them in the vault.
+//! The receiver: finds missing records in the ledger, fetches them from their owners, and stores
+//! them in the vault.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -38,33 +39,36 @@ use crate::node::{
     services::{cursor::RecordKey, ledger_state::Notarized},
 };
 
-/// How often the whole ledger is looked through for what is lacking: news are seen at once, but what an owner could
-/// not give at the time must be asked for again.
+/// Interval between full scans of the ledger for missing records. New versions are noticed
+/// immediately, but a record that its owner could not deliver at the time must be requested again.
 const LOOK_THROUGH_EVERY: Duration = Duration::from_secs(5 * 60);
 
-/// Shortest pause after such a look, as a multiple of its duration: a large ledger takes at most 2 % of a core.
+/// Minimum pause after a full scan, as a multiple of its duration, so that scanning a large ledger
+/// takes at most 2 % of a core.
 const REST: u32 = 50;
 
-/// How long a node may take for an answer.
+/// Timeout of a request for records.
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 
-/// Pause after nobody answered; doubled each time up to [`LONGEST_PAUSE`].
+/// Pause after a request that no node replied to; doubled each time up to [`LONGEST_PAUSE`].
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
 const LONGEST_PAUSE: Duration = Duration::from_secs(15);
 
 /// Longest pause before a record that its owner did not hold is requested again.
 const LONGEST_POSTPONED: Duration = Duration::from_secs(60);
 
-/// Events in one look from which the ledger counts as busy.
+/// Minimum number of events in one scan for the ledger to count as busy.
 const BUSY_FROM: usize = 8;
 
-/// Pause after a look at a busy ledger that found nothing to fetch, so that the next look covers many blocks.
+/// Pause after a scan of a busy ledger that found nothing to fetch, so that the next scan covers
+/// many blocks.
 const BUSY_PAUSE: Duration = Duration::from_millis(50);
 
 /// Interval at which scheduled records are checked while the ledger is idle.
 const TICK: Duration = Duration::from_secs(1);
 
-/// Delay of a second request after a scheduled change, in milliseconds: an owner whose clock is behind refuses the first.
+/// Delay before a second request after a scheduled change, in milliseconds. An owner whose clock is
+/// behind refuses the first request.
 const SECOND_REQUEST_MS: u64 = 5_000;
 
 /// The partners' records of operators' details, whose sharing can change without a new version.
@@ -75,32 +79,33 @@ struct Watched {
     due: BTreeSet<(u64, RecordRef)>,
 }
 
-/// Missing records by owner. After a look at everything, every other member is listed.
+/// Missing records by owner. After a full scan, every member with an active node other than this
+/// one is listed.
 type Lacking = BTreeMap<MemberId, Vec<Wanted>>;
 
-/// What a look at the ledger came to.
+/// The result of a scan of the ledger.
 struct Looked {
     lacking: Lacking,
-    /// Height of the state that was looked at.
+    /// Height of the scanned state.
     height: u64,
-    /// Where to go on.
+    /// Position of the event at which the next scan starts.
     next: Position,
     /// Whether there were many events, and nothing to fetch among them.
     is_busy: bool,
 }
 
-/// The line of one owner, and what is told at its ends.
+/// The fetch queue for one owner, with the signals that wake its consumer and its producer.
 #[derive(Default)]
 struct Waiting {
     line: Mutex<Line>,
     news: Notify,
-    /// It is time to look again.
+    /// Notified when the queue needs another scan of the ledger.
     more: Notify,
 }
 
 impl Waiting {
     fn line(&self) -> MutexGuard<'_, Line> {
-        // Whoever panicked while holding it left a whole one.
+        // A thread that panicked while holding the lock left the queue in a consistent state.
         self.line.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -129,7 +134,7 @@ impl Waiting {
     }
 }
 
-/// Gets what is lacking, for the life of the node.
+/// Fetches missing records, for the life of the node.
 pub(in crate::node) async fn take(exchange: Arc<Exchange>) {
     exchange.caught_up().await;
     let this = exchange.clone();
@@ -194,7 +199,8 @@ async fn any_wants_more(lines: &BTreeMap<MemberId, Arc<Waiting>>) {
     }
 }
 
-/// Passes an owner's newest versions to `see` in the order of a [`Line`], from the record `first` on and until `see` returns false.
+/// Passes an owner's newest versions to `see` in the order of a [`Line`], from the record `first`
+/// on and until `see` returns false.
 fn each_from(
     ledger: &Notarized,
     owner: &MemberId,
@@ -218,8 +224,9 @@ fn each_from(
 }
 
 impl Exchange {
-    /// What is lacking of what happened from `next` on and of the `rests` of full queues, or of everything. What was taken
-    /// back is destroyed on the way.
+    /// Finds the missing records among the events from `next` on and among the `rests` that did not
+    /// fit in full queues. With `everything`, scans all records instead. Also erases the copies
+    /// that this node may no longer hold.
     fn look(
         &self,
         mut next: Position,
@@ -231,7 +238,8 @@ impl Exchange {
         let view = ledger.view();
         let head = view.head().map_err(|it| internal(&it.into()))?;
         let height = head.map_or(0, |head| head.block.height);
-        // A snapshot leaves a gap. Its own block has a summary but no events, so the summary before the block decides.
+        // Installing a snapshot leaves a gap in the events. The snapshot's own block has a summary
+        // but no events, so check the summary of the previous block.
         everything |= next.height <= height
             && view
                 .summary(next.height.saturating_sub(1))
@@ -251,7 +259,7 @@ impl Exchange {
         while watched.due.first().is_some_and(|(due_ms, _)| *due_ms <= wall_clock_ms())
             && let Some((_, record)) = watched.due.pop_first()
         {
-            // An order of erasure may name a type whose contract the network does not have.
+            // An erasure order may name a type whose contract the network does not have.
             if ledger.records_prefix(record.record_type)?.is_some() {
                 news.extend(ledger.version(&record)?.map(|it| (record.record_type, it)));
             }
@@ -285,14 +293,15 @@ impl Exchange {
             for (owner, first) in rests {
                 each_from(&agreed.ledger, owner, first, |record_type, it| {
                     consider(record_type, it, &mut lacking)?;
-                    // One record too many makes the queue remember where to go on.
+                    // Collect one record more than the queue holds, so that it remembers where to
+                    // resume.
                     Ok(lacking.get(owner).is_some_and(|it| it.len() <= MAX_LINE))
                 })?;
             }
             news.into_iter().try_for_each(|(of, it)| consider(of, it, &mut lacking))?;
         }
         if let Err(error) = self.erase(&agreed.ledger, &over) {
-            // It is tried again; what is lacking must not wait for it.
+            // A later scan retries the erasure. Fetching must not wait for it.
             tracing::error!(%error, "failed to erase records");
         }
         lacking.retain(|_, records| everything || !records.is_empty());
@@ -335,7 +344,7 @@ impl Exchange {
         (lacking, over): (&mut Lacking, &mut Vec<RecordRef>),
     ) -> Result<(), NodeError> {
         self.review_loss(record_type, version);
-        // Without a second node of this member, nobody can be asked for an own record.
+        // Without a second node of this member, there is no node to fetch an own record from.
         let is_own = version.member == self.member;
         if is_own && version.number == 1 && !lacking.contains_key(&self.member) {
             return Ok(());
@@ -349,7 +358,7 @@ impl Exchange {
         if due != Due::Destroy {
             match self.erase_replaced(agreed, (record_type, version)) {
                 Ok(is_over) => over.extend(is_over.then(record)),
-                // It is tried again; the others must not wait for it.
+                // A later scan retries the erasure. Other records must not wait for it.
                 Err(error) => {
                     tracing::error!(%error, record = %version.id, "failed to erase replaced versions");
                 }
@@ -373,7 +382,7 @@ impl Exchange {
                 match self.versions(&record) {
                     Ok(here) if here.is_empty() => {}
                     Ok(_) => over.push(record),
-                    // It is tried again; the others must not wait for it.
+                    // A later scan retries the erasure. Other records must not wait for it.
                     Err(error) => {
                         tracing::error!(%error, owner, record = %id, "failed to erase a record");
                     }
@@ -383,10 +392,11 @@ impl Exchange {
         Ok(())
     }
 
-    /// Asks an owner for what stands in its line, and tells it what became of what it gave.
+    /// Requests the queued records from their owner, and acknowledges the deliveries.
     async fn fetch(self: Arc<Self>, owner: MemberId, line: Arc<Waiting>) {
         let mut pause = FIRST_PAUSE;
-        // All receipts that the owner is to hear, once they are known: the vault looks for them among those heard lately.
+        // Caches all pending acknowledgements for the owner, once they are known. Reading them from
+        // the vault means scanning past the recently confirmed ones.
         let mut owed = None;
         loop {
             if self.check_room_for(&owner).is_err() {
@@ -444,7 +454,7 @@ impl Exchange {
         Ok(line.line().ask(receipts))
     }
 
-    /// Asks the nodes of an owner, one after the other. `None` if none answered.
+    /// Sends a request to an owner's nodes, one after the other. Returns `None` if no node replied.
     async fn ask(&self, owner: &MemberId, ask: Ask) -> Option<Answered> {
         let (mut round, mut has_large) = (Round::new(ask), false);
         for node in self.nodes_of(owner) {
@@ -458,7 +468,8 @@ impl Exchange {
             };
             for (wanted, given) in question.records.iter().zip(given.iter_mut().flatten()) {
                 if *given == Given::InChunks {
-                    // One at a time, so that memory stays flat whatever an owner has.
+                    // Fetch one large record at a time, so that memory use stays bounded however
+                    // many the owner has.
                     *given = match std::mem::replace(&mut has_large, true) {
                         true => Given::Nothing(LATER.into()),
                         false => self.in_chunks(node, *wanted).await,
@@ -470,7 +481,7 @@ impl Exchange {
         round.end()
     }
 
-    /// Keeps what came.
+    /// Verifies and stores the delivered records, and updates the fetch queue.
     fn take_in(
         &self,
         owner: &MemberId,
@@ -506,7 +517,7 @@ impl Exchange {
     }
 }
 
-/// As many as were asked for, or nothing.
+/// Decodes a reply; `None` unless it has exactly one entry for each requested record.
 fn read_answer(node: NodeId, question: &Ask, bytes: &[u8]) -> Option<Vec<Given>> {
     let given = cbor::decode::<Vec<Given>>(bytes).ok();
     let given = given.filter(|it| it.len() == question.records.len());

@@ -1,4 +1,5 @@
-//! Uploads that no record, proposed record or published table names. No withdrawal reaches them, so they expire.
+//! Uploads that no record, proposed record or published table refers to. No withdrawal can erase
+//! them, so they expire.
 
 use std::{sync::Arc, time::Duration};
 
@@ -18,7 +19,7 @@ const SWEEP_MS: u64 = 60 * 60 * 1000;
 /// Interval at which the clock and the recovery are checked.
 const POLL: Duration = Duration::from_secs(2);
 
-/// Uploads that a sweep holds in memory.
+/// Maximum number of uploads that a sweep holds in memory.
 const PAGE: usize = 1000;
 
 impl Exchange {
@@ -73,7 +74,8 @@ impl Exchange {
         let mut swept_ms = 0;
         loop {
             sleep(POLL).await;
-            // A record that is still returning, or a table that this ledger lacks, may name the file.
+            // The file may belong to a record that is still being recovered, or to a table that
+            // this node's ledger does not have yet.
             let has_all = self.recovery.borrow().as_ref().is_some_and(|it| it.missing == 0);
             if has_all && wall_clock_ms().abs_diff(swept_ms) > SWEEP_MS && self.hears_leader().await
             {

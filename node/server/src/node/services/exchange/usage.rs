@@ -19,10 +19,10 @@ use crate::node::{
     services::{cursor::RecordKey, ledger_state::Notarized},
 };
 
-/// Commitments of one source that are looked up together: 1 MiB.
+/// Number of commitments of one source that are looked up together (1 MiB).
 const COUNTED_AT_ONCE: usize = 32_768;
 
-/// The ground on which a record may be used. The default is ownership.
+/// The basis on which a record may be used. The default is ownership.
 #[derive(Clone, Copy, Default)]
 pub(in crate::node) struct Basis<'a> {
     /// The agreement in force; `None` for an own record.
@@ -50,7 +50,8 @@ impl<'a> Basis<'a> {
         }
     }
 
-    /// Selects the agreement that withholds least. For a purpose, one that shares clean results too goes first.
+    /// Selects the agreement that withholds the fewest fields. For a purpose, prefers an agreement
+    /// that also shares clean results.
     pub(super) fn among(grants: &[Grant<'a>], purpose: Option<Purpose>) -> Option<Basis<'a>> {
         let serves = |it: &&Grant<'a>| {
             purpose.is_none_or(|wanted| it.agreement.terms.purposes.contains(&wanted))
@@ -64,7 +65,8 @@ impl<'a> Basis<'a> {
         self.grant.map(|grant| grant.agreement.id.clone())
     }
 
-    /// Whether the record's finding decides that it is here, or which of its fields are. Such a record enters no rate.
+    /// Whether the record's finding determines that this node has the record, or which of its
+    /// fields. Such a record is excluded from rates.
     pub(in crate::node) fn findings_only(self) -> bool {
         self.findings_only
     }
@@ -80,7 +82,8 @@ impl<'a> Basis<'a> {
         own_ms.into_iter().chain(self.ends_ms).min()
     }
 
-    /// Returns a copy's document without the withheld fields. The copy lacks the fields `lacking` already.
+    /// Returns a copy's document without the withheld fields. The copy lacks the fields `lacking`
+    /// already.
     pub(in crate::node) fn visible<'d>(
         self,
         document: &'d Value,
@@ -93,7 +96,8 @@ impl<'a> Basis<'a> {
         document
     }
 
-    /// Removes the withheld fields from a copy that came under a wider agreement, with their files and search terms.
+    /// Removes the withheld fields from a copy that came under a wider agreement, with their files
+    /// and search terms.
     pub(in crate::node) fn restrict(self, entry: &mut Entry) -> Result<(), NodeError> {
         let more = self.withheld().iter().filter(|it| !entry.withheld.contains(it));
         let more: Vec<String> = more.cloned().collect();
@@ -111,7 +115,7 @@ impl<'a> Basis<'a> {
     }
 }
 
-/// Removes the places that a path names; `*` stands for every field or entry.
+/// Removes the values at a path; `*` matches every field or array entry.
 fn remove(value: &mut Value, path: &[&str]) {
     let Some((name, rest)) = path.split_first() else { return *value = Value::Null };
     let matches = |key: &str| *name == "*" || *name == key;
@@ -166,7 +170,8 @@ impl Presence {
 }
 
 impl Exchange {
-    /// Returns the basis for using a record's newest version now, for one purpose or for any; `None` if there is none.
+    /// Returns the basis for using a record's newest version now, for one purpose or for any;
+    /// `None` if there is none.
     pub(in crate::node) fn basis<'a>(
         &self,
         agreed: &'a Agreed,
@@ -176,7 +181,8 @@ impl Exchange {
         self.basis_by(agreed, (record_type, version), |grants| Basis::among(grants, purpose))
     }
 
-    /// Returns the basis for using a record's newest version now. `choose` selects among a partner's agreements.
+    /// Returns the basis for using a record's newest version now. `choose` selects among a
+    /// partner's agreements.
     pub(super) fn basis_by<'a>(
         &self,
         agreed: &'a Agreed,
@@ -191,14 +197,15 @@ impl Exchange {
         })
     }
 
-    /// Returns what the vault has under a commitment. A damaged entry counts as missing, so that it
-    /// does not fail a whole search; so does an entry whose retention period is over.
+    /// Returns the vault's entry for a commitment. A damaged entry counts as missing, so that it
+    /// does not fail a whole search. An entry whose retention period has ended also counts as
+    /// missing.
     pub(in crate::node) fn readable(&self, commitment: &Hash) -> Result<Option<Entry>, NodeError> {
         usable_entry(self.vault.get(commitment))
     }
 
-    /// Returns the readable copy of a version, unless the copy belongs to another member: any member can notarize the
-    /// commitment of another member's record.
+    /// Returns the readable copy of a version, unless the copy belongs to another member: any
+    /// member can notarize the commitment of another member's record.
     pub(in crate::node) fn copy_of(
         &self,
         version: &Version<Facts>,
@@ -223,14 +230,15 @@ impl Exchange {
         Ok(presence.held)
     }
 
-    /// Counts the usable records of a type, and those among them that are not here yet.
+    /// Counts the usable records of a type, and those among them that this node does not hold yet.
     pub(in crate::node) fn coverage(
         &self,
         record_type: RecordType,
         purpose: Option<Purpose>,
     ) -> Result<Coverage, NodeError> {
         let agreed = Agreed::newest(&self.ledger, &self.member)?;
-        // By owner and agreement; `None` stands for the records that nothing covers.
+        // Grouped by owner and agreement. The key `None` holds the records that no agreement
+        // covers.
         let mut groups: BTreeMap<Option<(String, Option<String>)>, Presence> = BTreeMap::new();
         let mut coverage = Coverage::default();
         agreed.ledger.each_after(record_type, None, None, |version| {

@@ -16,7 +16,7 @@ use precinto_records::{Facts, RecordType};
 use super::{Notarized, RecordKey, key, read};
 
 impl Notarized {
-    /// Refuses a method that the channel's module of `agreements` does not have.
+    /// Fails if the channel's `agreements` contract does not have `method`.
     pub(in crate::node) fn check_erasure(&self, method: &str) -> Result<(), NodeError> {
         self.contract(agreements::CONTRACT)?;
         let contract = read(Registry::new(&self.state).contract(agreements::CONTRACT))?;
@@ -46,7 +46,7 @@ impl Notarized {
         self.erasure_key(REPLACED, record)?.map_or(Ok(None), |it| self.value(&it))
     }
 
-    /// Returns the declarations of the nodes that have followed an order.
+    /// Returns the declarations of the nodes that have carried out an order.
     pub(in crate::node) fn replaced_destructions(
         &self,
         order: &EraseReplaced,
@@ -60,7 +60,8 @@ impl Notarized {
             .collect())
     }
 
-    /// Returns the time of a member's last order to erase its copies of one record, or of all records of an owner.
+    /// Returns the time of a member's last order to erase its copies of one record, or of all
+    /// records of an owner.
     pub(in crate::node) fn copies_ordered_ms(
         &self,
         holder: &str,
@@ -80,8 +81,8 @@ impl Notarized {
         Ok(self.value::<EraseCopies>(&key)?.map(|it| it.ordered_ms))
     }
 
-    /// Returns the version that filed the document of `version`. A withdrawal or an agreement with annotations repeats
-    /// the commitment of the version before it.
+    /// Returns the version that first filed the document of `version`. A withdrawal, or an
+    /// agreement with annotations, repeats the commitment of the previous version.
     pub(in crate::node) fn filing_of(
         &self,
         record_type: RecordType,
@@ -97,7 +98,8 @@ impl Notarized {
         Ok(first)
     }
 
-    /// Returns the last version of a record that has a commitment; `None` if the document was never notarized.
+    /// Returns the last version of a record with this commitment; `None` if the document was never
+    /// notarized.
     pub(in crate::node) fn version_with(
         &self,
         (record_type, newest): (RecordType, &Version<Facts>),

@@ -1,7 +1,9 @@
-//! Which agreements cover a record now, and the rule of consent. The owner's node and the partner's node both decide here.
+//! Decides which agreements cover a record now, and applies the consent rule. The owner's node and
+//! the partner's node both use this code.
 //!
-//! An agreement that names the purpose `mutual-recognition` covers only the details of holders who consent, unless the two
-//! members have an arrangement that needs no consent. Details without an authorization have no consent.
+//! An agreement that names the purpose `mutual-recognition` covers only the details of holders who
+//! consent, unless the two members have an arrangement that needs no consent. Details without an
+//! authorization have no consent.
 
 use precinto_api::NodeError;
 use precinto_execution::StateView;
@@ -30,7 +32,8 @@ struct Current {
 }
 
 impl Notarized {
-    /// Returns the agreement under which another member receives a version of a record now, or the obstacle.
+    /// Returns the agreement under which another member receives a version of a record now, or the
+    /// obstacle.
     pub(in crate::node) fn grant<'a>(
         &self,
         agreements: &'a [Agreement],
@@ -63,8 +66,9 @@ impl Notarized {
         Ok(grants)
     }
 
-    /// Returns the end of the retention period that the agreements give another member's copy of a version. The period
-    /// begins when the document is filed, so that a withdrawal does not prolong it.
+    /// Returns the end of the retention period that the agreements set for another member's copy of
+    /// a version. The period begins when the document is filed, so that a withdrawal does not
+    /// extend it.
     pub(in crate::node) fn retention_end(
         &self,
         agreements: &[Agreement],
@@ -79,8 +83,9 @@ impl Notarized {
         self.decide(agreements, receiver, record_type, &self.filing_of(record_type, version)?, rule)
     }
 
-    /// Returns the time since which an operator's details lack a consent that sharing them with `receiver` needs. A suspended
-    /// or ended agreement counts too, because the receiver still has its copies.
+    /// Returns the time since which an operator's details have lacked the consent needed to share
+    /// them with `receiver`. A suspended or ended agreement counts too, because the receiver still
+    /// has its copies.
     pub(in crate::node) fn lacks_consent_since(
         &self,
         agreements: &[Agreement],
@@ -108,8 +113,8 @@ impl Notarized {
         })
     }
 
-    /// Returns the next time at which an amendment or a departure from an arrangement changes the grants of an operator's details
-    /// without an event.
+    /// Returns the next time at which the grants of an operator's details change without a ledger
+    /// event, because an amendment or a departure from an arrangement takes effect.
     pub(in crate::node) fn next_change_ms(
         &self,
         version: &Version<Facts>,
@@ -154,7 +159,8 @@ impl Notarized {
         let Some(last) = self.authorization(&version.member, &details.number)? else {
             return Ok(Current::default());
         };
-        // An immediate amendment is dated by the leader's clock, and never before the first day of the first period.
+        // An immediate amendment is dated by the leader's clock, which may be ahead of this node's.
+        // It is never dated before the first day of the first period.
         let now_ms = wall_clock_ms().max(last.recorded_ms);
         if last.is_settled(AsOf { effective_ms: now_ms, recorded_ms: u64::MAX }) {
             return Ok(Current { authorization: Some(last), next_ms: None });
@@ -187,7 +193,8 @@ impl Notarized {
     }
 }
 
-/// Whether an agreement shares operators' details for mutual recognition, whatever other purposes it names.
+/// Whether an agreement shares operators' details for mutual recognition, whatever other purposes
+/// it names.
 pub(in crate::node) fn is_for_recognition(Agreement { terms, .. }: &Agreement) -> bool {
     terms.purposes.contains(&Purpose::Recognition)
         && terms.shares.iter().any(|it| it.record_type == RecordType::Aeo)
@@ -198,8 +205,9 @@ pub(in crate::node) fn is_limited_by_authorization(Agreement { terms, .. }: &Agr
     terms.shares.iter().any(|it| !it.aeo_types.is_empty() || !it.aeo_roles.is_empty())
 }
 
-/// Returns the time since which sharing between two members needs consent; `None` while they have an arrangement in force
-/// that needs no consent, and no unended one that needs it.
+/// Returns the time since which sharing between two members has needed consent. Returns `None`
+/// while an arrangement in force between them waives consent, unless another one that has not ended
+/// requires it.
 fn needs_consent_since(arrangements: &[Mra], mut pair: [&str; 2], now_ms: u64) -> Option<u64> {
     pair.sort_unstable();
     let (mut required_ms, mut is_waived, mut waived_until_ms) = (None::<u64>, false, 0);

@@ -1,11 +1,13 @@
-//! A member's agreements, with the fields that each of them withholds of one version of a record.
+//! A member's agreements, with the fields that each one withholds from a given version of a record.
 //!
-//! An agreement lists what it withholds, so a field of a later schema would be shared without anybody's decision. The photos
-//! of a control result therefore count as withheld unless the agreement has [`Share::WITH_PHOTOS`]. A result whose schema has
-//! no photos is still delivered whole.
+//! An agreement lists the fields that it withholds, so a field added by a later schema would be
+//! shared although nobody decided to share it. The photos of a control result therefore count as
+//! withheld unless the agreement has [`Share::WITH_PHOTOS`]. A result whose schema has no photos is
+//! still delivered whole.
 //!
-//! Otherwise, the one agreement that withholds the fewest fields delivers a record. The choice of photos must not depend on
-//! that count, so the photos are added if any agreement that covers the result shares them.
+//! In general, a record is delivered under the one agreement that withholds the fewest fields.
+//! Whether photos are delivered must not depend on that count, so they are added if any agreement
+//! that covers the result shares them.
 
 use std::{ops::Deref, sync::OnceLock};
 
@@ -15,7 +17,8 @@ use precinto_protocol::{
 };
 use precinto_records::{Facts, RecordType, Schema};
 
-/// The agreements that a member has signed. As a slice, they apply to every record that cannot have photos.
+/// The agreements that a member has signed. As a slice, they apply to every record that cannot have
+/// photos.
 #[derive(Default)]
 pub(in crate::node) struct Signed {
     all: Vec<Agreement>,

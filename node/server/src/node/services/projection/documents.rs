@@ -20,15 +20,18 @@ use crate::node::{
     },
 };
 
-/// Documents that a thread hands over at once. A thread holds at most three such chunks, whatever the documents' size.
+/// Number of documents that a thread hands over together. A thread holds at most three such chunks,
+/// whatever the size of the documents.
 const CHUNK: usize = 48;
 
-/// Threads that read. One thread includes their documents, and cannot keep up with more than three.
+/// Number of reader threads. A single thread adds their results, and cannot keep up with more than
+/// three readers.
 static READERS: LazyLock<usize> =
     LazyLock::new(|| thread::available_parallelism().map_or(1, NonZero::get).min(3));
 
-/// Passes the needed documents to `read` on any thread, and its results to `add` on this one. All three functions get the
-/// index of a version. `add` returns the time at which to reconsider the record.
+/// Passes the needed documents to `read` on any thread, and its results to `add` on this one. All
+/// three functions get the index of a version. `add` returns the time at which to reconsider the
+/// record.
 pub(in crate::node) fn each_document<T: Send>(
     exchange: &Exchange,
     versions: &[Version<Facts>],
@@ -37,7 +40,7 @@ pub(in crate::node) fn each_document<T: Send>(
     mut add: impl FnMut(usize, T) -> Option<u64>,
 ) -> Result<Schedule, NodeError> {
     let mut needed: Vec<usize> = (0..versions.len()).filter(|at| is_needed(*at)).collect();
-    // The order of the vault.
+    // Read in the vault's key order.
     needed.sort_unstable_by_key(|at| versions[*at].commitment);
     let open = |at: usize| -> Result<Option<T>, NodeError> {
         let Some(entry) = exchange.copy_of(&versions[at])? else { return Ok(None) };
@@ -56,7 +59,8 @@ pub(in crate::node) fn each_document<T: Send>(
     Ok(schedule)
 }
 
-/// Runs `make` for each item on up to `threads` threads, and passes the results to `take` in the items' order, until it fails.
+/// Runs `make` for each item on up to `threads` threads, and passes the results to `take` in the
+/// items' order, until it fails.
 fn in_order<T: Send, E>(
     items: &[usize],
     threads: usize,

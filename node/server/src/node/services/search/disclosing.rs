@@ -15,7 +15,8 @@ use crate::node::{
     services::exchange::{Agreed, Exchange},
 };
 
-/// Discloses the legal name and the identifiers that `entries` spell, as far as the member may use these fields now.
+/// Discloses the legal name and the identifiers that match `entries`, as far as the member may use
+/// these fields now.
 pub(super) fn holder(
     exchange: &Exchange,
     agreed: &Agreed,

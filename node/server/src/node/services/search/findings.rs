@@ -1,5 +1,7 @@
-//! Control results with an irregularity, as a projection: own ones, and those that partners share for alerts. The public
-//! facts select them, so no other document is read. A partner's corrected or withdrawn result also has its replaced findings.
+//! A projection of the control results with an irregularity: the member's own, and those that
+//! partners share for alerts. Results are selected by their public facts, so no other document is
+//! read. For a partner's corrected or withdrawn result, the projection also holds the replaced
+//! findings.
 
 use std::sync::Arc;
 
@@ -51,7 +53,8 @@ pub(super) fn has_finding(version: &Version<Facts>) -> bool {
         && version.withdrawn.is_none()
 }
 
-/// Returns the recently replaced findings of a partner's result, and the first end of their retention periods.
+/// Returns the recently replaced findings of a partner's result, and the earliest end of their
+/// retention periods.
 fn revision(
     exchange: &Exchange,
     agreed: &Agreed,
@@ -94,7 +97,8 @@ fn revision(
     Ok(Some((revision, ends.into_iter().min())))
 }
 
-/// Returns the fields of one version of a partner's result that may appear in an alert; null if there are none.
+/// Returns the fields of one version of a partner's result that may appear in an alert; null if
+/// there are none.
 pub(super) fn document(
     exchange: &Exchange,
     agreed: &Agreed,

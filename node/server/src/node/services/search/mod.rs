@@ -57,7 +57,7 @@ pub(in crate::node) struct Indexes {
     names: Live<NameIndex>,
     /// Built at the first request for the counters or the rates.
     controls: Arc<follower::Live<Controls>>,
-    /// Built at the first request too.
+    /// Also built at the first request.
     findings: follower::Live<Alerts>,
     register: LiveRegister,
 }
@@ -82,7 +82,8 @@ impl Indexes {
         indexes
     }
 
-    /// A task of its own: the names must not wait for a pass over millions of control results.
+    /// Keeps the findings and the control counters current. This is a separate task, so that the
+    /// name index does not wait for a pass over millions of control results.
     async fn follow_controls(self: Arc<Self>) {
         loop {
             sleep(FOLLOW_EVERY).await;
@@ -119,7 +120,8 @@ impl Indexes {
         }
     }
 
-    /// Returns the aliases that are in force for the node's member, however long the register takes to load.
+    /// Returns the aliases that are in force for the node's member, however long the register takes
+    /// to load.
     pub(in crate::node) async fn links(
         &self,
         lookup_key: &[u8; 32],
@@ -217,7 +219,7 @@ impl SearchPort for Indexes {
                     if grade == Grade::Similar && found.similar.len() >= limit {
                         continue;
                     }
-                    // The index may be behind a withdrawal or a change of an agreement.
+                    // The index may not yet reflect a withdrawal or a change of an agreement.
                     let key = RecordKey { owner: details.member.clone(), id: details.id };
                     let Some((number, document)) = usable(exchange, agreed, &key)? else {
                         continue;
@@ -277,7 +279,8 @@ impl SearchPort for Indexes {
     }
 }
 
-/// Returns the authorization number and the document of an `aeo` record, as far as the member may use it now.
+/// Returns the authorization number and the document of an `aeo` record, as far as the member may
+/// use it now.
 fn usable(
     exchange: &Exchange,
     agreed: &Agreed,
@@ -295,7 +298,8 @@ fn usable(
     Ok(Some((facts.number, document)))
 }
 
-/// Looks up the details of an authorization in the vault's index, so that they do not depend on the name index.
+/// Looks up the details of an authorization in the vault's index, so that the lookup does not
+/// depend on the name index.
 fn details(
     exchange: &Exchange,
     agreed: &Agreed,

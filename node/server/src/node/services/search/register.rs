@@ -1,4 +1,5 @@
-//! Keeps the register of authorizations current with the ledger. The first request starts its loading.
+//! Keeps the register of authorizations current with the ledger. The first request starts its
+//! loading.
 
 use std::sync::Arc;
 
@@ -21,13 +22,14 @@ use crate::node::{
     services::{exchange::Exchange, ledger_state::Notarized},
 };
 
-/// Name of the register in reports of its progress.
+/// Name of the register in progress reports.
 pub(super) const REGISTER: &str = "register";
 
-/// Entries or events of one step, so that a node can stop while it loads a large register.
+/// Maximum number of entries or events in one step, so that a node can stop while it loads a large
+/// register.
 const STEP: usize = 1000;
 
-/// The first components of the keys that loading reads, in its order.
+/// The first components of the state keys to load, in loading order.
 const LOADED: [&[u8]; 3] = [AUTHORIZATION, ALIAS, MRA];
 
 /// The register of one channel, shared between requests.
@@ -85,7 +87,8 @@ impl LiveRegister {
 }
 
 impl Follower {
-    /// Whether the register is that of one block, at or after the one before `end`.
+    /// Whether the register is loaded, is at a block boundary, and includes all blocks before
+    /// `end`.
     fn has_reached(&self, end: Position) -> bool {
         let after_block = Position { height: self.register.state().0 + 1, index: 0 };
         self.loading.is_none() && self.next_event == Some(after_block) && after_block >= end
@@ -108,7 +111,8 @@ impl Follower {
         let (height, time_ms) =
             view.head()?.map_or((0, 0), |it| (it.block.height, it.block.time_ms));
         let end = Position { height: height + 1, index: 0 };
-        // A snapshot leaves a gap. Its own block has a summary but no events, so the summary before the block decides.
+        // Installing a snapshot leaves a gap in the events. The snapshot's own block has a summary
+        // but no events, so check the summary of the previous block.
         let next = match self.next_event {
             Some(next) if next >= end || view.summary(next.height - 1)?.is_some() => next,
             _ => {
@@ -150,7 +154,8 @@ impl Follower {
         Ok(())
     }
 
-    /// Reads a page of the state. What changes meanwhile is read again from the events.
+    /// Reads a page of the state. Entries that change during loading are read again from the
+    /// events.
     fn load(
         &mut self,
         view: &LedgerView,

@@ -1,4 +1,5 @@
-//! The seized quantities of the usable control results. The public facts select the results, so a clean one costs nothing.
+//! The seized quantities of the usable control results. Results are selected by their public facts,
+//! so a result without a finding costs nothing.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +17,8 @@ use crate::node::services::{
     projection::Projection,
 };
 
-/// Longest code of a schema. A partial copy is not validated, so a partner could send any text.
+/// Maximum length of a code in a schema, in bytes. A partial copy is not validated, so a partner
+/// could send any text.
 const MAX_CODE_BYTES: usize = 40;
 
 /// A code; `None` if the field is absent or withheld.
@@ -25,7 +27,7 @@ type Code = Option<Box<str>>;
 /// Quantities are added up only for the same type of irregularity, drug and unit.
 type Goods = [Code; 3];
 
-/// One total of a member's month.
+/// The key of one total for a member and month.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::node) enum Key {
     /// The goods, with the countries of dispatch and destination.
@@ -48,7 +50,7 @@ impl Projection for Seizures {
 
     type Read = Self::Item;
 
-    /// The month of the control, and what the result adds to each total.
+    /// The month of the control, and the amount that the result adds to each total.
     type Item = (Month, Box<[(Key, u128)]>);
 
     fn basis<'a>(

@@ -26,12 +26,14 @@ const DELAYS: [Option<u8>; 5] = [Some(0), Some(1), Some(7), Some(30), None];
 const FINDINGS: [Finding; 4] =
     [Finding::Conforming, Finding::Discrepancy, Finding::Minor, Finding::NotVerified];
 
-/// A counter of one member's month. Every result has a list of these, so the type is small. The first names the month.
+/// The key of one counter for a member and month. Every result has a list of keys, so the type is
+/// kept small. The first key in the list holds the month.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::node) enum Key {
     /// Month, index into [`FINDINGS`], and whether the selection was random.
     Row(Month, u8, Option<bool>),
-    /// The month of a result that enters no rate. Such a result has no other key than its categories.
+    /// The month of a result that is excluded from rates. The only other keys of such a result are
+    /// its categories.
     LeftOut(Month),
     Category(Category),
     Chapter(u8),
@@ -40,7 +42,7 @@ pub(in crate::node) enum Key {
     Delay(u8),
 }
 
-/// Number of results, and of those with an irregularity.
+/// The number of results, and the number of those with an irregularity.
 type Tally = (u64, u64);
 
 /// The counters of all members.

@@ -18,7 +18,7 @@ pub(super) fn page(
     view: &LedgerView,
     filter: &TransactionFilter,
 ) -> anyhow::Result<TransactionPage> {
-    // The oldest summary is of the genesis or of a snapshot, and has no block.
+    // The oldest summary belongs to the genesis or to a snapshot, and has no block.
     let first = view.base()? + 1;
     let newest = Cursor { height: last_height(view, first, filter.until_ms)?, index: u32::MAX };
     let start = filter.start.map_or(newest, |start| start.min(newest));
@@ -95,7 +95,8 @@ fn events_of(view: &LedgerView, block: &BlockSummary, item: u32) -> anyhow::Resu
     Ok(events)
 }
 
-/// Returns the height of the last block up to a ledger time, or a height below `first` if there is none.
+/// Returns the height of the last block up to a ledger time, or a height below `first` if there is
+/// none.
 pub(in crate::node) fn last_height(
     view: &LedgerView,
     first: u64,
