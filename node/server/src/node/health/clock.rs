@@ -1,9 +1,10 @@
 //! Measures the offset of this node's clock from its peers' clocks.
 //!
-//! Every few seconds the node requests each connected peer's time, and corrects it by half of the round trip. If its
-//! clock differs by more than [`MAX_OFFSET_MS`], in the same direction, from a majority of the voters, the node raises
-//! an alarm and does not lead until the clock is right. Fewer voters prove nothing: a minority or unreachable peers
-//! never make a node give up leading, and a peer's silence never lets it lead again.
+//! Every few seconds the node requests each connected peer's time, and corrects it by half of the
+//! round trip. If its clock differs by more than [`MAX_OFFSET_MS`], in the same direction, from a
+//! majority of the voters, the node raises an alarm and does not lead until the clock is right.
+//! Fewer voters prove nothing: a minority or unreachable peers never make a node give up leading,
+//! and a peer's silence never lets it lead again.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -21,11 +22,11 @@ use tokio::time::{MissedTickBehavior, interval, timeout};
 use super::{halt::Halt, link::Link, metrics::Metrics};
 use crate::node::{ledger::roster::Registered, messages::PeerRequest};
 
-/// How far off a leader's clock may be, in milliseconds: a third of what voters tolerate in a block
-/// (`MAX_CLOCK_AHEAD_MS`), so that a leader gives way before its blocks are refused.
+/// Maximum offset of a leader's clock, in milliseconds. It is a third of what voters tolerate in a
+/// block (`MAX_CLOCK_AHEAD_MS`), so that a leader steps down before its blocks are refused.
 const MAX_OFFSET_MS: i64 = 10_000;
 
-/// How often peers are asked.
+/// Interval between requests for the peers' clocks.
 const ASK_EVERY: Duration = Duration::from_secs(2);
 
 /// Returns this node's clock as Unix time in milliseconds. The replica stamps blocks with it when
@@ -38,34 +39,34 @@ pub(in crate::node) fn wall_clock_ms() -> u64 {
     now_ms
 }
 
-/// How long an answer may take on an idle link.
+/// Timeout of a reply on an idle link.
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 
-/// Longest round trip that is used. On a busy link all the delay may be in one direction, which
-/// falsifies the offset by half of this, a small part of [`MAX_OFFSET_MS`].
+/// Longest round trip that gives a usable measurement. On a busy link, all the delay may be in one
+/// direction. The offset is then wrong by half of this, a small part of [`MAX_OFFSET_MS`].
 const MAX_ROUND_TRIP: Duration = Duration::from_secs(4);
 
-/// The answer to [`PeerRequest::Clock`].
+/// The reply to [`PeerRequest::Clock`].
 #[derive(Debug, Clone, Copy, Encode, Decode)]
 pub(in crate::node) struct ClockAnswer {
-    /// The peer's clock, milliseconds since 1970.
+    /// The peer's clock, as Unix time in milliseconds.
     #[n(0)]
     pub now_ms: u64,
 }
 
-/// Compares clocks.
+/// The task that compares this node's clock with its peers' clocks.
 pub(in crate::node) struct Clocks {
     /// This node.
     pub node: NodeId,
     /// All nodes.
     pub nodes: Registered,
-    /// The way to the peers.
+    /// The connections to the peers.
     pub network: NetworkHandle,
-    /// Told whether this node's clock is wrong.
+    /// Receives whether this node's clock is wrong.
     pub halt: Halt,
-    /// Told by how much this node's clock is wrong.
+    /// Receives the offset of this node's clock while it is wrong.
     pub link: Link,
-    /// Figures.
+    /// The Prometheus metrics.
     pub metrics: Arc<Metrics>,
 }
 
@@ -87,7 +88,7 @@ impl Clocks {
             self.metrics.clock.off.set(i64::from(off));
             let mut told: Vec<_> = peers.iter().filter_map(|it| offsets.get(it).copied()).collect();
             told.sort_unstable();
-            // While all voters are silent, the last measurement holds.
+            // While no voter replies, keep the last measurement.
             if !off || !told.is_empty() {
                 self.link.set_clock_ahead(off.then(|| told[told.len() / 2]));
             }
@@ -107,7 +108,7 @@ impl Clocks {
         }
     }
 
-    /// By how many milliseconds this node's clock is ahead of each peer that answers.
+    /// Returns the milliseconds by which this node's clock is ahead of each peer that replies.
     async fn offsets(&self, nodes: impl Iterator<Item = NodeId>) -> BTreeMap<NodeId, i64> {
         let peers = nodes.filter(|id| *id != self.node);
         let asked = peers.map(|peer| async move { Some((peer, self.ask(peer).await?)) });
@@ -125,15 +126,15 @@ impl Clocks {
     }
 }
 
-/// Ours minus theirs; what does not fit is as far as it can be.
+/// Returns `ours_ms - theirs_ms`, saturating at the limits of `i64`.
 fn ahead(ours_ms: u64, theirs_ms: u64) -> i64 {
     let signed = |ms: u64| i64::try_from(ms).unwrap_or(i64::MAX);
     signed(ours_ms).saturating_sub(signed(theirs_ms))
 }
 
-/// Whether a majority of the voters, of which `peers` are the other ones, has clocks far to one side
-/// of this node's. A clock that was wrong before is wrong until so many contradict that the silent
-/// ones do not matter.
+/// Whether this node's clock is too far ahead of, or too far behind, a majority of the voters.
+/// `peers` are the other voters. A clock that was wrong stays wrong until so many voters agree with
+/// it that the silent ones cannot change the result.
 fn is_off(
     majority: usize,
     peers: &BTreeSet<NodeId>,
@@ -147,7 +148,7 @@ fn is_off(
     ahead.max(behind) + silent >= majority
 }
 
-/// A test moves one node's clock while it runs; a released program has no such thing.
+/// Lets a test shift the clock of a running node. Release builds do not include this module.
 #[cfg(debug_assertions)]
 mod shift {
     use std::{
@@ -159,7 +160,7 @@ mod shift {
         time::Duration,
     };
 
-    /// Variable that names a file with the milliseconds to add to the clock.
+    /// Environment variable that names a file with the milliseconds to add to the clock.
     const FILE: &str = "PRECINTO_CLOCK_SHIFT_FILE";
 
     const READ_EVERY: Duration = Duration::from_millis(100);
@@ -182,7 +183,7 @@ mod shift {
         true
     });
 
-    /// `now_ms`, moved.
+    /// Returns `now_ms` plus the configured shift.
     pub(crate) fn apply(now_ms: u64) -> u64 {
         match *WATCHED {
             true => now_ms.saturating_add_signed(MS.load(Ordering::Relaxed)),
@@ -197,7 +198,7 @@ mod tests {
 
     const HOUR: i64 = 3_600_000;
 
-    /// For one voter of three, of which the others are nodes 2 and 3.
+    /// Calls `is_off` for one of three voters, whose peers are nodes 2 and 3.
     fn off(offsets: &[(NodeId, i64)], was_off: bool) -> bool {
         is_off(2, &[2, 3].into(), &offsets.iter().copied().collect(), was_off)
     }

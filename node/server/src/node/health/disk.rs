@@ -1,9 +1,10 @@
-//! Watches free disk space. A node stops accepting writes before the disk is full, and resumes automatically.
+//! Watches free disk space. A node stops accepting writes before the disk is full, and resumes
+//! automatically.
 //!
-//! Any failed write ends the process, so the node keeps a *reserve* free. Below the reserve it accepts no transactions
-//! and no Raft entries, but completes the writes in progress. Other processes may fill the disk between two checks. The
-//! node therefore holds a *ballast* file of a quarter of the reserve, and deletes it when a write is due and less than
-//! that is free.
+//! Any failed write ends the process, so the node keeps a *reserve* free. Below the reserve it
+//! accepts no transactions and no Raft entries, but completes the writes in progress. Other
+//! processes may fill the disk between two checks. The node therefore holds a *ballast* file of a
+//! quarter of the reserve, and deletes it when a write is due and less than that is free.
 
 use std::{
     fs::{self, File},
@@ -19,41 +20,41 @@ use crate::files::free_in;
 /// Name of the ballast in the data directory.
 const BALLAST: &str = "ballast";
 
-/// Parts of the reserve that the ballast is one of.
+/// The ballast's size is the reserve divided by this number.
 const BALLAST_PART: u64 = 4;
 
-/// Written at once where the file system cannot allocate without writing.
+/// One write's worth of zeros, for file systems that cannot allocate space without writing.
 static ZEROS: [u8; 64 * 1024] = [0; 64 * 1024];
 
 /// The disks that a channel writes to.
 pub(in crate::node) struct Disk {
     /// The data directory, which has the ballast.
     directory: PathBuf,
-    /// The further directories, which may be on other disks.
+    /// The additional directories, which may be on other disks.
     others: Vec<PathBuf>,
-    /// Bytes.
+    /// The space to keep free, in bytes.
     reserve: u64,
     full: AtomicBool,
     ballast: AtomicBool,
 }
 
-/// What a look at the disk found.
+/// The result of a free space check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::node) struct Room {
     /// The directory with the least free space.
     pub directory: PathBuf,
-    /// Bytes free to this process there.
+    /// Bytes available to this process in that directory.
     pub free: u64,
-    /// Whether the node must not write more than it already promised to.
+    /// Whether the node must refuse new writes, and only complete those it has accepted.
     pub full: bool,
 }
 
 impl Disk {
-    /// The disk of `directory`, of which `reserve` bytes are to stay free. On a full disk the
-    /// ballast is given up, so that storage can be opened at all.
+    /// Starts guarding the disk of `directory`, on which `reserve` bytes must stay free. On a full
+    /// disk, deletes the ballast so that the storage can still be opened.
     ///
     /// # Errors
-    /// If the directory cannot be looked at, or the ballast cannot be made.
+    /// If the free space cannot be read, or the ballast cannot be created or removed.
     pub(in crate::node) fn open(directory: &Path, reserve: u64) -> io::Result<Disk> {
         let ballast = directory.join(BALLAST);
         let held = ballast.metadata().is_ok_and(|file| file.len() == reserve / BALLAST_PART);
@@ -79,7 +80,7 @@ impl Disk {
         self.reserve
     }
 
-    /// Keeps the reserve in further directories too, once they exist.
+    /// Also keeps the reserve free in the directories `others`, once they exist.
     pub(in crate::node) fn guarding(self, others: Vec<PathBuf>) -> Disk {
         Disk { others, ..self }
     }
@@ -105,40 +106,43 @@ impl Disk {
         free_in(&self.directory)
     }
 
-    /// Looks how much room there is. For one caller at a time.
+    /// Checks the free space, and updates whether the disk counts as full. Must not be called
+    /// concurrently.
     ///
     /// # Errors
-    /// If the file system does not say.
+    /// If the file system does not report the free space.
     pub(in crate::node) fn look(&self) -> io::Result<Room> {
         let (free, directory) = self.least_free()?;
         let held = self.ballast.load(Ordering::SeqCst);
         let was_full = self.full.load(Ordering::SeqCst);
-        // Twice the ballast more than enough: once to make it again, once so that a full disk and
-        // one with room do not alternate.
+        // A full disk recovers only above the reserve plus a margin of one ballast, so that the
+        // state does not flap. A deleted ballast also needs space to be created again.
         let again = self.reserve + self.ballast_bytes() * if held { 1 } else { 2 };
         let mut full = if was_full { free < again } else { free < self.reserve };
         if was_full && !full && !held {
-            // Somebody else may have taken the room in between.
+            // Another process may have used the space since the check.
             full = self.hold_ballast().is_err();
         }
         self.full.store(full, Ordering::SeqCst);
         Ok(Room { directory: directory.into(), free, full })
     }
 
-    /// Whether `bytes` more in the data directory leave the reserve untouched. Where the file system does not say: no.
+    /// Whether writing `bytes` to the data directory leaves the reserve free. Returns `false` if
+    /// the free space cannot be read.
     pub(in crate::node) fn has_room_for(&self, bytes: u64) -> bool {
         self.free().is_ok_and(|free| free >= self.reserve.saturating_add(bytes))
     }
 
-    /// Whether twice the reserve is free on every disk. Work that can wait stops there, so that it never causes writes to be refused.
+    /// Whether twice the reserve is free on every disk. Work that can wait stops below that level,
+    /// so that it never causes writes to be refused.
     pub(in crate::node) fn has_spare_room(&self) -> bool {
         self.least_free().is_ok_and(|it| it.0 >= self.reserve.saturating_mul(2))
     }
 
-    /// Makes sure that what must be written now finds room, if it takes the ballast.
+    /// Prepares for a write that cannot be refused: deletes the ballast if the disk is nearly full.
     ///
     /// # Errors
-    /// If the file system does not say how much is free, or the ballast cannot be removed.
+    /// If the file system does not report the free space, or the ballast cannot be removed.
     pub(in crate::node) fn before_write(&self) -> io::Result<()> {
         if self.free()? >= self.ballast_bytes() {
             return Ok(());
@@ -170,7 +174,7 @@ fn remove(file: &Path) -> io::Result<()> {
     }
 }
 
-/// A file whose blocks are taken, not only promised.
+/// Creates a file whose blocks are really allocated, not a sparse file.
 fn allocate(path: &Path, bytes: u64) -> io::Result<()> {
     let mut file = File::create(path)?;
     match fallocate(&file, FallocateFlags::empty(), 0, bytes) {

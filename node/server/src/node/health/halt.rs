@@ -1,5 +1,6 @@
-//! The reasons for which a node stops. It halts if it finds itself inconsistent, or if a majority of the members signed
-//! a different history. A full disk and a wrong clock are temporary reasons, which clear automatically.
+//! The reasons for which a node stops. It halts if it finds itself inconsistent, or if a majority
+//! of the members signed a different history. A full disk and a wrong clock are temporary reasons,
+//! which clear automatically.
 
 use std::{
     fs::File,
@@ -18,19 +19,21 @@ use precinto_protocol::{governance, transaction::Transaction};
 
 use crate::node::ledger::boot::HALTED_FILE as FILE;
 
-/// Present in the data directory during a dispute, so that a restart does not end it.
+/// Marker file in the data directory during a dispute, so that a restart does not end the dispute.
 const DISPUTED_FILE: &str = "DISPUTED";
 
-/// How long a refusal of the leader's log counts. A leader repeats what was refused several times a second.
+/// How long the node counts as forked after it refused the leader's log. A leader resends refused
+/// entries several times a second.
 const DIVERGED_FOR: Duration = Duration::from_secs(15);
 
-/// The reason of a node that a majority with other blocks contradicts.
+/// The halt reason of a node whose blocks differ from those of a majority of the members.
 const LOST_BLOCKS: &str = "this node holds acknowledged blocks that a majority of the members has lost, probably because \
     a voter was restored from a disk copy. Leave this node running, so that it hands over its evidence, and keep its data \
     directory. Inform the other members, submit the lost transactions again at their nodes, then replace this node and the \
     restored one (docs/operating/OPERATIONS.md, \"Lost blocks\")";
 
-/// Set once, kept on disk: a restart must not make a node forget that it was wrong.
+/// The conditions that halt or restrict a node. A halt is set once and is stored on disk, so that
+/// a restart does not clear it.
 #[derive(Clone)]
 pub(in crate::node) struct Halt {
     directory: PathBuf,
@@ -44,23 +47,23 @@ pub(in crate::node) struct Halt {
     clock_off: Arc<AtomicBool>,
 }
 
-/// Why a node takes no transactions in.
+/// The reason why a node accepts no transactions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(in crate::node) enum WritesStopped {
-    /// It does not execute any more.
+    /// The node no longer executes transactions.
     #[error("the node has halted and no longer executes transactions")]
     Halted,
-    /// Half of the members signed another history: nobody knows yet whose is true.
+    /// Half of the members signed another history, and it is not yet known which one is correct.
     #[error("half of the members signed a history that differs from this node's")]
     Disputed,
-    /// There is no room for more on its disk.
+    /// The node's disk is full.
     #[error("this node's disk is full")]
     DiskFull,
 }
 
 impl Halt {
-    /// Of the channel in `data`. Refuses a channel that halted before, and one of which it cannot
-    /// tell.
+    /// Loads the state of the channel in `data`. Fails if the channel halted before, or if that
+    /// cannot be determined.
     pub(in crate::node) fn open(data: &Path) -> anyhow::Result<Halt> {
         let file = data.join(FILE);
         match std::fs::read(&file) {
@@ -86,13 +89,13 @@ impl Halt {
         })
     }
 
-    /// Why the node halted, if it did.
+    /// Returns the reason why the node halted, if it did.
     pub(in crate::node) fn reason(&self) -> Option<&str> {
         let lost = self.lost_blocks.load(Ordering::SeqCst).then_some(LOST_BLOCKS);
         lost.or(self.reason.get().map(String::as_str))
     }
 
-    /// Notes whether half of the members contradict this node.
+    /// Records, also on disk, whether half of the members contradict this node.
     pub(in crate::node) fn dispute(&self, disputed: bool) {
         if self.disputed.swap(disputed, Ordering::Relaxed) == disputed {
             return;
@@ -121,7 +124,7 @@ impl Halt {
         self.disputed.load(Ordering::Relaxed)
     }
 
-    /// Notes whether the disk is full; whether that is news.
+    /// Records whether the disk is full. Returns whether that changed.
     pub(in crate::node) fn set_disk_full(&self, full: bool) -> bool {
         self.disk_full.swap(full, Ordering::SeqCst) != full
     }
@@ -131,7 +134,7 @@ impl Halt {
         self.disk_full.load(Ordering::SeqCst)
     }
 
-    /// Notes whether this node's clock is wrong; whether that is news.
+    /// Records whether this node's clock is wrong. Returns whether that changed.
     pub(in crate::node) fn set_clock_off(&self, off: bool) -> bool {
         self.clock_off.swap(off, Ordering::SeqCst) != off
     }
@@ -141,21 +144,21 @@ impl Halt {
         self.clock_off.load(Ordering::SeqCst)
     }
 
-    /// What the replica may do at the moment.
+    /// Returns the work that the replica may currently do.
     pub(in crate::node) fn fitness(&self) -> Fitness {
         if self.disk_full() {
             Fitness::Serve
         } else if self.clock_off() {
             Fitness::Follow
         } else if self.reason().is_some() {
-            // It takes no transactions: nobody could write while it led.
+            // A halted node accepts no transactions, so no client could write while it led.
             Fitness::Halted
         } else {
             Fitness::Lead
         }
     }
 
-    /// Why this node must not take transactions in, if so.
+    /// Returns the reason why this node must not accept transactions, if there is one.
     pub(in crate::node) fn writes_stopped(&self) -> Option<WritesStopped> {
         if self.reason().is_some() {
             return Some(WritesStopped::Halted);
@@ -166,16 +169,17 @@ impl Halt {
         self.is_disputed().then_some(WritesStopped::Disputed)
     }
 
-    /// Why this node must not take this transaction in, if so. In a dispute, nodes are still replaced: one
-    /// that is wrong for good would keep it up for ever.
+    /// Returns the reason why this node must not accept this transaction, if there is one. Node
+    /// replacements are still accepted during a dispute, because a permanently faulty node would
+    /// otherwise keep the dispute open forever.
     pub(in crate::node) fn refusal(&self, transaction: &[u8]) -> Option<WritesStopped> {
         let stopped = self.writes_stopped()?;
         let taken = stopped == WritesStopped::Disputed && replaces_node(transaction);
         (!taken).then_some(stopped)
     }
 
-    /// Halts execution and attestation. The node goes on answering what it knows. The first reason
-    /// stays.
+    /// Halts execution and attestation. The node continues to serve the data that it has. A later
+    /// call does not replace the first reason.
     pub(in crate::node) fn set(&self, reason: String) {
         tracing::error!(%reason, "halted");
         if self.reason().is_none() && self.reason.set(reason.clone()).is_ok() {
@@ -196,7 +200,7 @@ impl Halt {
         }
     }
 
-    /// Synced, with the directory that names it.
+    /// Writes the reason to the halt file, and syncs the file and its directory.
     fn note(&self, reason: &str) -> io::Result<()> {
         let mut file = File::create(self.directory.join(FILE))?;
         file.write_all(reason.as_bytes())?;

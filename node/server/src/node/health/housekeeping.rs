@@ -28,29 +28,30 @@ use crate::{
     node_config::NodeConfig,
 };
 
-/// How often the ledger is made safe from a power failure, which lets the Raft log be compacted.
+/// Interval at which the ledger is synced to disk, which allows the Raft log to be compacted.
 const SYNC_EVERY: Duration = Duration::from_secs(2);
 
-/// How often the disk is looked at. A disk takes at most some gigabytes a second; what it takes in
-/// between is what the ballast is for.
+/// Interval between checks of free disk space. A disk absorbs at most a few gigabytes a second, and
+/// the ballast covers the writes between two checks.
 const LOOK_EVERY: Duration = Duration::from_millis(250);
 
 /// How often gauges are refreshed.
 const OBSERVE_EVERY: Duration = Duration::from_secs(1);
 
-/// How often the keys of the member are looked at: their lives are counted in days.
+/// Interval between expiry checks of the member's keys, whose lifetimes are measured in days.
 const IDENTITIES_EVERY: Duration = Duration::from_secs(60);
 
-/// Identities read at once.
+/// Number of identities read per page.
 const IDENTITIES_PAGE: usize = 256;
 
-/// Identities looked at, at most; a member with more of them watches them elsewhere.
+/// Maximum number of registry identities that are examined. Keys beyond this limit must be
+/// monitored in another way.
 const MAX_IDENTITIES: usize = 16 * 1024;
 
-/// How long a peer may be offline, as for a restart.
+/// How long a peer may be offline, as for a restart, before that is a problem.
 const RESTART: Duration = Duration::from_secs(300);
 
-/// How long a witness or the earlier history may stay away.
+/// How long a witness or the earlier history may be unavailable before that is a problem.
 const OUTAGE: Duration = Duration::from_secs(900);
 
 /// The expected backups of a node.
@@ -58,12 +59,12 @@ const OUTAGE: Duration = Duration::from_secs(900);
 pub(in crate::node) struct Backups {
     data: PathBuf,
     max_age: Option<Duration>,
-    /// When the node was created, which counts until its first backup.
+    /// Creation time of the node. The backup age is measured from it until the first backup.
     created_ms: u64,
 }
 
 impl Backups {
-    /// Reads the expectation from a node's settings.
+    /// Reads the backup settings from a node's configuration.
     pub(in crate::node) fn of(config: &NodeConfig) -> Backups {
         let created = config.keys.join("identity.key").metadata().and_then(|it| it.modified());
         let created =
@@ -89,7 +90,7 @@ impl Backups {
     }
 }
 
-/// What is kept in order.
+/// The parts of a channel that the periodic tasks maintain and observe.
 #[derive(Clone)]
 pub(in crate::node) struct House {
     /// The node's member.
@@ -104,11 +105,11 @@ pub(in crate::node) struct House {
     pub network: NetworkHandle,
     /// Accepted and unfinished transactions.
     pub pending: Arc<Pending>,
-    /// What keeps this node from its full work.
+    /// The conditions that halt or restrict this node.
     pub halt: Halt,
-    /// The disk of the data.
+    /// The guard of free disk space.
     pub disk: Arc<Disk>,
-    /// Figures.
+    /// The Prometheus metrics.
     pub metrics: Arc<Metrics>,
     /// All nodes.
     pub nodes: Registered,
@@ -139,16 +140,16 @@ impl House {
             let synced = owner::blocking(move || ledger.sync()).await;
             match synced {
                 Ok(applied) => self.raft.own(Input::Synced(applied.index)),
-                // A snapshot is taking this ledger's place. Or a write failed: whose it was ends
-                // the process.
+                // Either a snapshot is replacing this ledger, or a write failed. In the second
+                // case, the writer ends the process.
                 Err(StorageError::WritesDisabled) => {}
                 Err(error) => owner::halt(&format!("failed to sync the ledger: {error}")),
             }
         }
     }
 
-    /// The replica hears of what this node is fit for here alone, so that news never overtake each
-    /// other; clocks are compared elsewhere ([`super::clock`]).
+    /// Checks the disk, and sends changes of the node's fitness to the replica. No other task sends
+    /// them, so they cannot arrive out of order. Clocks are compared in [`super::clock`].
     async fn watch_disk(self) {
         let mut timer = interval(LOOK_EVERY);
         let mut told = None;
@@ -165,7 +166,7 @@ impl House {
     fn look_at_disk(&self) {
         let room = match self.disk.look() {
             Ok(room) => room,
-            // What was known stays true until the next look.
+            // Keep the previous state until the next check.
             Err(error) => return tracing::error!(%error, "failed to check free disk space"),
         };
         self.metrics.storage.room(&room);
@@ -206,7 +207,7 @@ impl House {
         }
     }
 
-    /// Lists the conditions that no other task watches.
+    /// Reports the conditions that no other task watches.
     fn find_problems(&self) {
         let Metrics { problems, vault_defects, witnesses_missing, .. } = &*self.metrics;
         let mut offline: Vec<_> =
@@ -268,7 +269,7 @@ impl House {
     }
 }
 
-/// The member's keys that are not revoked.
+/// Returns the member's keys that are not revoked.
 fn identities_of(
     ledger: &LedgerCell,
     member: &str,

@@ -1,8 +1,9 @@
-//! Whether this node's copy of the ledger is current.
+//! Tracks whether this node's copy of the ledger is current.
 //!
-//! Every second the node has a quorum confirm that it has executed every committed block. A node without a recent
-//! confirmation is *cut off*. The confirmation needs no wall clock, and also fails at a learner that still names a lost
-//! leader, at a halted node, and at one that refuses blocks because its clock is behind.
+//! Every second, the node asks a quorum to confirm that the node has executed every committed
+//! block. A node without a recent confirmation is *cut off*. The confirmation needs no wall clock.
+//! It also fails at a learner that still names a lost leader, at a halted node, and at a node that
+//! refuses blocks because its clock is behind.
 
 use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -18,19 +19,21 @@ use tokio::{join, time::sleep};
 use super::clock::wall_clock_ms;
 use crate::node::ledger::{raft::RaftHandle, roster::Registered};
 
-/// Pause between two confirmations, and the longest wait for one.
+/// Pause between two confirmations. Also the timeout of one, while no quorum is reachable.
 const CONFIRM_EVERY: Duration = Duration::from_secs(1);
 
-/// Pause between two looks at the leader and the voters.
+/// Pause between two checks of the leader and the voters.
 const LOOK_EVERY: Duration = Duration::from_millis(250);
 
-/// Election timeouts that a confirmation lasts, so that an election cuts no node off.
+/// Number of election timeouts for which a confirmation is valid, so that an election cuts no node
+/// off.
 const ELECTIONS: u32 = 5;
 
-/// Least time that a confirmation lasts.
+/// Minimum time for which a confirmation is valid.
 const LEAST_PATIENCE: Duration = Duration::from_secs(5);
 
-/// Further time that a confirmation lasts while a quorum is in reach: the node or a link is only busy.
+/// Additional time for which a confirmation is valid while a quorum is reachable, because the node
+/// or a link is then only busy.
 const BUSY_PATIENCE: Duration = Duration::from_secs(25);
 
 /// The connection of one channel to its quorum. Clones share the state.
@@ -49,11 +52,12 @@ struct State {
     confirmed: Option<Instant>,
     /// The time up to which the node has every block, Unix time in milliseconds.
     current_ms: u64,
-    /// The value of `current_ms` at the last confirmation, or else at the start.
+    /// The value of `current_ms` at the last confirmation, or at startup if there was none.
     anchor_ms: u64,
-    /// The reason why no quorum is in reach.
+    /// The reason why no quorum is reachable.
     obstacle: Option<String>,
-    /// The lead of this node's clock over the voters' clocks, if it is known to be wrong.
+    /// The amount by which this node's clock is ahead of the voters' clocks, if it is known to be
+    /// wrong.
     clock_ahead_ms: Option<i64>,
 }
 
@@ -64,7 +68,7 @@ impl State {
 }
 
 impl Link {
-    /// Creates the link of a node that starts with a block of the time `head_ms`.
+    /// Creates the link of a starting node, whose newest block has the time `head_ms`.
     pub(in crate::node) fn new(
         head_ms: u64,
         election_timeout: Duration,
@@ -86,7 +90,8 @@ impl Link {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns since when the node is cut off. A node that starts is cut off until its first confirmation.
+    /// Returns the details of the outage, if the node is cut off. A starting node is cut off until
+    /// its first confirmation.
     pub(in crate::node) fn cut_off(&self) -> Option<CutOff> {
         let state = self.state();
         let busy = if state.obstacle.is_none() { BUSY_PATIENCE } else { Duration::ZERO };
@@ -102,18 +107,20 @@ impl Link {
         Some(CutOff { since_ms, now_ms, stale })
     }
 
-    /// Returns the time that a query means by "now". The ledger's time stands still while the node is cut off.
+    /// Returns the time that a query uses as "now". While the node is cut off, the ledger's time
+    /// does not advance, so the node's clock is used.
     pub(in crate::node) fn present_ms(&self, head_ms: u64) -> u64 {
         self.cut_off().map_or(head_ms, |it| it.now_ms.max(head_ms))
     }
 
-    /// Returns the reason why the node is cut off, unless it has just started or is only catching up.
+    /// Returns the reason why the node is cut off, unless it has just started or is only catching
+    /// up.
     pub(in crate::node) fn lost(&self) -> Option<String> {
         self.cut_off().filter(|_| self.started.elapsed() >= self.patience)?;
         self.obstacle()
     }
 
-    /// Returns the reason why no quorum is in reach.
+    /// Returns the reason why no quorum is reachable.
     pub(in crate::node) fn obstacle(&self) -> Option<String> {
         self.state().obstacle.clone()
     }
@@ -138,7 +145,7 @@ impl Link {
             (Some(asked), current_ms, current_ms);
     }
 
-    /// Records each confirmation that `read_barrier` obtains within the limit that it is passed. Never returns.
+    /// Calls `read_barrier` with a timeout in a loop, and records each confirmation. Never returns.
     async fn keep_confirmed<F: Future<Output = bool>>(&self, read_barrier: impl Fn(Duration) -> F) {
         loop {
             let asked = Instant::now();
@@ -147,7 +154,8 @@ impl Link {
             if is_confirmed {
                 self.confirm(asked);
             }
-            // A refusal may come at once, if the Raft thread is overloaded or has stopped.
+            // Avoid a busy loop: a refusal may be immediate, if the Raft thread is overloaded or
+            // has stopped.
             sleep(if is_confirmed {
                 CONFIRM_EVERY
             } else {
@@ -237,7 +245,8 @@ mod tests {
 
     const HOUR_MS: u64 = 3_600_000;
 
-    /// Returns the link of a node that has run for a minute, and whose last confirmation began `seconds` ago.
+    /// Returns the link of a node that has run for a minute, and whose last confirmation began
+    /// `seconds` ago.
     fn confirmed(seconds: u64, obstacle: Option<&str>) -> Link {
         let ago = |seconds| Instant::now() - Duration::from_secs(seconds);
         let link = Link {

@@ -1,5 +1,5 @@
-//! The node's Prometheus metrics. `docs/operating/METRICS.md` gives the meaning, the healthy values and the remedy for
-//! each; a test compares that table with the names here.
+//! The node's Prometheus metrics. `docs/operating/METRICS.md` gives the meaning, the healthy values
+//! and the remedy for each; a test compares that table with the names here.
 
 mod clock;
 mod ledger;
@@ -21,7 +21,8 @@ use self::{
 };
 use super::problems::Problems;
 
-/// Kinds of alarms, exported as zero from the start so that Prometheus sees the first one as an increase.
+/// Kinds of alarms, exported as zero from the start so that Prometheus sees the first one as an
+/// increase.
 pub(super) const ALARMS: [&str; 21] = [
     "raft-message",
     "block",
@@ -49,40 +50,40 @@ pub(super) const ALARMS: [&str; 21] = [
 /// How long records may stay outstanding.
 const DELIVERED_WITHIN: Duration = Duration::from_secs(3600);
 
-/// Days before the expiry of a key from which it is a problem.
+/// Number of days before its expiry at which a key is reported as a problem.
 const KEY_WARNING_DAYS: f64 = 30.0;
 
 const DAY_MS: f64 = 24.0 * 60.0 * 60.0 * 1000.0;
 
-/// See the module.
+/// The Prometheus metrics and the reported problems of one channel.
 pub(in crate::node) struct Metrics {
-    /// Endorsements that this node was asked for, by what it said.
+    /// Endorsement requests to this node, by reply.
     pub endorsements: IntCounterVec,
     /// Alarms by kind.
     pub alarms: IntCounterVec,
-    /// The conditions and recent alarms that need a person.
+    /// The conditions and recent alarms that need an operator's attention.
     pub problems: Problems,
-    /// When the last good backup began.
+    /// Start time of the last good backup.
     pub backup: IntGauge,
-    /// Checkpoints of this node.
+    /// Checkpoints that this node has signed since it started.
     pub checkpoints: IntCounter,
     /// Leaves that the checkpoints of enough members cover.
     pub attested_size: IntGauge,
     /// Whether a change of the signer set cannot be sealed.
     pub seal_stuck: IntGauge,
-    /// When an outside witness cosigned last.
+    /// Time of the last cosignature by an external witness.
     pub witnessed: IntGauge,
     /// Configured witnesses that did not cosign in the latest round.
     pub witnesses_missing: IntGauge,
-    /// Kinds of misconduct of which a node is convicted, by node and member.
+    /// Kinds of misconduct for which this node holds evidence, by node and member.
     pub misconduct: IntGaugeVec,
-    /// Submissions at this node by what became of them.
+    /// Submissions at this node, by result.
     pub submissions: IntCounterVec,
-    /// Private records that were given to this node, by whether they are the notarized ones.
+    /// Private records that this node received, by result of their verification.
     pub received: IntCounterVec,
-    /// Private records that this node gave to others.
+    /// Private records that this node delivered to other members' nodes.
     pub given: IntCounter,
-    /// Bytes of such records and of their files.
+    /// Bytes of the delivered records and of their files.
     pub given_bytes: IntCounter,
     /// Own records that the vault lacks, and records and files that were found damaged.
     pub vault_defects: IntGaugeVec,
@@ -91,15 +92,15 @@ pub(in crate::node) struct Metrics {
     pub(in crate::node) model: ModelMetrics,
     /// Accepted and unfinished transactions.
     pub pending: IntGauge,
-    /// Blocks and transactions.
+    /// Metrics of blocks and transactions.
     pub ledger: LedgerMetrics,
-    /// The replica.
+    /// Metrics of the Raft replica.
     pub raft: RaftMetrics,
-    /// The peers.
+    /// Metrics of the peers.
     pub network: NetworkMetrics,
-    /// Databases and disk.
+    /// Metrics of the databases and the disk.
     pub storage: StorageMetrics,
-    /// Clocks.
+    /// Metrics of clock offsets.
     pub clock: ClockMetrics,
     outstanding: IntGaugeVec,
     outstanding_since: IntGaugeVec,
@@ -108,7 +109,7 @@ pub(in crate::node) struct Metrics {
 }
 
 impl Metrics {
-    /// Registers everything in `registry`.
+    /// Creates all metrics and registers them in `registry`.
     pub(in crate::node) fn register(registry: &Registry) -> prometheus::Result<Arc<Metrics>> {
         let to = Registrar(registry);
         let alarms = to.counters("precinto_alarms_total", "Alarms by kind.", &["kind"])?;
@@ -125,7 +126,7 @@ impl Metrics {
             "Private records received from other nodes, by result: verified, or the defect.",
             &["result"],
         )?;
-        // There from the start, so that the first one is seen as an increase.
+        // Export these as zero from the start, so that Prometheus sees the first increase.
         endorsements.with_label_values(&["endorsed"]);
         received.with_label_values(&["verified"]);
         #[cfg(target_os = "linux")]
@@ -214,7 +215,7 @@ impl Metrics {
         self.problems.alarm(kind);
     }
 
-    /// Which node this is.
+    /// Sets `precinto_info`, whose labels identify this node.
     pub(in crate::node) fn introduce(&self, network: &str, node: NodeId, member: &str) {
         let node = node.to_string();
         let labels = [env!("CARGO_PKG_VERSION"), network, &node, member];
@@ -228,9 +229,11 @@ impl Metrics {
         }
     }
 
-    /// What is owed to partners, and lacking of them.
+    /// Updates the metrics and the problem for records that are pending delivery to partners, or
+    /// missing from them.
     pub(in crate::node) fn outstanding(&self, partners: &[Partner]) {
-        // Under steady filing some record is always on its way, so the age of the oldest one counts too.
+        // Under steady filing, some record is always in transit, so also check the age of the
+        // oldest one.
         let old_ms =
             super::clock::wall_clock_ms().saturating_sub(DELIVERED_WITHIN.as_millis() as u64);
         let is_late = |it: &&Partner| {
@@ -254,7 +257,8 @@ impl Metrics {
         }
     }
 
-    /// The keys of this node's member that are in force or will be, as of `now_ms`.
+    /// Updates the expiry metrics and the expiry problem of the member's current and future keys,
+    /// as of `now_ms`.
     pub(in crate::node) fn identities(&self, identities: &[Identity], now_ms: u64) {
         self.identity_days_left.reset();
         let mut expiring = Vec::new();
@@ -262,7 +266,7 @@ impl Metrics {
             let key = precinto_protocol::identity::KeyId::of(&identity.public_key).to_string();
             let roles: Vec<String> = identity.roles.iter().map(ToString::to_string).collect();
             let left_ms = identity.valid_until_ms as f64 - now_ms as f64;
-            // Eight bytes tell the keys of a member apart; the whole would only be longer.
+            // The first eight bytes are enough to distinguish a member's keys.
             let labels = [&key[..16], &roles.join("+")];
             self.identity_days_left.with_label_values(&labels).set(left_ms / DAY_MS);
             if (0.0..KEY_WARNING_DAYS).contains(&(left_ms / DAY_MS)) {

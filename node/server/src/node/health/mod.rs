@@ -1,4 +1,5 @@
-//! The node's own condition: its link to a quorum, its disk, its clock, reasons to halt, its problems, and metrics.
+//! The node's own condition: its link to a quorum, its disk, its clock, reasons to halt, its
+//! problems, and metrics.
 
 pub(super) mod clock;
 pub(super) mod disk;

@@ -1,4 +1,5 @@
-//! The problems that the parts of a channel report. `precinto_api::problems` describes each, and adds those of the API.
+//! The problems that the parts of a channel report. `precinto_api::problems` describes each, and
+//! adds those of the API.
 
 use std::{
     collections::BTreeMap,
@@ -11,7 +12,7 @@ use precinto_api::problems::Code;
 /// How long an event counts as a problem, unless it repeats.
 const EVENT_LASTS: Duration = Duration::from_secs(600);
 
-/// The same for a missing module, which the node reports every few seconds.
+/// How long a missing module counts as a problem. The node reports it again every few seconds.
 const RETRY_LASTS: Duration = Duration::from_secs(30);
 
 /// The conditions and the recent events of one channel.
@@ -20,9 +21,9 @@ pub(in crate::node) struct Problems(Mutex<Reported>);
 
 #[derive(Default)]
 struct Reported {
-    /// Each with the time from which it counts.
+    /// The current conditions, each with the time from which it counts as a problem.
     conditions: BTreeMap<Code, (String, Instant)>,
-    /// Each with the time until which it counts.
+    /// The recent events, each with the time until which it counts as a problem.
     events: BTreeMap<Code, (String, Instant)>,
 }
 
@@ -31,7 +32,7 @@ impl Problems {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Reports a condition, or with `None` its end.
+    /// Reports a condition, or clears it if `detail` is `None`.
     pub(in crate::node) fn set(&self, code: Code, detail: Option<String>) {
         self.set_after(code, detail, Duration::ZERO);
     }
@@ -43,7 +44,7 @@ impl Problems {
         conditions.extend(detail.map(|it| (code, (it, from))));
     }
 
-    /// Reports an alarm. One that begins a condition is left to that condition.
+    /// Reports an alarm as an event. Ignores alarms that are already reported as a condition.
     pub(super) fn alarm(&self, kind: &str) {
         let code = match kind {
             "split" | "misconduct" | "seal" | "disk-full" | "clock" => return,
@@ -54,7 +55,7 @@ impl Problems {
                 Code::named(other).expect("every other kind of alarm is the code of a problem")
             }
         };
-        // A node whose own clock is wrong refuses good blocks.
+        // A node whose own clock is wrong refuses valid blocks, so report only the clock.
         if matches!(code, Code::Block | Code::Stalled)
             && self.reported().conditions.contains_key(&Code::Clock)
         {

@@ -28,7 +28,8 @@ impl ClockMetrics {
         })
     }
 
-    /// Milliseconds ahead of each node that answered; the others have no figure.
+    /// Sets this node's clock offset from each peer that replied, given in milliseconds ahead.
+    /// Removes the series of the other peers.
     pub(in crate::node) fn observe(&self, offsets: &BTreeMap<NodeId, i64>) {
         self.offset.reset();
         for (node, ms) in offsets {

@@ -12,9 +12,9 @@ use prometheus::{Histogram, IntCounter, IntCounterVec, IntGauge, Result};
 use super::register::Registrar;
 
 const SECONDS: &[f64] = &[0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.5];
-/// An idle network has an empty block a minute.
+/// Buckets of the block interval. An idle network creates one empty block a minute.
 const INTERVAL_SECONDS: &[f64] = &[0.002, 0.005, 0.01, 0.025, 0.1, 0.5, 1.0, 10.0, 60.0, 90.0];
-/// Up to the largest block.
+/// Buckets of the block size, up to the maximum size.
 const BYTES: &[f64] =
     &[512.0, 2048.0, 8192.0, 32_768.0, 131_072.0, 262_144.0, 524_288.0, 1_048_576.0];
 
@@ -74,7 +74,7 @@ impl LedgerMetrics {
         })
     }
 
-    /// A block of `bytes` was executed and committed.
+    /// Records that a block of `bytes` bytes was executed and committed.
     pub(in crate::node) fn block(&self, effects: &BlockEffects, bytes: usize, took: Duration) {
         self.blocks.inc();
         self.block_seconds.observe(took.as_secs_f64());
@@ -110,7 +110,8 @@ impl LedgerMetrics {
         self.history_replayed.set(replayed as i64);
     }
 
-    /// Where the ledger is, also after a start or a snapshot.
+    /// Sets the ledger's height, time and log size. Also called periodically, which covers a start
+    /// or an installed snapshot.
     pub(in crate::node) fn stands_at(&self, height: u64, time_ms: u64, log_size: u64) {
         self.height.set(height as i64);
         self.time.set((time_ms / 1000) as i64);

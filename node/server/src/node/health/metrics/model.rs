@@ -5,7 +5,7 @@ use prometheus::{GaugeVec, IntGaugeVec, Result};
 
 use super::register::Registrar;
 
-/// Exported as zero from the start.
+/// Warning codes, exported as zero from the start.
 const CODES: [&str; 5] = [
     "not-better-than-random",
     "worse-than-card",

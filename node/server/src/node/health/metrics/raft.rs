@@ -65,7 +65,8 @@ impl RaftMetrics {
         })
     }
 
-    /// `synced`: the newest entry that is safe in the ledger from a power failure.
+    /// Updates the metrics from the replica's status. `synced` is the index of the newest entry
+    /// that the ledger would keep after a power failure.
     pub(in crate::node) fn observe(&self, status: &Status, synced: u64) {
         let lacks = |has: u64| status.last_index.saturating_sub(has) as i64;
         self.term.set(status.term as i64);
@@ -85,7 +86,7 @@ impl RaftMetrics {
         }
     }
 
-    /// Role, term or leader changed.
+    /// Records a change of the role, the term or the leader.
     pub(in crate::node) fn leadership(&self, leadership: &Leadership) {
         if leadership.role == RaftRole::Candidate {
             self.elections.inc();

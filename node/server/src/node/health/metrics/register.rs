@@ -5,7 +5,7 @@ use prometheus::{
     Registry, Result, core::Collector,
 };
 
-/// Where figures go.
+/// A wrapper that creates metrics and registers them in a registry.
 pub(super) struct Registrar<'a>(pub &'a Registry);
 
 impl Registrar<'_> {
@@ -39,7 +39,7 @@ impl Registrar<'_> {
     }
 }
 
-/// Brings a counter to a total that is counted elsewhere and only grows.
+/// Raises a counter to a total that is counted elsewhere and only grows.
 pub(super) fn follow(counter: &IntCounter, total: u64) {
     counter.inc_by(total.saturating_sub(counter.get()));
 }

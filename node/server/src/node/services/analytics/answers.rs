@@ -1,4 +1,4 @@
-//! Scores and warnings in the types of the API.
+//! Converts scores and warnings to the API's types.
 
 use precinto_analytics::{AtStake, Health, Reason, Score, ThreatScore, card::Warning};
 use precinto_api::{

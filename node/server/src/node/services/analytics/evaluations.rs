@@ -18,22 +18,26 @@ use tokio::{
 
 use super::{models::Tested, rates::Rates};
 
-/// Most questions that are remembered, and most that wait. A waiting one holds its models.
+/// Maximum number of remembered queries. `MAX_WAITING` limits the queued ones, which keep their
+/// models in memory.
 const MAX_KEPT: usize = 200;
 const MAX_WAITING: usize = 8;
 
-/// A verdict stands until this share of the results has changed, and for at most [`STANDS_FOR`], because its cases age.
+/// A verdict stays current until this fraction of the results has changed, and for at most
+/// [`STANDS_FOR`], because its cases age.
 const TOLERATED_CHANGES: f64 = 0.02;
 const STANDS_FOR: Duration = Duration::from_secs(24 * 3600);
 
-/// Unless somebody waits for it, a repetition follows a pause of this many times its duration, and at least [`MIN_PAUSE`].
+/// A background evaluation is repeated only after a pause of this many times its duration, and of
+/// at least [`MIN_PAUSE`].
 const PAUSE_FACTOR: u32 = 10;
 const MIN_PAUSE: Duration = Duration::from_secs(5);
 
-/// Time for which a failure is repeated, and for which a result waits for the client that requested it.
+/// Time for which a failure is returned without a new attempt, and for which a result is kept for
+/// the client that requested it.
 const KEPT_FOR: Duration = Duration::from_secs(30);
 
-/// One or two models, and a period.
+/// An evaluation query: one or two models, and a period.
 #[derive(Clone)]
 pub(super) struct Question {
     pub(super) models: Vec<Tested>,
@@ -48,7 +52,7 @@ impl Question {
     }
 }
 
-/// The state of the rates.
+/// A marker of the rates' state, which shows whether an evaluation is outdated.
 #[derive(Clone)]
 pub(super) struct Stamp {
     changes: u64,
@@ -70,17 +74,17 @@ impl Stamp {
 /// How current a result must be.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Need {
-    /// Figures of all results that the node had when the client first asked.
+    /// Metrics that include all results that the node had at the client's first request.
     Figures,
-    /// A verdict, for which a client waits.
+    /// A verdict for which a client waits.
     Verdict,
-    /// A verdict, for which nobody waits.
+    /// A verdict for which no client waits.
     Background,
 }
 
 pub(super) type Outcome = Result<Arc<Review>, NodeError>;
 
-/// The latest outcome of a question.
+/// The latest outcome of a query.
 pub(super) struct Latest {
     pub(super) outcome: Option<Outcome>,
     /// Whether the outcome meets the need.
@@ -89,7 +93,7 @@ pub(super) struct Latest {
 
 struct Done {
     outcome: Outcome,
-    /// `None` if the evaluation failed before it had the results.
+    /// The state of the evaluated rates; `None` if the evaluation failed before it read them.
     stamp: Option<Stamp>,
     at: Instant,
     took: Duration,
@@ -98,15 +102,16 @@ struct Done {
 struct Entry {
     key: Key,
     done: Option<Done>,
-    /// The question, from its request to the end of its evaluation.
+    /// The query, while it is queued or being evaluated.
     open: Option<Question>,
-    /// The changes that an evaluation must include for the client that waits for its figures.
+    /// The change count that an evaluation must reach to satisfy the client that waits for its
+    /// metrics.
     promised: Option<u64>,
 }
 
 #[derive(Default)]
 pub(super) struct Evaluations {
-    /// The open questions are in the order of their requests.
+    /// One entry per query. The open queries are in the order of their requests.
     entries: Mutex<VecDeque<Entry>>,
     asked: Notify,
     finished: watch::Sender<()>,
@@ -127,7 +132,7 @@ impl Done {
 }
 
 impl Evaluations {
-    /// Returns the latest outcome, and has the question evaluated if that does not meet the need.
+    /// Returns the latest outcome, and queues an evaluation if that outcome does not meet `need`.
     pub(super) fn latest(&self, question: &Question, need: Need, now: &Stamp) -> Latest {
         let (key, mut entries) = (question.key(), self.entries());
         let waiting = entries.iter().filter(|it| it.open.is_some()).count();
@@ -142,7 +147,8 @@ impl Evaluations {
         let entry = &mut entries[at];
         let mut is_current = entry.done.as_ref().is_some_and(|it| it.meets(need, now));
         if need == Need::Figures {
-            // While results keep arriving, no evaluation has the newest.
+            // While results keep arriving, no evaluation includes the newest one. So accept an
+            // evaluation that includes those of the client's first request.
             let promised = entry.promised.take();
             is_current |=
                 entry.done.as_ref().filter(|it| it.at.elapsed() < KEPT_FOR).is_some_and(|it| {
@@ -189,7 +195,7 @@ impl Evaluations {
         self.entries().iter().any(|it| it.open.is_some())
     }
 
-    /// Waits for the oldest open question.
+    /// Waits for an open query, and returns the oldest.
     pub(super) async fn next(&self) -> Question {
         loop {
             let open = self.entries().iter().find_map(|it| it.open.clone());
@@ -200,7 +206,7 @@ impl Evaluations {
         }
     }
 
-    /// Stores the outcome of a question whose evaluation began at `started`.
+    /// Stores the outcome of a query whose evaluation began at `started`.
     pub(super) fn finish(
         &self,
         question: &Question,
@@ -222,7 +228,7 @@ impl Evaluations {
 }
 
 impl Latest {
-    /// Returns a current outcome, or the error with which a client asks again.
+    /// Returns the outcome if it is current, or else a retryable error.
     pub(super) fn figures(self) -> Outcome {
         self.outcome.filter(|_| self.is_current).unwrap_or_else(|| {
             Err(NodeError::new(codes::EVALUATION_RUNNING, "the node is still testing the model")

@@ -1,4 +1,5 @@
-//! External models: the right to train on each record of a manifest. The node never parses such a model's file.
+//! External models: checks the right to train on each record of a manifest. The node never parses
+//! such a model's file.
 
 use precinto_analytics::{
     Health,
@@ -64,7 +65,8 @@ fn unusable(
     Ok(unusable)
 }
 
-/// Refuses a card unless its uploaded manifest fits it, and lists only records on which the member may train.
+/// Refuses a card unless its uploaded manifest matches it, and lists only records on which the
+/// member may train.
 pub(super) fn check(exchange: &Exchange, card: &ExternalCard) -> Result<(), NodeError> {
     let digest: Hash = card.manifest.sha256.parse().map_err(|it| invalid(&it))?;
     let mut file = Vec::new();

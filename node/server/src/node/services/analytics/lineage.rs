@@ -14,29 +14,32 @@ use tokio::sync::Mutex as Turn;
 use super::{models::Models, rates::Rates};
 use crate::node::owner;
 
-/// Largest manifest that is read, in bytes: some sixteen million records.
+/// Maximum size of a manifest that is read, in bytes: about sixteen million records.
 pub(super) const MAX_MANIFEST_BYTES: u64 = 1 << 30;
 
-/// Most models in memory.
+/// Maximum number of cached lineages.
 const MAX_MODELS: usize = 200;
 
-/// Most records of all models in memory, at eight bytes each. The largest manifest must fit.
+/// Maximum number of records in all cached lineages, at eight bytes each. The largest manifest must
+/// fit.
 const MAX_RECORDS: usize = 20_000_000;
 
-/// Pause before a manifest is read again after a failure, so that a lost file does not slow down scoring.
+/// Pause before a manifest is read again after a failure, so that a lost file does not slow down
+/// scoring.
 const RETRY_AFTER: Duration = Duration::from_secs(10);
 
-/// The records of one model.
+/// The training records of one model.
 pub(super) struct Lineage {
     pub(super) trained_on: TrainedOn,
-    /// The last comparison: [`Rates::added`] and [`Rates::removed`] at that time, and the uncovered records by owner.
+    /// The last comparison: [`Rates::added`] and [`Rates::removed`] at that time, and the uncovered
+    /// records by owner.
     compared: Mutex<Option<([u64; 2], Vec<u64>)>>,
 }
 
 impl Lineage {
     pub(super) fn health(&self, rates: &Rates) -> Health {
         let mut compared = self.compared.lock().unwrap_or_else(PoisonError::into_inner);
-        // A new result changes nothing unless some record was missing.
+        // An added result changes the comparison only if a training record was uncovered.
         let current = compared.take().filter(|([added, removed], uncovered)| {
             *removed == rates.removed
                 && (*added == rates.added || uncovered.iter().all(|it| *it == 0))
@@ -50,11 +53,11 @@ impl Lineage {
 
 type Read = Result<Arc<Lineage>, NodeError>;
 
-/// The lineages that were read, the most recently used first, each with the time of its read.
+/// A cache of lineages, the most recently used first, each with the time at which it was read.
 pub(super) struct Lineages {
     models: Arc<Models>,
     cache: Mutex<VecDeque<(RecordId, Read, Instant)>>,
-    /// Held while a manifest is read, so that concurrent requests do not multiply the memory.
+    /// Held while a manifest is read, so that concurrent requests do not multiply memory use.
     turn: Arc<Turn<()>>,
 }
 
@@ -73,7 +76,7 @@ impl Lineages {
         if let Some(read) = self.cached(id) {
             return read;
         }
-        // Like the load of a model, the read outlives its request.
+        // The read continues if its request is cancelled, as the load of a model does.
         let reading = tokio::spawn(async move {
             let _turn = turn;
             let read = async {

@@ -1,8 +1,8 @@
 //! Analytics at a node: the purpose-bound read of control results, and scoring with live rates.
 //!
-//! Training and evaluation ([`testing`]) run in other processes. The node only loads validated models ([`models`]) and keeps the
-//! rates of all usable results in memory ([`rates`]), counted by the published [`tables`]. Neither
-//! rates nor declarations are ever written to disk.
+//! Training and evaluation ([`testing`]) run in other processes. The node only loads validated
+//! models ([`models`]) and keeps the rates of all usable results in memory ([`rates`]), computed
+//! with the published [`tables`]. Neither rates nor declarations are ever written to disk.
 
 mod answers;
 mod evaluations;
@@ -53,22 +53,24 @@ use super::{
 };
 use crate::node::{owner, port::internal};
 
-/// Interval at which the rates follow the ledger while nobody asks for a score.
+/// Interval at which the rates are updated from the ledger between scoring requests.
 const FOLLOW_EVERY: Duration = Duration::from_millis(500);
 
-/// Longest wait of a request for current rates, and for its turn.
+/// Maximum time that a request waits for current rates, and separately for its turn.
 const WAIT: Duration = Duration::from_secs(15);
 
-/// Requests that are scored concurrently. Others wait, so that scoring cannot starve consensus.
+/// Maximum number of requests that are scored concurrently. Others wait, so that scoring cannot
+/// starve consensus.
 const CONCURRENT_REQUESTS: usize = 4;
 
-/// Limit of a request with reasons: declarations times nodes of the overall head, some seconds of work.
+/// Work limit of a request with reasons: the number of declarations times the nodes of the model's
+/// overall head. It corresponds to a few seconds.
 const MAX_EXPLAINED_NODES: usize = 10_000_000;
 
 const WITHOUT_REGISTRY: &str =
     "This network has no model registry. Use `precinto score --model-file`.";
 
-/// Read access to the rates, which do not change meanwhile.
+/// A read lock on the rates.
 type HeldRates = OwnedRwLockReadGuard<Follower<Controls>, Rates>;
 
 /// The analytics of one channel at a node.
@@ -84,7 +86,8 @@ pub(in crate::node) struct Analytics {
     /// Whether the rates have been requested since the node started.
     has_rates: AtomicBool,
     turns: Arc<Semaphore>,
-    /// Held while an external model's manifest is checked, so that concurrent requests do not multiply the memory.
+    /// Held while an external model's manifest is checked, so that concurrent requests do not
+    /// multiply memory use.
     manifests: Arc<tokio::sync::Mutex<()>>,
 }
 
@@ -130,7 +133,8 @@ impl Analytics {
             if !is_needed || self.exchange.check_caught_up().await.is_err() {
                 continue;
             }
-            // First, so that a request for the counters does not begin a pass without the rates.
+            // Enable the rates first, so that a request for the counters does not start a pass
+            // without them.
             if let Err(error) = self.begin_rates().await {
                 tracing::error!(%error, "failed to read the tables for scoring");
                 continue;
@@ -139,7 +143,7 @@ impl Analytics {
                 Some(id) => self.lineages.of(id).await.ok(),
                 None => None,
             };
-            // A model that cannot be loaded is not read again twice a second.
+            // Pause after a failed load, so that the model is not read again twice a second.
             let model = match active
                 .filter(|it| unloadable.is_none_or(|(id, at)| id != *it || at.elapsed() > WAIT))
             {
@@ -162,7 +166,8 @@ impl Analytics {
         }
     }
 
-    /// Returns the rates of the results that the node has now, counted by the tables that are published now.
+    /// Returns the rates of the node's current results, computed with the currently published
+    /// tables.
     async fn current_rates(&self) -> Result<(HeldRates, Arc<tables::Loaded>), NodeError> {
         self.begin_rates().await?;
         loop {
@@ -188,7 +193,7 @@ impl Analytics {
     async fn count_by_tables(&self) -> Result<(), NodeError> {
         let references = self.tables.current().await?.references.clone();
         let recount = move |controls: &mut Controls| {
-            // Another request may have counted meanwhile.
+            // Another request may have recounted with these tables in the meantime.
             if !Arc::ptr_eq(controls.rates.history.references(), &references) {
                 controls.rates.history.set_references(references);
             }
@@ -205,7 +210,7 @@ impl Analytics {
         timeout(WAIT, self.manifests.clone().lock_owned()).await.map_err(busy)
     }
 
-    /// Waits for something that the node loads after a start.
+    /// Waits at most `WAIT` for data that the node loads after a start.
     async fn patiently<T>(
         &self,
         loading: impl Future<Output = Result<T, NodeError>>,
@@ -215,7 +220,7 @@ impl Analytics {
         timeout(WAIT, loading).await.map_err(late)?
     }
 
-    /// Returns the id of the model with a name, or of the active model, and its name for errors.
+    /// Returns the id of the named model, or of the active model, and the name to use in errors.
     fn find(&self, keys: &IdKeys, name: Option<&str>) -> Result<(RecordId, String), NodeError> {
         let found = match name {
             Some(name) => Notarized::newest(&self.exchange.ledger)
@@ -250,7 +255,7 @@ impl Analytics {
         let (member, model) = (self.exchange.member.clone(), loaded.clone());
         let is_active = request.model.is_none()
             || active_model(&self.exchange).is_ok_and(|it| it == loaded.record.id);
-        // Dropped with the request, which stops the work.
+        // This guard is dropped when the request is cancelled, which stops the scoring.
         let waiting = Arc::new(());
         let client = Arc::downgrade(&waiting);
         let (scores, results, health) = owner::blocking(move || {
@@ -384,7 +389,7 @@ impl AnalyticsPort for Analytics {
 
     fn check_card(&self, card: String) -> PortFuture<'_, ()> {
         Box::pin(async move {
-            // The schema refuses a card that cannot be read.
+            // Schema validation refuses a card that cannot be parsed.
             let Ok(AnyCard::External(card)) = AnyCard::read(&card) else { return Ok(()) };
             self.exchange.check_caught_up().await?;
             let turn = self.turn_of_manifests().await?;

@@ -26,7 +26,7 @@ use crate::node::{
     services::{exchange::Exchange, ledger_state::Notarized},
 };
 
-/// Models kept in memory: the active one, and a few that are being compared with it.
+/// Number of models kept in memory: the active one, and a few that are being compared with it.
 const CACHED: usize = 4;
 
 /// A model that is ready to score.
@@ -64,9 +64,9 @@ impl Tested {
 
 pub(super) struct Models {
     exchange: Arc<Exchange>,
-    /// The most recently loaded model first.
+    /// The loaded models, the most recently loaded first.
     cache: Mutex<VecDeque<Arc<Loaded>>>,
-    /// Held while a file is read, so that concurrent requests do not multiply the memory.
+    /// Held while a file is read, so that concurrent requests do not multiply memory use.
     turn: Arc<Turn<()>>,
 }
 
@@ -75,7 +75,8 @@ impl Models {
         Models { exchange, cache: Mutex::default(), turn: Arc::default() }
     }
 
-    /// Returns a model's record and the commitment of its card, unless the model is withdrawn. Errors call it `name`.
+    /// Returns a model's record and the commitment of its card, unless the model is withdrawn.
+    /// Error messages use `name`.
     pub(super) fn locate(&self, id: RecordId, name: &str) -> Result<(RecordRef, Hash), NodeError> {
         let owner = self.exchange.member.clone();
         let record = RecordRef { owner, record_type: RecordType::Model, id };
@@ -87,7 +88,7 @@ impl Models {
         Ok((record, version.commitment))
     }
 
-    /// Returns a model of the member that is not withdrawn. Errors call it `name`.
+    /// Returns a model of the member that is not withdrawn. Error messages use `name`.
     pub(super) async fn load(
         self: &Arc<Self>,
         id: RecordId,
@@ -102,7 +103,8 @@ impl Models {
         if let Some(loaded) = cached() {
             return Ok(loaded);
         }
-        // The load outlives its request, or a client with a short timeout would start it again and again.
+        // The load continues if its request is cancelled. Otherwise, a client with a short timeout
+        // would restart it again and again.
         let this = self.clone();
         let loading = tokio::spawn(async move {
             let _turn = turn;
@@ -173,7 +175,7 @@ impl Models {
         AnyCard::read(&entry.text).map_err(|error| invalid(record, &error))
     }
 
-    /// Returns a built-in or an external model that is not withdrawn. Errors call it `name`.
+    /// Returns a built-in or an external model that is not withdrawn. Error messages use `name`.
     pub(super) async fn tested(
         self: &Arc<Self>,
         id: RecordId,

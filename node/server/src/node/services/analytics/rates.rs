@@ -16,9 +16,9 @@ use crate::node::services::{
 #[derive(Default)]
 pub(in crate::node) struct Rates {
     pub(super) history: History,
-    /// Results that were added since the node started.
+    /// Number of results added since the node started.
     pub(super) added: u64,
-    /// Results that were removed since then.
+    /// Number of results removed since the node started.
     pub(super) removed: u64,
 }
 

@@ -9,7 +9,7 @@ use crate::node::services::{
     exchange::{Agreed, Basis, Exchange},
 };
 
-/// Records that one page examines, usable or not.
+/// Maximum number of records that one page examines, usable or not.
 const MAX_EXAMINED: usize = 20_000;
 
 /// Size of the documents after which a page ends, in bytes.

@@ -1,4 +1,5 @@
-//! The published tables that risk models use (exchange rates, and correlations between HS editions), and the declared aliases.
+//! The published tables that risk models use (exchange rates, and correlations between HS
+//! editions), and the declared aliases.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -31,19 +32,19 @@ use crate::{
     table_cache::{CORRELATIONS, Cache, EXCHANGE_RATES, ReadCorrelation, ReadExchangeRates},
 };
 
-/// The newest versions of the exchange rates, of which each is used.
+/// Number of the newest exchange rate versions that are all used, one per effective date.
 const DAILY_VERSIONS: usize = 100;
 
-/// Months before those, of which only the first version is used.
+/// Number of months before the daily versions. Only the first version of each such month is used.
 const MONTHLY_VERSIONS: usize = 240;
 
-/// Largest file that is read, in bytes.
+/// Maximum size of a file that is read, in bytes.
 const MAX_FILE_BYTES: u64 = 32 << 20;
 
 /// Pause before the node looks again for a file that it lacks.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
-/// The tables, as they are served and as they are used.
+/// The tables in two formats: as the API serves them, and as scoring uses them.
 #[derive(Default)]
 pub(super) struct Loaded {
     pub(super) tables: PublishedTables,
@@ -66,7 +67,8 @@ struct Known {
     links: Arc<Links>,
     /// The time of the next attempt, if a file was missing.
     retry: Option<Instant>,
-    /// The decoded exchange rates by digest and source, so that a new version costs one file.
+    /// The decoded exchange rates by digest and source, so that only the file of a new version
+    /// needs decoding.
     decoded: BTreeMap<(Hash, String), Arc<tables::ExchangeRates>>,
 }
 
@@ -79,7 +81,8 @@ impl Tables {
         Tables { exchange, indexes, lookup_key, known: Mutex::default() }
     }
 
-    /// Returns the tables that are published now, and the aliases in force. The result is the same value until they change.
+    /// Returns the currently published tables, and the aliases in force. Returns the same `Arc`
+    /// until they change.
     pub(super) async fn current(&self) -> Result<Arc<Loaded>, NodeError> {
         let mut known = self.known.lock().await;
         let links = self.indexes.links(&self.lookup_key).await?;
@@ -93,12 +96,13 @@ impl Tables {
             });
             known.loaded = Arc::new(Loaded { references: Arc::new(references), tables });
         }
-        // The same pointer spares the next comparison.
+        // Keep the newest pointer, so that the next comparison can skip the contents.
         known.links = links;
         Ok(known.loaded.clone())
     }
 
-    /// Reads the tables, unless the ledger lists the known ones. An interrupted call keeps the files that it has decoded.
+    /// Reads the tables, unless the ledger's list is unchanged and no retry is due. A cancelled
+    /// call keeps the files that it has decoded.
     async fn reload(&self, known: &mut Known) -> Result<Option<PublishedTables>, NodeError> {
         let ledger = Notarized::newest(&self.exchange.ledger)?;
         let mut listed = ledger.tables(&self.exchange.member)?;
@@ -188,7 +192,8 @@ fn editions(table: &Table) -> Option<[u16; 2]> {
 /// A version of a table, with its editions if it is a correlation.
 type Version = (TableVersion, Option<[u16; 2]>);
 
-/// Returns the versions to load. Of two tables with one name, the first that has a version counts.
+/// Returns the versions to load. If two tables have the same name, uses the first that has a
+/// version.
 fn versions(ledger: &Notarized, tables: &[Table]) -> Result<Vec<Version>, NodeError> {
     let mut all: Vec<Version> = Vec::new();
     for table in tables {
@@ -198,7 +203,8 @@ fn versions(ledger: &Notarized, tables: &[Table]) -> Result<Vec<Version>, NodeEr
         let (editions, mut days, mut months) = (editions(table), BTreeSet::new(), BTreeMap::new());
         ledger.each_edition(&table.owner, &table.name, |version| {
             let day = version.edition.effective;
-            // The newest version of a day comes first, and the first day of a month last.
+            // Versions come newest first: keep the first one seen for a day, and the last one seen
+            // for a month, which is its earliest day.
             if days.insert(day) {
                 if days.len() <= DAILY_VERSIONS {
                     all.push((version, editions));

@@ -1,4 +1,5 @@
-//! Whether the member's models still work, and whether the scored declarations resemble those of their tests.
+//! Checks whether the member's models still work, and whether the scored declarations resemble the
+//! models' test data.
 
 use std::{
     sync::{Arc, PoisonError},
@@ -23,14 +24,14 @@ use crate::{
     node::{owner, port::internal},
 };
 
-/// Longest wait of a model's health for its verdict.
+/// Maximum time that a request for a model's health waits for the verdict.
 const VERDICT_WAIT: Duration = Duration::from_secs(5);
 
 /// A verdict with its warnings.
 pub(super) type Judged = (ModelStanding, Vec<Warning>);
 
 impl Analytics {
-    /// Evaluates one question after another.
+    /// Runs the queued evaluations, one at a time.
     pub(super) async fn evaluate_forever(self: Arc<Self>) {
         loop {
             let question = self.evaluations.next().await;
@@ -64,7 +65,7 @@ impl Analytics {
         review.map(Arc::new).map_err(|cause| NodeError::new(codes::INTERNAL, cause))
     }
 
-    /// Returns what a review needs of a model.
+    /// Returns the model's file (empty for an external model) and its description for a review.
     async fn describe(&self, model: &Tested) -> Result<(Vec<u8>, Described), NodeError> {
         match model {
             Tested::BuiltIn(it) => {
@@ -102,13 +103,14 @@ impl Analytics {
         serde_json::to_value(&*review).map_err(|error| internal(&error.into()))
     }
 
-    /// Returns the latest verdict at once.
+    /// Returns the latest verdict without waiting.
     pub(super) fn known_verdict(&self, model: &Arc<Loaded>, stamp: &Stamp) -> Judged {
         let model = &Tested::BuiltIn(model.clone());
         judged(model, self.evaluations.latest(&since_training(model), Need::Background, stamp))
     }
 
-    /// Waits a moment for a current verdict. A list of models would wait for each, so a queue ends the waiting.
+    /// Waits briefly for a current verdict. The wait is shorter while other evaluations are running
+    /// or queued, because a list of models waits once for each model.
     pub(super) async fn verdict(&self, model: &Tested, stamp: &Stamp) -> Judged {
         let patience = if self.evaluations.is_busy() { VERDICT_WAIT / 5 } else { VERDICT_WAIT };
         let question = since_training(model);
@@ -147,7 +149,8 @@ fn since_training(model: &Tested) -> Question {
     Question { models: vec![model.clone()], period: Period::default() }
 }
 
-/// The warnings of an outdated verdict hold until the next one.
+/// Builds the verdict and its warnings from the latest outcome. The warnings of an outdated verdict
+/// apply until the next verdict.
 fn judged(model: &Tested, Latest { outcome, is_current }: Latest) -> Judged {
     let judgement = outcome.as_ref().and_then(|it| Some(&it.as_ref().ok()?.models[0].judgement));
     let mut warnings = judgement.map_or_else(Vec::new, |it| it.warnings.clone());

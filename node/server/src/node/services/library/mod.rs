@@ -27,13 +27,13 @@ use super::{
 };
 use crate::node::owner;
 
-/// Interval at which the catalogue follows the ledger between requests.
+/// Interval at which the catalogue is updated from the ledger between requests.
 const FOLLOW_EVERY: Duration = Duration::from_millis(500);
 
 /// Pause after a failed update, so that a damaged vault does not flood the log.
 const RETRY_AFTER: Duration = Duration::from_secs(30);
 
-/// The catalogue, and thumbnails that leave the memory together with their scan.
+/// The catalogue, and the cached thumbnails. Removing a scan also removes its thumbnails.
 #[derive(Default)]
 struct Scans {
     catalogue: Catalogue,
@@ -57,7 +57,7 @@ impl Projection for Scans {
         if version.endorsed_by.is_empty() {
             return Ok(basis);
         }
-        // A partner's agreement is a later version of the same document.
+        // A partner's endorsement is a later version of the same document, so use the filing time.
         let filed_ms = agreed.ledger.filing_of(Self::TYPE, version)?.recorded_ms;
         Ok(basis.map(|it| it.filed_at(filed_ms)))
     }
@@ -85,7 +85,7 @@ impl Projection for Scans {
 /// The library of one channel.
 pub(in crate::node) struct Library {
     exchange: Arc<Exchange>,
-    /// Built at the first request.
+    /// The projection of the scans, built at the first request.
     scans: Live<Scans>,
     renders: Arc<Semaphore>,
 }

@@ -17,19 +17,19 @@ use tokio::time::{sleep, timeout};
 use super::Library;
 use crate::node::{owner, services::exchange::vault_error};
 
-/// Concurrent renders: each takes a core, and memory for the file and its pixels.
+/// Maximum number of concurrent renders. Each takes a core, and memory for the file and its pixels.
 pub(super) const MAX_RENDERS: usize = 2;
 
-/// Time for which a further render waits before it is refused.
+/// Maximum time that a render waits for its turn before it is refused.
 const RENDER_WAIT: Duration = Duration::from_secs(30);
 
 /// Widest preview that is cached, in pixels.
 const MAX_THUMBNAIL_WIDTH: u32 = 512;
 
-/// Number of cached thumbnails.
+/// Maximum number of cached thumbnails.
 const MAX_THUMBNAILS: usize = 2_000;
 
-/// Total size of the cached thumbnails, in bytes.
+/// Maximum total size of the cached thumbnails, in bytes.
 const MAX_CACHED_BYTES: usize = 32 * 1024 * 1024;
 
 /// The size that the explorer's gallery requests.
@@ -43,8 +43,8 @@ const PREPARE_EVERY: Duration = Duration::from_secs(5);
 
 type Key = (RecordRef, Hash, PreviewSize);
 
-/// Small previews, the most recently rendered first. They are never written to disk. An empty preview
-/// marks a file that must not be rendered in advance again.
+/// A cache of small previews, the most recently rendered first. They are never written to disk. An
+/// empty preview marks a file that must not be rendered in advance again.
 #[derive(Default)]
 pub(super) struct Thumbnails(Mutex<VecDeque<(Key, Vec<u8>)>>);
 
@@ -87,7 +87,7 @@ impl Library {
             return self.render(&record, file, size).await;
         }
         let key = (record, file, size);
-        // The first chunk is subject to the same access rules as the preview.
+        // Read the first chunk as an access check: it has the same access rules as the preview.
         self.exchange.chunk(key.0.clone(), file, 0).await?;
         let cached = self.scans.latest().await?.0.thumbnails.get(&key);
         if let Some(png) = cached.filter(|it| !it.is_empty()) {
@@ -106,7 +106,8 @@ impl Library {
         Ok(())
     }
 
-    /// Renders the thumbnails of the newest scans in advance, one at a time, once the library is in use.
+    /// Renders the thumbnails of the newest scans in advance, one at a time, once the library is in
+    /// use.
     pub(super) async fn prepare(self: Arc<Self>) {
         loop {
             sleep(PREPARE_EVERY).await;
@@ -118,7 +119,8 @@ impl Library {
         }
     }
 
-    /// Uses only files that the node has: a request to a partner would look like a reader's interest.
+    /// Renders the missing thumbnails of the newest scans. Uses only files that the node has,
+    /// because a partner would take a request for a sign of a reader's interest.
     async fn prepare_newest(&self) -> Result<(), NodeError> {
         let ((scans, _), exchange) = (self.scans.latest().await?, self.exchange.clone());
         let missing = owner::blocking(move || {
@@ -141,7 +143,7 @@ impl Library {
             Vec::from_iter(keys.filter(|it| scans.thumbnails.get(it).is_none() && is_here(&it.1)))
         });
         for key in missing.await {
-            // A reader who requests the preview gets the error.
+            // Ignore a failure here. A reader who requests the preview gets the error.
             let png = self.render(&key.0, key.1, GALLERY).await.unwrap_or_default();
             self.cache(key, png).await?;
         }
@@ -168,7 +170,8 @@ impl Library {
         crate::decoding::render(content, size, self.bit_depth(record, file).await?).await
     }
 
-    /// Returns the depth that a record states for a file; `None` if an agreement withholds the field.
+    /// Returns the bit depth that a record states for a file; `None` if an agreement withholds the
+    /// field.
     async fn bit_depth(&self, record: &RecordRef, file: Hash) -> Result<Option<u8>, NodeError> {
         let (exchange, record) = (self.exchange.clone(), record.clone());
         owner::blocking(move || {
@@ -181,8 +184,8 @@ impl Library {
         .await
     }
 
-    /// Completes the file in the vault, so that a slow partner does not hold up other renders. Returns the
-    /// number of chunks.
+    /// Fetches the rest of the file into the vault before a render starts, so that a slow partner
+    /// does not hold up other renders. Returns the number of chunks.
     async fn fetch(&self, record: &RecordRef, file: Hash) -> Result<u32, NodeError> {
         self.exchange.chunk(record.clone(), file, 0).await?;
         let exchange = self.exchange.clone();

@@ -1,4 +1,5 @@
-//! Fetches partners' tables of labels as soon as an agreement shares them, because their descriptions decide which labels pool.
+//! Fetches partners' label tables as soon as an agreement shares them, because their descriptions
+//! decide which labels are pooled.
 
 use std::sync::Arc;
 
@@ -35,7 +36,8 @@ pub(super) async fn follow(exchange: Arc<Exchange>) {
     }
 }
 
-/// Returns the missing files that the member may read, each with the partner's record that shares it.
+/// Returns the missing files that the member may read, each with the partner's record that shares
+/// it.
 fn wanted(exchange: &Exchange) -> Result<Vec<(RecordRef, Hash)>, NodeError> {
     let versions = taxonomies(&Notarized::newest(&exchange.ledger)?, &exchange.member)?;
     let is_missing = |file: &Hash| {

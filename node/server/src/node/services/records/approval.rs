@@ -1,6 +1,8 @@
-//! Four-eyes approval: a filing or withdrawal waits in the vault until a second person of the member approves it.
+//! Four-eyes approval: a filing or withdrawal waits in the vault until a second person of the
+//! member approves it.
 //!
-//! Only then does the node send a transaction, on behalf of the first person and with the approver named in the call.
+//! Only then does the node send a transaction, on behalf of the first person and with the approver
+//! named in the call.
 
 use std::sync::{MutexGuard, PoisonError};
 
@@ -30,7 +32,7 @@ use crate::node::{
 };
 
 impl Parts {
-    /// A withdrawal, or the proposal of one.
+    /// Drafts a withdrawal, or stores it as a proposal if the record type needs approval.
     pub(super) fn withdraw(
         &self,
         officer: OnBehalf,
@@ -41,7 +43,8 @@ impl Parts {
         let &RecordRef { record_type, id, .. } = record;
         let ledger = self.ledger()?;
         let present = ledger.record(record)?.ok_or_else(|| unknown_record(id))?.0;
-        // What was withdrawn for another reason can still be taken back.
+        // A record that was withdrawn for another reason can still be withdrawn for `Rights`, which
+        // erases it.
         let rights = Some(WithdrawalReason::Rights);
         if Some(reason) != rights || present.withdrawn == rights {
             check_standing(&present)?;
@@ -51,7 +54,7 @@ impl Parts {
             let _deciding = self.deciding();
             self.check_undecided(&ledger, record_type, &id)?;
             let replacing = Some(officer).filter(|_| follows.is_some());
-            // The erasure of the whole record includes every other proposal's aim.
+            // Erasing the whole record makes every other proposal unnecessary.
             if Some(reason) != rights || replacing.is_some() {
                 self.check_replaceable(&ledger, record_type, &id, replacing)?;
             }
@@ -66,8 +69,8 @@ impl Parts {
         Ok(Draft { id, version: present.number + 1, step })
     }
 
-    /// Builds the call of a withdrawal. If the contract's module cannot check `follows`, only this node's check
-    /// applies: a member must be able to erase a record without a contract upgrade.
+    /// Builds the call of a withdrawal. If the contract's module cannot check `follows`, only this
+    /// node's check applies: a member must be able to erase a record without a contract upgrade.
     fn withdrawal_call(
         &self,
         record_type: RecordType,
@@ -88,7 +91,8 @@ impl Parts {
         Ok(OfficerCall { contract: contract.into(), method: "withdraw".into(), args })
     }
 
-    /// Refuses a proposal if the record's document has changed since, as it can through another node of the member.
+    /// Refuses a proposal if the record's document has changed since the proposal was made, for
+    /// example through another node of the member.
     fn check_unchanged(
         &self,
         proposal: &Proposal,
@@ -106,12 +110,13 @@ impl Parts {
             .map_err(|error| NodeError { hint: Some(hint.into()), ..error })
     }
 
-    /// Held by whoever approves, declines or replaces what waits.
+    /// Takes the lock that a caller must hold to approve, decline or replace a proposal.
     pub(super) fn deciding(&self) -> MutexGuard<'_, ()> {
         self.deciding.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Refuses to touch what was approved and may be on its way to the ledger: its document would be lost.
+    /// Refuses to change an approved proposal whose transaction may still be pending, because its
+    /// document would be lost.
     pub(super) fn check_undecided(
         &self,
         ledger: &Notarized,
@@ -130,7 +135,8 @@ impl Parts {
         Err(NodeError::new("already-approved", message))
     }
 
-    /// Refuses to replace a proposed erasure, and with an `officer`, any change that another person has proposed.
+    /// Refuses to replace a proposed erasure. If `officer` is set, also refuses to replace any
+    /// change that another person has proposed.
     pub(super) fn check_replaceable(
         &self,
         ledger: &Notarized,
@@ -160,11 +166,12 @@ impl Parts {
         }
     }
 
-    /// Stores proposals, and erases the documents of those that they replace. The caller holds [`Parts::deciding`].
+    /// Stores proposals, and erases the documents of the proposals that they replace. The caller
+    /// holds [`Parts::deciding`].
     pub(super) fn propose(&self, proposals: &[Proposal]) -> Result<(), NodeError> {
         let mut dropped = Vec::new();
         for Proposal { record, .. } in proposals {
-            // An approved document is notarized or under way.
+            // Keep an approved document: it is notarized, or its transaction may be pending.
             let is_draft = |it: &Proposal| it.files() && it.approved_ms.is_none();
             dropped.extend(
                 self.proposal(record.record_type, &record.id)?
@@ -179,7 +186,7 @@ impl Parts {
             .map_err(|error| internal(&error.into()))
     }
 
-    /// What waits about a record.
+    /// Returns the stored proposal for a record, if there is one.
     pub(super) fn proposal(
         &self,
         record_type: RecordType,
@@ -189,7 +196,8 @@ impl Parts {
         waiting.map_err(|error| internal(&error.into()))
     }
 
-    /// A page of what waits. What was decided since is forgotten on the way.
+    /// Returns a page of pending proposals. Removes those that are done or have lost their
+    /// document.
     pub(super) fn pending(
         &self,
         record_type: RecordType,
@@ -228,7 +236,7 @@ impl Parts {
         Ok(PendingPage { pending, next })
     }
 
-    /// Whether the ledger has what was proposed, or it is of no use any more.
+    /// Whether the ledger already has the proposed change, or the proposal is obsolete.
     fn is_done(
         &self,
         ledger: &Notarized,
@@ -237,7 +245,7 @@ impl Parts {
         let Wanted { record_type, id, commitment } = record;
         let record = self.own(record_type, id);
         let Some((newest, _)) = ledger.record(&record)? else { return Ok(false) };
-        // Nothing more becomes of what was taken back.
+        // A record that was withdrawn for `Rights` can never change again.
         if newest.withdrawn == Some(WithdrawalReason::Rights) {
             return Ok(true);
         }
@@ -250,7 +258,7 @@ impl Parts {
         Ok(ledger.version_with((record_type, &newest), &commitment)?.is_some())
     }
 
-    /// What the approval of a proposal leads to, on behalf of the person who made it.
+    /// Approves a proposal. Returns its author, on whose behalf the call is sent, and the draft.
     pub(super) fn approve(
         &self,
         approver: OnBehalf,
@@ -291,7 +299,7 @@ impl Parts {
         Ok((by, Draft { id: record.id, version, step: Step::Call(call) }))
     }
 
-    /// Drops a proposal, and with it the documents that nobody else has.
+    /// Removes a proposal, and erases the record's documents that never reached the ledger.
     pub(super) fn decline(
         &self,
         record_type: RecordType,
@@ -305,7 +313,7 @@ impl Parts {
         forgotten.map_err(|error| internal(&error.into()))
     }
 
-    /// What was meant, if it still waits.
+    /// Returns the proposal with this id and commitment, or fails if it was replaced or decided.
     fn proposed(
         &self,
         record_type: RecordType,

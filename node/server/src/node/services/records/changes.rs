@@ -1,4 +1,5 @@
-//! The journal of changes to the records' visible state. `follower` fills it; `precinto_api`'s module `feed` reads it.
+//! The journal of changes to the records' visible state. `follower` fills it; `precinto_api`'s
+//! module `feed` reads it.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -22,14 +23,14 @@ use crate::node::{
     },
 };
 
-/// The changes of all records of which the node shows or showed a document.
+/// The change journal of all records whose document is or was visible at this node.
 #[derive(Default)]
 pub(super) struct Changes(Mutex<Journal<RecordRef>>);
 
-/// What the node shows of a record's newest version.
+/// The visible state of a record's newest version.
 struct Visible {
     access: Access,
-    /// Changes whenever the item of the feed does, for any purpose.
+    /// A fingerprint that changes whenever the feed item changes, for any purpose.
     content: Fingerprint,
     /// The next end of a retention period that applies.
     ends_ms: Option<u64>,
@@ -43,7 +44,7 @@ fn digest(version: &Version<Facts>, access: &Access) -> Hash {
 }
 
 impl Exchange {
-    /// Returns what may be read of a record's newest version.
+    /// Returns the readable part of a record's newest version.
     fn read_newest(
         &self,
         agreed: &Agreed,
@@ -141,7 +142,8 @@ impl Parts {
         for record in records {
             let Some(standing) = agreed.ledger.record(&record)? else { continue };
             let visible = exchange.visible(&agreed, (record.record_type, &standing.0))?;
-            // The consumer gets a state that the tracker may not have seen. A return to the earlier one must be a change.
+            // The tracker may not have seen the state that the consumer gets here. Journal it, so
+            // that a return to the earlier state counts as a change.
             changes.journal().set(record.clone(), visible.as_ref().map(|it| it.content));
             let shown = match visible {
                 Some(it) => {

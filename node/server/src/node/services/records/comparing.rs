@@ -1,4 +1,5 @@
-//! Compares a submitted document with the versions of its record, for checks, previews and filing alike.
+//! Compares a submitted document with the versions of its record, for checks, previews and filing
+//! alike.
 
 use precinto_api::{Checked, Comparison, NodeError, RecordVerdict, Submission, Unfiled, codes};
 use precinto_exchange::IdKeys;
@@ -12,19 +13,20 @@ use crate::node::{
     services::{exchange::Located, ledger_state::Notarized},
 };
 
-/// Earlier versions with which a document is compared. A longer history needs `follows`.
+/// Maximum number of earlier versions with which a document is compared. A longer history needs
+/// `follows`.
 const MAX_COMPARED: u32 = 1000;
 
 /// Time for which a node awaits a version that another node of its member has filed.
 const ARRIVES_WITHIN_MS: u64 = 5 * 60 * 1000;
 
-/// Differences that a comparison lists.
+/// Maximum number of differences that a comparison lists.
 const MAX_CHANGES: usize = 20;
 
-/// Size of a value in a listed difference.
+/// Maximum size of a value in a listed difference.
 const MAX_VALUE_BYTES: usize = 2048;
 
-/// The only field of an `aeo` record that a list of authorizations changes.
+/// The only field of an `aeo` record that a bulk import of authorizations changes.
 const LEGAL_NAME: &str = "/names/0/name";
 
 impl Parts {
@@ -63,8 +65,8 @@ impl Parts {
         }
     }
 
-    /// Compares a document with a record whose newest version is `present`. Fails with `not-newest` if the
-    /// document would change the record and follows another version.
+    /// Compares a document with a record whose newest version is `present`. Fails with `not-newest`
+    /// if the document would change the record and follows another version.
     pub(super) fn compare(
         &self,
         ledger: &Notarized,
@@ -83,7 +85,8 @@ impl Parts {
         if changes.as_ref().is_some_and(Vec::is_empty) {
             return Ok(plain(RecordVerdict::Unchanged));
         }
-        // The document may repeat the missing version, unless its author has named a version that exists.
+        // The document may repeat the missing version, unless `follows` names a version that
+        // exists.
         if changes.is_none()
             && submitted.follows.is_none_or(|it| it > present.number)
             && self.may_arrive(record.record_type, present)
@@ -97,7 +100,8 @@ impl Parts {
         }
         check_follows(submitted.follows, present.number)?;
         let mut changes = changes.unwrap_or_default();
-        // A list states only the name, so the other fields do not show whether the list is outdated.
+        // An import file states only the name, so the other fields do not show whether the file is
+        // outdated.
         let name = match (record.record_type, &changes[..]) {
             (RecordType::Aeo, [only]) if only.pointer == LEGAL_NAME => only.after.as_ref(),
             _ => None,
@@ -113,7 +117,8 @@ impl Parts {
         Ok(Comparison { repeats, more_changes: count - changes.len(), changes, ..plain(verdict) })
     }
 
-    /// Whether an own version that the vault lacks may still come from a recovery, or from the node that has just filed it.
+    /// Whether an own version that the vault lacks may still arrive, from a recovery or from the
+    /// node that has just filed it.
     fn may_arrive(&self, record_type: RecordType, version: &Version<Facts>) -> bool {
         let since_ms =
             self.exchange.started_ms.max(wall_clock_ms().saturating_sub(ARRIVES_WITHIN_MS));
@@ -121,7 +126,8 @@ impl Parts {
             || (version.recorded_ms >= since_ms && !self.exchange.is_lost(record_type, version))
     }
 
-    /// Looks for the newest replaced version that matches. A version that this node lacks may match too.
+    /// Looks for the newest replaced version that matches. A version that this node lacks counts as
+    /// a possible match.
     fn search_history(
         &self,
         ledger: &Notarized,
@@ -133,7 +139,7 @@ impl Parts {
         let mut has_gaps = first > 1;
         for number in (first..present.number).rev() {
             let stored = match ledger.numbered(record, number)? {
-                // A partner's agreement adds a version without replacing the document.
+                // A partner's endorsement adds a version without replacing the document.
                 Some((version, _)) if version.commitment == present.commitment => continue,
                 Some((version, _)) => self.stored(&version.commitment)?,
                 None => None,
@@ -156,7 +162,7 @@ fn is_small(change: &Change) -> bool {
     change.before.iter().chain(&change.after).all(|it| it.to_string().len() <= MAX_VALUE_BYTES)
 }
 
-/// Refuses a write that names another version than the newest. The number 0 stands for no record.
+/// Refuses a write whose `follows` is not the newest version. Version 0 means "no record".
 pub(super) fn check_follows(follows: Option<u32>, newest: u32) -> Result<(), NodeError> {
     let message = match (follows.filter(|it| *it != newest), newest) {
         (None, _) => return Ok(()),

@@ -1,4 +1,5 @@
-//! Orders of erasure that leave a record on the ledger: of its replaced versions, and of this member's copies.
+//! Erasure orders that leave the record on the ledger: for its replaced versions, and for this
+//! member's copies.
 
 use precinto_api::{NodeError, OfficerCall, codes};
 use precinto_exchange::{Proposal, Wanted};
@@ -17,7 +18,7 @@ use super::{
 };
 use crate::node::{health::clock::wall_clock_ms, services::exchange::Agreed};
 
-/// Returns the call that orders the erasure of the versions before a number.
+/// Returns the call that orders the erasure of the versions before version `before`.
 pub(super) fn order(record: RecordRef, before: u32, approved_by: Option<[u8; 16]>) -> OfficerCall {
     let args = cbor::encode(&EraseReplaced::new(record, before, approved_by));
     OfficerCall {
@@ -56,7 +57,8 @@ impl Parts {
         } else if self.approval.contains(&record_type) {
             let _deciding = self.deciding();
             self.check_undecided(ledger, record_type, &id)?;
-            // The id must not be a commitment, which has named the filing of that document.
+            // The proposal needs its own identifier, because the commitment has already identified
+            // the proposal to file that document.
             let commitment = tagged("precinto/erase-replaced", &[newest.commitment.as_bytes()]);
             if self.proposal(record_type, &id)?.is_none_or(|it| it.record.commitment != commitment)
             {

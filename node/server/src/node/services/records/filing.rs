@@ -1,4 +1,5 @@
-//! Filing: validates documents, stores them in the vault, and drafts the contract calls that `sending` submits.
+//! Filing: validates documents, stores them in the vault, and drafts the contract calls that
+//! `sending` submits.
 
 use std::collections::BTreeMap;
 
@@ -28,8 +29,8 @@ use crate::{
     },
 };
 
-/// Checks a new document under the schema in force. Without one, the record gets the oldest schema that it fits, so that
-/// partners with an earlier release can read it.
+/// Validates a new document against the schema in force. If none is in force, the record gets the
+/// oldest schema that it fits, so that partners with an earlier release can read it.
 pub(super) fn check_new(
     checker: &Checker,
     (record_type, in_force): (RecordType, Option<&'static Schema>),
@@ -84,36 +85,37 @@ fn check_names(document: &str) -> Result<(), Unfiled> {
     Err(Unfiled::Invalid(vec![Problem { pointer, code: Fault::Invisible, hint }]))
 }
 
-/// A change of a record on its way.
+/// A prepared change of a record.
 pub(super) struct Draft {
     pub(super) id: RecordId,
-    /// Number of the version that it becomes, or is already.
+    /// Number of the version that the change creates, or that already contains the change.
     pub(super) version: u32,
     pub(super) step: Step,
 }
 
-/// What is to be done next.
+/// The next step for a draft.
 pub(super) enum Step {
-    /// Nothing: the ledger has the same already.
+    /// No action: the ledger already has the change.
     Nothing,
-    /// It is called.
+    /// Submit this contract call.
     Call(OfficerCall),
-    /// Another person must approve it, who names it by this commitment.
+    /// Wait for a second person's approval. The approver identifies the proposal by this
+    /// commitment.
     Approval(Hash),
-    /// Nothing: the transaction of an equal change is pending.
+    /// No action: the transaction of an equal change is pending.
     Pending(TransactionId),
 }
 
-/// Who files documents.
+/// The officer and the options of a filing request.
 #[derive(Clone, Copy)]
 pub(super) struct Filer {
-    /// On whose behalf.
+    /// The officer on whose behalf the documents are filed.
     pub(super) officer: OnBehalf,
-    /// Whether none is filed if one is bad.
+    /// Whether one invalid document prevents the filing of all others.
     pub(super) strict: bool,
 }
 
-/// What goes into the vault before anything is called.
+/// The documents and proposals to store in the vault before any call is submitted.
 #[derive(Default)]
 struct News {
     entries: Vec<Entry>,
@@ -121,7 +123,8 @@ struct News {
 }
 
 impl Parts {
-    /// Checks documents and keeps the good ones, except those that repeat a `pending` change.
+    /// Validates documents, and drafts and stores the valid ones, except those that repeat a
+    /// `pending` change.
     pub(super) fn draft(
         &self,
         (filer, keys): (Filer, &IdKeys),
@@ -186,7 +189,8 @@ impl Parts {
         checked
     }
 
-    /// Refuses a control result whose `prompted_by` names no partner's result: nobody would ever receive that answer.
+    /// Refuses a control result whose `prompted_by` names no partner's result, because no partner
+    /// would ever receive that feedback.
     fn check_prompt(&self, record: &Record) -> Result<(), Unfiled> {
         let Some((owner, id)) = prompted_by(record.value()) else { return Ok(()) };
         let prompting = RecordRef { owner, record_type: RecordType::ControlResult, id };
@@ -204,8 +208,8 @@ impl Parts {
         }]))
     }
 
-    /// Refuses an `aeo` record that lacks the identifier to which its authorization was granted. A record
-    /// whose authorization does not exist yet passes.
+    /// Refuses an `aeo` record that lacks the identifier to which its authorization was granted. A
+    /// record whose authorization does not exist yet passes.
     pub(super) fn check_operator(&self, record: &Record) -> Result<(), Unfiled> {
         let is_aeo = record.schema().record_type == RecordType::Aeo;
         let Some(number) = record.reference().filter(|_| is_aeo) else { return Ok(()) };
@@ -276,7 +280,7 @@ impl Parts {
         Ok(Draft { id, version, step })
     }
 
-    /// The call that makes a document the newest version of its record.
+    /// Builds the call that makes a document the newest version of its record.
     pub(super) fn call(
         &self,
         record: &Record,
@@ -291,7 +295,8 @@ impl Parts {
         OfficerCall { contract: contract_of(record_type).into(), method: method.into(), args }
     }
 
-    /// Returns the commitment under which this document already awaits approval as the successor of `newest`.
+    /// Returns the commitment under which this document already awaits approval as the successor of
+    /// `newest`.
     fn waits(
         &self,
         own: &RecordRef,
@@ -330,7 +335,8 @@ impl Parts {
         tags
     }
 
-    /// Destroys what was proposed of a record and never reached the ledger, also texts that others have replaced.
+    /// Erases a record's documents that never reached the ledger, including those of replaced
+    /// proposals.
     pub(super) fn destroy_drafts(&self, record: &RecordRef) -> Result<(), NodeError> {
         let RecordRef { owner, record_type, id } = record;
         let (ledger, vault) = (self.ledger()?, &self.exchange.vault);
@@ -344,14 +350,14 @@ impl Parts {
         vault.destroy_all(&drafts).map(|_| ()).map_err(|error| internal(&error.into()))
     }
 
-    /// Documents are there before anybody is asked to approve them.
+    /// Stores the documents before the proposals, so that an approver always finds the document.
     fn keep(&self, News { entries, proposals }: &News) -> Result<(), NodeError> {
         self.exchange.vault.put(entries).map_err(|error| internal(&error.into()))?;
         if proposals.is_empty() { Ok(()) } else { self.propose(proposals) }
     }
 }
 
-/// What an officer asks for now.
+/// Creates an unapproved proposal of the officer `by`, with the current time.
 pub(super) fn proposal(
     record: Wanted,
     withdrawal: Option<WithdrawalReason>,
@@ -369,7 +375,7 @@ pub(super) fn proposal(
     }
 }
 
-/// That a record was not withdrawn.
+/// Fails with `record-withdrawn` if the record was withdrawn.
 pub(super) fn check_standing(present: &Version<Facts>) -> Result<(), NodeError> {
     let refuse = |reason: WithdrawalReason| {
         let message = format!("record {} was withdrawn ({reason})", present.id);

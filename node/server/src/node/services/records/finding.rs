@@ -22,17 +22,18 @@ use crate::node::{
     },
 };
 
-/// Pages of the vault that one search goes through: most records of the vault are the newest version of
-/// something, so one is enough unless everything is corrected all the time.
+/// Maximum number of vault pages that one search reads. Most vault entries are the newest version
+/// of their record, so one page is enough unless corrections are very frequent.
 const MAX_VAULT_PAGES: usize = 10;
 
-/// Records or arrivals that one page of changes examines, in about a second.
+/// Maximum number of records or arrivals that one page of changes examines: about a second of work.
 const MAX_EXAMINED: usize = 5_000;
 
-/// Number of records from which two threads read a page: a thread starts in the time that a few records take.
+/// Minimum number of records for which two threads read a page. Starting a thread takes as long as
+/// reading a few records.
 const SPLIT_FROM: usize = 64;
 
-/// Time for which a shared correction is expected with its document, in milliseconds.
+/// Time for which a search expects the document of a shared correction to arrive, in milliseconds.
 const ARRIVES_WITHIN_MS: u64 = 30_000;
 
 /// A page that is being filled.
@@ -43,7 +44,7 @@ struct Page<'a> {
     wanted: Terms,
     record_type: RecordType,
     purpose: Option<Purpose>,
-    /// Whether a search lists withdrawn records. Changes always do.
+    /// Whether a search lists withdrawn records. A list of changes always includes them.
     withdrawn: bool,
     records: Vec<KeptRecord>,
     excluded: u64,
@@ -71,7 +72,7 @@ impl Parts {
                 so a search by operator, code, route or text would be incomplete";
             return Err(NodeError::new(codes::INDEX_INCOMPLETE, message).retryable());
         }
-        // Read before anything else: whatever this listing misses comes after this point.
+        // Read the arrival number first, so that everything this listing misses comes after it.
         let arrival = Some(self.exchange.vault.newest_arrival() + 1);
         let agreed = Agreed::newest(&self.exchange.ledger, &self.exchange.member)?;
         let resume = ChangedSince { time_ms: agreed.ledger.time_ms()? + 1, arrival };
@@ -99,7 +100,7 @@ impl Parts {
         Ok(RecordsFound { records: page.records, next, excluded: page.excluded, resume })
     }
 
-    /// Joins a version with what may be read of its document.
+    /// Combines a version with the readable part of its document.
     pub(super) fn kept(
         &self,
         agreed: &Agreed,
@@ -185,8 +186,9 @@ impl Page<'_> {
         Ok(search.after.map(write_place))
     }
 
-    /// Reads the matching records at some places of the index, each with its newest version. A replaced document counts only in a
-    /// search by reference that lists results which no longer hold.
+    /// Reads the matching entries at some index positions, each with its record's newest version. A
+    /// replaced document is included only in a search by reference that also lists withdrawn
+    /// records.
     fn newest_at(&self, places: &[Place]) -> Result<Vec<(Standing, Entry)>, NodeError> {
         let mut found = Vec::with_capacity(places.len());
         for entry in self.parts.exchange.vault.entries_at(places) {
@@ -204,8 +206,9 @@ impl Page<'_> {
         Ok(found)
     }
 
-    /// Adds a partner's record whose correction this node lacks, without a document. The reference of the last `copy` must
-    /// still lead to the record, so that a reader learns that the copy no longer holds.
+    /// Adds a partner's record whose correction this node lacks, without a document. A search for
+    /// the reference of the last `copy` must still find the record, so that the reader learns that
+    /// the copy is outdated.
     fn add_corrected(&mut self, standing: Standing, copy: &Entry) -> Result<(), NodeError> {
         let exchange = &self.parts.exchange;
         let newest = (self.record_type, &standing.0.clone());
@@ -226,8 +229,8 @@ impl Page<'_> {
         Ok(())
     }
 
-    /// Fills the page with changes: first the versions that the ledger recorded since, then older
-    /// versions that arrived since. A cursor of the second phase is the number of an arrival.
+    /// Fills the page with changes: first the versions that the ledger recorded after `since`, then
+    /// older versions that arrived after it. In the second phase, the cursor is an arrival number.
     fn changes(
         &mut self,
         since: ChangedSince,
@@ -255,7 +258,8 @@ impl Page<'_> {
         match next {
             Some(next) => Ok(Some(next.to_string())),
             None => {
-                // A number beyond the next arrival is of a vault that was lost: all arrivals are new.
+                // A number beyond the next arrival comes from a vault that was lost, so all
+                // arrivals are new.
                 let next_arrival = self.parts.exchange.vault.newest_arrival() + 1;
                 self.arrived(since, since.arrival.filter(|it| *it <= next_arrival).unwrap_or(0))
             }
@@ -285,8 +289,8 @@ impl Page<'_> {
         Ok(None)
     }
 
-    /// Adds a changed record if it fits the search. If only an earlier version did, the record is added
-    /// without its document, so that the client drops its copy.
+    /// Adds a changed record if it matches the search. If only an earlier version matched, the
+    /// record is added without its document, so that the client drops its copy.
     fn add_changed(&mut self, version: &Version<Facts>) -> Result<(), NodeError> {
         let (exchange, record) =
             (&self.parts.exchange, RecordKey::of(version).with(self.record_type));
@@ -295,7 +299,7 @@ impl Page<'_> {
         let is_covered =
             exchange.basis(&self.agreed, (self.record_type, version), self.purpose)?.is_some();
         if entry.is_none() && is_covered {
-            // The document is on its way, and is listed when it arrives.
+            // The document has not arrived yet. It is listed when it arrives.
             return Ok(());
         }
         let entry = self.matching(version, entry.clone(), None)?.and(entry);
@@ -329,7 +333,7 @@ impl Page<'_> {
                 .replaced_order(&RecordKey::of(version).with(self.record_type))?
                 .is_some()
         {
-            // Only the owner is still known of an erased version.
+            // The owner is the only search term that is still known for an erased version.
             let mut owners = self.search.terms.iter().filter_map(|it| it.strip_prefix("member:"));
             return Ok(owners.all(|owner| owner == version.member));
         }
@@ -342,7 +346,8 @@ impl Page<'_> {
         Ok(false)
     }
 
-    /// Returns what may be read of a copy, if that part fits the search: a match in a withheld field would disclose the field.
+    /// Returns the readable part of a copy, if that part matches the search. A match in a withheld
+    /// field would disclose the field.
     fn matching(
         &self,
         version: &Version<Facts>,

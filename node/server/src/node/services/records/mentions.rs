@@ -1,5 +1,5 @@
-//! Finds every stored document that mentions a person or a firm. The index has only some fields of a document, so this
-//! search reads the whole vault.
+//! Finds every stored document that mentions a person or a firm. The index has only some fields of
+//! a document, so this search reads the whole vault.
 
 use std::time::{Duration, Instant};
 
@@ -18,7 +18,7 @@ use crate::node::services::exchange::{Agreed, Subject, vault_error};
 /// Time after which a page ends.
 const PAGE_TIME: Duration = Duration::from_secs(1);
 
-/// Documents of one page.
+/// Maximum number of documents in one page.
 const MAX_FOUND: usize = 100;
 
 /// Size of the documents after which a page ends, in bytes.
@@ -29,9 +29,9 @@ fn places(query: &Mention, entry: &Entry) -> Vec<String> {
 }
 
 impl Parts {
-    /// Examines the documents from a commitment on.
+    /// Returns one page of matching documents, starting at the commitment `from`.
     pub(super) fn mentions(&self, query: &Mention, from: &Hash) -> Result<Mentions, NodeError> {
-        // The vault first: the ledger that is read afterwards has every partner's version in it.
+        // Read the vault first, so that the ledger view has every partner's version in the vault.
         let commitments = self.exchange.vault.commitments_from(from);
         let agreed = Agreed::newest(&self.exchange.ledger, &self.exchange.member)?;
         let (mut page, mut bytes, began) = (Mentions::default(), 0, Instant::now());
@@ -57,7 +57,7 @@ impl Parts {
         Ok(page)
     }
 
-    /// Describes a document, if the part that may be read has the mention.
+    /// Describes a document, if its readable part contains the mention.
     fn mentioning(
         &self,
         agreed: &Agreed,
@@ -102,7 +102,8 @@ impl Parts {
         }))
     }
 
-    /// Returns the holders that may have received any of these fields of an own document, and whether that is certain.
+    /// Returns the holders that may have received any of the fields `places` of an own document,
+    /// each with whether that is certain.
     fn recipients(
         &self,
         agreed: &Agreed,

@@ -1,16 +1,24 @@
-//! The record service ([`Keeper`]): documents in the vault, and their commitments on the ledger. A document is stored
-//! before its transaction is sent, and is current only if the ledger's newest version holds its commitment.
+//! The record service ([`Keeper`]): documents in the vault, and their commitments on the ledger. A
+//! document is stored before its transaction is sent, and is current only if the ledger's newest
+//! version holds its commitment.
 //!
 //! # From a request to a partner's feed
-//! 1. `POST /v1/records/{type}` (`node/api/src/routes/records/filing.rs`) calls [`RecordsPort::file`].
-//! 2. [`filing`] validates each document with `precinto-records`, compares it with the stored versions ([`comparing`]),
-//!    and stores it in the vault (`precinto-exchange`). Some types then wait for [`approval`].
-//! 3. [`sending`] submits the commitment and the public facts through `node::port`, and explains why retries are safe.
-//! 4. `node::ledger` orders and executes the call. The type's contract, such as `control-results`, adds the version.
-//! 5. The partner's node sees that version, and fetches the document into its own vault (`services::exchange`).
-//! 6. There, [`changes`] journals the record, and `precinto_api`'s module `feed` serves it at `GET /v1/feed`.
+//! 1. `POST /v1/records/{type}` (`node/api/src/routes/records/filing.rs`) calls
+//!    [`RecordsPort::file`].
+//! 2. [`filing`] validates each document with `precinto-records`, compares it with the stored
+//!    versions ([`comparing`]), and stores it in the vault (`precinto-exchange`). Some types then
+//!    wait for [`approval`].
+//! 3. [`sending`] submits the commitment and the public facts through `node::port`, and explains
+//!    why retries are safe.
+//! 4. `node::ledger` orders and executes the call. The type's contract, such as `control-results`,
+//!    adds the version.
+//! 5. The partner's node sees that version, and fetches the document into its own vault
+//!    (`services::exchange`).
+//! 6. There, [`changes`] journals the record, and `precinto_api`'s module `feed` serves it at `GET
+//!    /v1/feed`.
 //!
-//! [`finding`] searches the vault's index. `node/records/src/terms.rs` lists the steps to add a search term.
+//! [`finding`] searches the vault's index. `node/records/src/terms.rs` lists the steps to add a
+//! search term.
 
 mod approval;
 mod changes;
@@ -72,32 +80,33 @@ use crate::{
     vault_key::VaultKey,
 };
 
-/// Approved proposals that are sent at once: each may be another person's, so that each is signed by itself.
+/// Number of approved proposals that are submitted concurrently. Each is signed separately, because
+/// each may have a different author.
 const APPROVED_AT_ONCE: usize = 16;
 
-/// A record's newest version, one of its versions, and what may be read of that one.
+/// A record's newest version, the requested version, and the readable part of the requested one.
 type Shown = (Version<Facts>, Standing, Option<Access>);
 
-/// Keeps the records of one member. Cheap to clone.
+/// The record service of one member. Cheap to clone.
 #[derive(Clone)]
 pub(in crate::node) struct Keeper(Arc<Parts>);
 
 struct Parts {
     node: Arc<dyn NodePort>,
-    /// Has the vault and the ledger.
+    /// The exchange service, which holds the vault and the ledger.
     exchange: Arc<Exchange>,
     /// The delivery counters.
     status: Arc<super::exchange::Status>,
     changes: Live<changes::Changes>,
-    /// Number of the newest record of others that has come.
+    /// Arrival number of the newest record that this node has received.
     received: watch::Receiver<u64>,
-    /// What the vault is sealed under.
+    /// The key under which the vault is encrypted.
     vault_key: VaultKey,
-    /// Checks records by the tables of codes that are published.
+    /// The published code tables that validation uses.
     codes: tables::Published,
     /// The channel's lookup key.
     lookup_key: Zeroizing<[u8; 32]>,
-    /// Types of records whose changes a second person approves.
+    /// Record types whose changes need four-eyes approval.
     approval: BTreeSet<RecordType>,
     /// See [`Parts::deciding`].
     deciding: Mutex<()>,
@@ -106,8 +115,8 @@ struct Parts {
 }
 
 impl Keeper {
-    /// The records of `node`, in the vault of `exchange`; `received` is the number of the newest one that has come, until the
-    /// node stops.
+    /// Creates the record service of `node`, on the vault of `exchange`. `received` reports the
+    /// arrival number of the newest received record until the node stops.
     pub(in crate::node) fn open(
         config: &NodeConfig,
         node: Arc<dyn NodePort>,
@@ -137,7 +146,7 @@ impl Keeper {
         owner::blocking(move || work(&parts)).await
     }
 
-    /// Reads private records, once it is known which ones were taken back.
+    /// Runs a read of private records, once the node knows which records were erased.
     async fn read<T: Send + 'static>(
         &self,
         work: impl FnOnce(&Parts) -> Result<T, NodeError> + Send + 'static,
@@ -514,7 +523,7 @@ impl Parts {
         Ok(())
     }
 
-    /// Reads the published tables. If that fails, those that were known before stay in use.
+    /// Reloads the published tables. On failure, the previous tables stay in use.
     fn update_tables(&self) {
         let known = self.ledger().and_then(|ledger| self.codes.update(&ledger, &self.exchange));
         if let Err(error) = known {
@@ -532,12 +541,13 @@ impl Parts {
         Notarized::newest(&self.exchange.ledger)
     }
 
-    /// A record of this node's member.
+    /// Returns the reference to a record of this node's member.
     fn own(&self, record_type: RecordType, id: RecordId) -> RecordRef {
         RecordRef { owner: self.node.member(), record_type, id }
     }
 
-    /// Returns a record's newest version, and the version with a number, by default the newest, with what may be read of it.
+    /// Returns a record's newest version, and version `number` (by default the newest) with its
+    /// readable part.
     fn version(
         &self,
         agreed: &Agreed,

@@ -34,7 +34,7 @@ impl Parts {
         pointers: &[String],
     ) -> Result<Disclosure, NodeError> {
         let (_, readable) = self.readable_copy(record, version)?;
-        // The commitment covers the copy as it was delivered, also if an agreement withholds more by now.
+        // The commitment covers the copy as delivered, even if an agreement now withholds more.
         let copy = self.exchange.readable(&readable.commitment)?.ok_or_else(|| not_held(record))?;
         let invalid = |cause| NodeError::new(codes::INVALID_PARAMETER, format!("fields: {cause}"));
         let delivered = match copy.opening {
@@ -59,7 +59,7 @@ impl Parts {
             .ok_or_else(|| invalid("the owner withholds these fields".into()))
     }
 
-    /// Returns the number of a version, by default of the newest, and what may be read of it.
+    /// Returns the number and the readable part of a version, by default the newest.
     fn readable_copy(
         &self,
         record: &RecordRef,

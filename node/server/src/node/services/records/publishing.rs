@@ -1,4 +1,5 @@
-//! The record that describes a member's published table, and the members that receive a table's file.
+//! The record that describes a member's published table, and the members that receive a table's
+//! file.
 
 use std::collections::BTreeSet;
 
@@ -16,11 +17,13 @@ use crate::{
     node::{owner, services::exchange::Agreed},
 };
 
-/// Size of the largest file whose headings are read for its description: the limit of an import preview.
+/// Maximum size of a file whose headings are read for its description. An import preview has the
+/// same limit.
 const MAX_READ_BYTES: u64 = 32 << 20;
 
 impl Parts {
-    /// Returns the other members that can fetch a file as a common table, or as a table of this node's member.
+    /// Returns the other members that can fetch a file as a common table, or as a table of this
+    /// node's member.
     pub(super) fn table_receivers(
         &self,
         keys: &IdKeys,

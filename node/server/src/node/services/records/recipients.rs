@@ -1,6 +1,7 @@
-//! Whether a holder of a record received given fields of one version.
+//! Determines whether a holder of a record received given fields of one version.
 //!
-//! A node keeps only its last delivery to each holder. It infers the earlier ones from the agreements, and then cannot be certain.
+//! A node stores only its last delivery to each holder. It infers earlier deliveries from the
+//! agreements, and such a result is not certain.
 
 use std::ops::Range;
 
@@ -11,9 +12,9 @@ use precinto_protocol::agreements::{Agreement, RecordRef};
 pub(super) struct Fields<'a> {
     pub(super) record: &'a RecordRef,
     pub(super) version: u32,
-    /// From the version's filing to its replacement, in ledger time.
+    /// The period from the version's filing to its replacement, in ledger time.
     pub(super) current_ms: Range<u64>,
-    /// JSON pointers.
+    /// JSON pointers to the fields.
     pub(super) places: &'a [String],
 }
 
@@ -25,7 +26,8 @@ pub(super) enum Received {
 }
 
 impl Fields<'_> {
-    /// `delivered` is the number of the version that the holder last received, if that is known.
+    /// Determines whether `holder` received any of the fields. `delivered` is the number of the
+    /// version that the holder last received, if that is known.
     pub(super) fn received(
         &self,
         agreements: &[Agreement],
@@ -55,7 +57,8 @@ impl Fields<'_> {
     }
 }
 
-/// Whether an agreement between two members began before the end of a period, and had not ended at its start.
+/// Whether an agreement between two members began before the end of a period, and had not ended at
+/// its start.
 fn applied(all: &[Agreement], agreement: &Agreement, pair: [&str; 2], period: Range<u64>) -> bool {
     let began_ms = |it: &Agreement| {
         let [one, other] = pair.map(|member| it.party(member)?.signed_ms);

@@ -23,7 +23,8 @@ impl Parts {
         Err(Unfiled::Invalid(vec![problem]))
     }
 
-    /// Refuses a correction that keeps the name of its table, if that name denotes other meanings by now.
+    /// Refuses a correction that keeps its taxonomy's name, if that name now refers to a table in
+    /// which the labels have other meanings.
     pub(super) fn check_meanings(
         &self,
         ledger: &Notarized,

@@ -1,19 +1,24 @@
 //! Submits changes of records as transactions, and makes a repeated write harmless.
 //!
-//! A record's id derives from its type and reference, so a repetition names the same record. If the first filing awaits
-//! approval, `filing` returns that proposal. Otherwise, four mechanisms each cover a different kind of repetition:
+//! A record's id derives from its type and reference, so a repetition names the same record. If the
+//! first filing awaits approval, `filing` returns that proposal. Otherwise, four mechanisms each
+//! cover a different kind of repetition:
 //!
-//! 1. *Same `Idempotency-Key`.* The key journal (`node/api/src/idempotency`) returns the first attempt's results, even
-//!    after a restart or a later change of the record, unless the transaction was lost. The others need no key.
-//! 2. *The first transaction is still pending at this node.* The ledger does not show it yet, and would reject a second
-//!    one. The in-memory cache [`Recent`] recognizes the equal change, and returns the first transaction.
-//! 3. *The first transaction was executed.* `comparing` finds the same content in the newest version, and nothing is
-//!    sent. The content of a replaced version is refused with `earlier-version`, unless `follows` names the newest one.
-//!    A node that still awaits the newest version from the member's other node refuses with `not-caught-up`.
-//! 4. *The first transaction was pending, but not in the cache*, as after a restart or at another node of the member.
-//!    The contract rejects the second one. If the HTTP handler waited for that outcome, it files the document again
-//!    as following a version that no record has (`NO_VERSION`). That never writes: it reports `unchanged` if the vault
-//!    has the winning version with the same content, and otherwise the conflict remains.
+//! 1. *Same `Idempotency-Key`.* The key journal (`node/api/src/idempotency`) returns the first
+//!    attempt's results, even after a restart or a later change of the record, unless the
+//!    transaction was lost. The other mechanisms need no key.
+//! 2. *The first transaction is still pending at this node.* The ledger does not show it yet, and
+//!    would reject a second one. The in-memory cache [`Recent`] recognizes the equal change, and
+//!    returns the first transaction.
+//! 3. *The first transaction was executed.* `comparing` finds the same content in the newest
+//!    version, and nothing is sent. The content of a replaced version is refused with
+//!    `earlier-version`, unless `follows` names the newest one. A node that still awaits the newest
+//!    version from the member's other node refuses with `not-caught-up`.
+//! 4. *The first transaction was pending, but not in the cache*, as after a restart or at another
+//!    node of the member. The contract rejects the second one. If the HTTP handler waited for that
+//!    outcome, it files the document again as following a version that no record has
+//!    (`NO_VERSION`). That never writes: it reports `unchanged` if the vault has the winning
+//!    version with the same content, and otherwise the conflict remains.
 
 use std::{
     collections::HashMap,
@@ -36,8 +41,8 @@ use super::{
     internal,
 };
 
-/// The number of newest changes that are remembered at least. An overloaded node refuses writes long before as many
-/// are pending.
+/// Minimum number of recent changes that the cache holds. An overloaded node refuses writes long
+/// before this many are pending.
 const REMEMBERED: usize = 25_000;
 
 /// The changes that are being drafted, or were sent recently, by their [`digest`].
@@ -50,7 +55,7 @@ pub(super) struct Recent {
 
 impl Recent {
     fn sent(&self) -> MutexGuard<'_, [HashMap<Hash, Filed>; 2]> {
-        // A panic under the lock leaves whole maps.
+        // A panic while the lock is held leaves the maps consistent.
         self.sent.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -61,7 +66,7 @@ impl Recent {
 
     fn remember(&self, digests: &[Hash], results: &[Result<Filed, Unfiled>]) {
         let mut sent = self.sent();
-        // In reverse, because the first of two equal changes of one request is the one that commits.
+        // Insert in reverse order: if a request has two equal changes, the first one commits.
         for (digest, result) in digests.iter().zip(results).rev() {
             if let Ok(filed @ Filed { transaction: Some(_), .. }) = result {
                 if sent[0].len() >= REMEMBERED {
@@ -84,12 +89,12 @@ pub(super) fn digest(
     tagged("precinto/record-change", &[&[head.as_bytes()], content].concat())
 }
 
-/// Changes that are ready to be sent, and the officer on whose behalf.
+/// Changes that are ready to be sent, and the officer on whose behalf they are sent.
 type Drafted = (OnBehalf, Vec<Result<Draft, Unfiled>>);
 
 impl Keeper {
-    /// Drafts and sends changes, and returns one result for each of `digests`. For each change, `draft` gets the result of
-    /// an equal change that is still pending, if there is one.
+    /// Drafts and sends changes, and returns one result for each of `digests`. For each change,
+    /// `draft` gets the result of an equal change that is still pending, if there is one.
     pub(super) async fn change(
         &self,
         digests: Vec<Hash>,
@@ -105,7 +110,8 @@ impl Keeper {
             keeper.0.recent.remember(&digests, &results);
             Ok::<_, Unfiled>(results)
         };
-        // The task remembers the transactions even if the client disconnects, which is when a repetition is likely.
+        // A separate task caches the transactions even if the client disconnects, which is when a
+        // retry is likely.
         let results = tokio::spawn(change.in_current_span()).await;
         let results = results.unwrap_or_else(|error| Err(internal(&error.into()).into()));
         results.unwrap_or_else(|error| vec![Err(error); count])
@@ -140,7 +146,7 @@ impl Keeper {
         Ok(found)
     }
 
-    /// Sends the calls of changes on behalf of an officer: one answer for each, in order.
+    /// Submits the drafts' calls on behalf of an officer. Returns one result per draft, in order.
     async fn send(
         &self,
         officer: OnBehalf,

@@ -11,11 +11,12 @@ use serde::de::DeserializeOwned;
 use super::{Keeper, internal, tables};
 use crate::table_cache::Cache;
 
-/// Size of the largest file that is decoded, as for a table that checks records.
+/// Maximum size of a file that is decoded. Tables for validation have the same limit.
 const MAX_FILE_BYTES: u64 = 64 << 20;
 
 impl Keeper {
-    /// Returns the result of a job for a version's file. Access is decided, and reported, on every call.
+    /// Runs a decoding job on a version's file, or returns the cached result. Every call checks and
+    /// reports the access.
     pub(super) async fn decode_table<J, T>(
         &self,
         reader: Reader,
@@ -28,7 +29,7 @@ impl Keeper {
         T: DeserializeOwned + Send + Sync + 'static,
     {
         let (file, mut index) = (version.edition.digest, 0);
-        // The first chunk is always read, because that is the download's check of access.
+        // Always read the first chunk, because that read performs the access check.
         for _ in 0..=MAX_FILE_BYTES / CHUNK_BYTES as u64 {
             self.published_chunk(reader.clone(), file, version.published_ms, index).await?;
             let Some(state) = self.file_state(file).await? else { break };

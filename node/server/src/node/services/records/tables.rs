@@ -1,4 +1,5 @@
-//! The published schemas and code tables that validation uses. A code is refused while its table's file is missing.
+//! The published schemas and code tables that validation uses. A code is refused while its table's
+//! file is missing.
 
 use std::{
     collections::BTreeMap,
@@ -31,10 +32,12 @@ use crate::{
     },
 };
 
-/// Versions of one table that are known at a time: records of years are filed late, not those of decades.
+/// Maximum number of loaded versions of one table. Records may be filed years late, but not
+/// decades.
 const MAX_VERSIONS: usize = 12;
 
-/// The same for an own or common taxonomy, of which records may name any version, and for all taxonomies of one partner.
+/// Maximum number of loaded versions of an own or common taxonomy, where records may name any
+/// version. All taxonomies of one partner share one such limit.
 const MAX_TAXONOMY_VERSIONS: usize = 100;
 
 /// Time after a publication during which a check waits for the table's file, in milliseconds.
@@ -46,9 +49,10 @@ const RETRY_AFTER: Duration = Duration::from_secs(10);
 /// The result of reading a version's file.
 enum Content {
     Codes(Codes),
-    /// Records cannot be checked by the file, on any node.
+    /// No node can validate records against the file.
     Unusable,
-    /// Other nodes may check records by the file, so this node refuses the codes. Has the time of the next attempt.
+    /// Other nodes may validate against the file, so this node refuses the codes. Holds the time of
+    /// the next attempt to read it.
     Unknown(Option<Instant>),
 }
 
@@ -58,30 +62,32 @@ impl Content {
     }
 }
 
-/// A version of a list of codes. Of editions and taxonomies a record says which one it means, whatever is in force.
+/// A version of a code list. For HS editions and taxonomies, a record names the one that it uses,
+/// regardless of which is in force.
 #[derive(PartialEq, Eq, Debug)]
 enum List {
-    /// It has this name, and counts from this day on.
+    /// A code list, with its name and its effective date.
     Codes(String, Date),
-    /// The edition of the Harmonized System that this label names, as it counts from this day on.
+    /// An edition of the Harmonized System, with its label and its effective date.
     Edition(String, Date),
-    /// A version of any member's taxonomy, which may be withdrawn: stored scans keep its meanings.
+    /// A version of any member's taxonomy. It may be withdrawn, because stored scans keep its
+    /// meanings.
     Labels(Box<TableVersion>),
 }
 
-/// What is published of a list.
+/// A published version of a code list, and the local state of its file.
 #[derive(PartialEq, Eq, Debug)]
 struct Source {
     list: List,
-    /// The codes of records that the list checks.
+    /// The kind of codes that the list validates.
     checks: tables::List,
-    /// The file with its codes.
+    /// Digest of the file with the codes.
     file: Hash,
     /// The version's `source`, which may end with the file's layout.
     text: String,
-    /// Whether this node has it.
+    /// Whether this node has the file, and the file is within the size limit.
     here: bool,
-    /// Whether this node lacks the file, while other nodes may check records by it.
+    /// Whether this node lacks the file, while other nodes may validate records against it.
     missing: bool,
     /// The member that published the table, or [`COMMON`].
     owner: String,
@@ -89,24 +95,25 @@ struct Source {
     published_ms: u64,
 }
 
-/// Checks records by published tables.
+/// The loaded published tables, and the checker that uses them.
 pub(super) struct Published(Mutex<Known>);
 
-/// What is known of them.
+/// The result of the last update.
 struct Known {
     sources: Vec<Source>,
     /// The content of each source, so that a file is decoded once.
     contents: Vec<Content>,
-    /// Checks by these sources.
+    /// The checker built from `sources`.
     checker: Arc<Checker>,
     /// The taxonomies among the sources.
     labels: Arc<LabelTables>,
-    /// By the table of a schema, the last one in force that this program does not know.
+    /// For each schema table, the label of the last version in force that this binary does not
+    /// know.
     unknown_schemas: BTreeMap<String, String>,
 }
 
 impl Published {
-    /// Knows no tables yet.
+    /// Creates an instance with no tables loaded.
     pub(super) fn new(member: &str) -> Published {
         let checker = Arc::new(Checker::new(Tables::default()));
         Published(Mutex::new(Known {
@@ -118,12 +125,13 @@ impl Published {
         }))
     }
 
-    /// Checks by the tables that were known at the last update.
+    /// Returns the checker with the tables of the last update.
     pub(super) fn checker(&self) -> Arc<Checker> {
         self.known().checker.clone()
     }
 
-    /// Knows what has been published and is in the vault: the member's own tables before common ones.
+    /// Loads the published tables whose files are in the vault. The member's own tables take
+    /// precedence over common ones.
     pub(super) fn update(&self, ledger: &Notarized, exchange: &Exchange) -> Result<(), NodeError> {
         let (mut sources, vault) = (sources(ledger, &exchange.member)?, &exchange.vault);
         let now_ms = wall_clock_ms();
@@ -151,7 +159,8 @@ impl Published {
                 at.map_or_else(|| source.load(vault), |at| before.swap_remove(at).1)
             };
             known.contents = sources.iter().map(content).collect();
-            // Oldest first: of two labels that name one HS edition on one day, the newer version counts.
+            // Add the oldest first, so that the newer version wins if two labels name the same HS
+            // edition for the same day.
             let versions = sources.iter().zip(&known.contents).rev();
             let tables = versions
                 .fold(Tables::default(), |tables, (source, content)| source.add(content, tables));
@@ -172,21 +181,22 @@ impl Published {
         self.known().labels.clone()
     }
 
-    /// Whether it was not yet told that a version of a schema is unknown.
+    /// Records that a schema version is unknown. Returns whether it still needs to be reported.
     fn is_news(&self, table: &str, label: &str) -> bool {
         let before = self.known().unknown_schemas.insert(table.into(), label.into());
         before.is_none_or(|before| before != label)
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {
-        // Whoever panicked while holding it has changed nothing yet.
+        // A thread that panicked while holding the lock had not changed anything yet.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl Parts {
-    /// Returns the newest published schema that is in force and known to this binary. A common table needs few people: if
-    /// an unknown schema counted, they could stop the filing everywhere.
+    /// Returns the newest published schema that is in force and known to this binary. Unknown
+    /// schemas are skipped: only a few people are needed to publish a common table, and they could
+    /// otherwise stop filing at all nodes.
     pub(super) fn schema(
         &self,
         record_type: RecordType,
@@ -215,14 +225,14 @@ impl Parts {
         Ok(known)
     }
 
-    /// Whether a private record that is here had a file before anybody published it: the digest of an image can be published by
-    /// everyone who knows it, and that does not make the image public.
+    /// Whether a private record in this vault had the file before `published_ms`. Anyone who knows
+    /// an image's digest can publish it as a table, and that must not make the image public.
     pub(super) fn had_before(&self, file: Hash, published_ms: u64) -> Result<bool, NodeError> {
         let (vault, ledger) = (&self.exchange.vault, self.ledger()?);
         for commitment in vault.referring(&file) {
             let commitment = commitment.map_err(|it| internal(&it.into()))?;
             let entry = match vault.get(&commitment) {
-                // Nobody can tell what it was.
+                // The entry's type cannot be determined, so assume that it is private.
                 Err(VaultError::Damaged(_)) => return Ok(true),
                 entry => entry.map_err(|it| internal(&it.into()))?,
             };
@@ -230,7 +240,7 @@ impl Parts {
             let record_type = kind.parse().ok().filter(|it| *it != RecordType::ReferenceTable);
             let Some(record_type) = record_type else { continue };
             let record = RecordRef { owner, record_type, id };
-            // A later version may be all that is here.
+            // Check the time of version 1, because the vault may hold only a later version.
             let first = ledger.numbered(&record, 1)?;
             if first.is_some_and(|(it, _)| it.recorded_ms < published_ms) {
                 return Ok(true);
@@ -254,7 +264,7 @@ impl Source {
         }
     }
 
-    /// Returns the labels of this version, if it is one of a taxonomy.
+    /// Returns the labels of this version, if it is a taxonomy.
     fn labels(&self, content: &Content) -> Option<PublishedLabels> {
         let List::Labels(version) = &self.list else { return None };
         let codes = if let Content::Codes(codes) = content { Some(codes) } else { None };
@@ -265,7 +275,7 @@ impl Source {
         })
     }
 
-    /// Adds the codes of this version, unless it is one of a taxonomy.
+    /// Adds the codes of this version, unless it is a taxonomy.
     fn add(&self, content: &Content, known: Tables) -> Tables {
         let codes = match content {
             Content::Codes(codes) => Some(codes),
@@ -334,7 +344,8 @@ impl Source {
     }
 }
 
-/// Adds each usable taxonomy under its names. `missing` has the digests of the files whose codes are unknown.
+/// Adds each usable taxonomy under its names. `missing` has the digests of the files whose codes
+/// are unknown.
 fn with_taxonomies(mut tables: Tables, labels: &LabelTables, missing: &[Hash]) -> Tables {
     for (names, PublishedLabels { version, labels, .. }) in labels.usable() {
         let edition = &version.edition;
@@ -349,7 +360,7 @@ fn with_taxonomies(mut tables: Tables, labels: &LabelTables, missing: &[Hash]) -
     tables
 }
 
-/// What is published of the lists that records refer to.
+/// Returns the published versions of the code lists and taxonomies that records refer to.
 fn sources(ledger: &Notarized, member: &str) -> Result<Vec<Source>, NodeError> {
     let mut sources: Vec<Source> = Vec::new();
     for name in Tables::PUBLISHED {
@@ -362,7 +373,7 @@ fn sources(ledger: &Notarized, member: &str) -> Result<Vec<Source>, NodeError> {
                 "hs" => List::Edition(edition.label.clone(), edition.effective),
                 name => List::Codes(name.into(), edition.effective),
             };
-            // The newest of a day comes first, and is the one that counts.
+            // For each effective date, the newest version comes first and takes precedence.
             if !sources.iter().any(|it| it.list == list) {
                 sources.push(Source::new(list, checks, version));
             }
@@ -375,7 +386,8 @@ fn sources(ledger: &Notarized, member: &str) -> Result<Vec<Source>, NodeError> {
     Ok(sources)
 }
 
-/// Returns the versions of all members' taxonomies. Those of one table follow each other, the latest first day first.
+/// Returns the versions of all members' taxonomies, grouped by table, with the latest effective
+/// date first.
 pub(in crate::node) fn taxonomies(
     ledger: &Notarized,
     member: &str,
@@ -400,7 +412,7 @@ pub(in crate::node) fn taxonomies(
     Ok(all)
 }
 
-/// The versions of a table that count, the latest first day first.
+/// Returns the versions of a table that validation uses, with the latest effective date first.
 fn versions(ledger: &Notarized, owner: &str, name: &str) -> Result<Vec<TableVersion>, NodeError> {
     let mut versions = Vec::new();
     ledger.each_edition(owner, name, |version| {
@@ -410,7 +422,7 @@ fn versions(ledger: &Notarized, owner: &str, name: &str) -> Result<Vec<TableVers
     Ok(versions)
 }
 
-/// A whole file of the vault.
+/// Reads a whole file from the vault.
 pub(in crate::node) fn read(vault: &Vault, file: &Hash) -> anyhow::Result<Vec<u8>> {
     let mut text = Vec::new();
     for index in 0.. {
