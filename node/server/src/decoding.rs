@@ -1,4 +1,5 @@
-//! The node's decoder processes, which read tables and images. All channels share the limits on their number.
+//! The node's decoder processes, which read tables and images. The limits on the number of
+//! processes apply to all channels together.
 
 use std::{
     collections::BTreeMap,
@@ -25,10 +26,12 @@ pub(crate) static UPLOADS: Decoder = Decoder::new(&[ARGUMENT], 2);
 
 static IMAGES: Decoder = Decoder::new(&[ARGUMENT], 2);
 
-/// Held while a published table is read. Filing waits for those tables, so they do not queue behind uploads.
+/// Held while a published table is read. Filing a record waits for these tables, so they do not
+/// queue behind uploads.
 static PUBLISHED: Mutex<()> = Mutex::new(());
 
-/// The codes of UN/LOCODE, the largest public list, take less than 1 MiB.
+/// Limits for reading a table. The codes of UN/LOCODE, the largest public list, take less than 1
+/// MiB.
 const TABLE: Limits = Limits { memory_mib: 512, seconds: 30, message_mib: 4 };
 
 /// Runs one job as a decoder process, and exits.
@@ -92,7 +95,8 @@ impl Job for Describe {
     }
 }
 
-/// Returns the document that describes a published table. A file beyond the limits is described without its columns.
+/// Returns the document that describes a published table. If the file exceeds the decoder's limits,
+/// the document omits the columns.
 pub(crate) async fn describe(publish: &Publish, file: Vec<u8>) -> Result<String, NodeError> {
     let job = Describe(minicbor::to_vec(publish).expect("writing to memory cannot fail"));
     let bytes = file.len() as u64;
@@ -138,7 +142,8 @@ impl Job for LoadCodes {
     }
 }
 
-/// Returns the codes of a published table, or the reason why records cannot be checked by it. Blocks.
+/// Returns the codes of a published table, or the reason why the table cannot be used to validate
+/// records. Blocks the calling thread.
 pub(crate) fn load_codes(
     file: Vec<u8>,
     list: List,

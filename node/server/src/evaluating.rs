@@ -1,4 +1,5 @@
-//! The child process in which a node evaluates risk models. It needs as much memory as the rates, and gets its input from the node.
+//! The child process in which a node evaluates risk models. The process needs as much memory as the
+//! rates do, and gets its input from the node.
 
 use std::{
     sync::{
@@ -21,7 +22,7 @@ static EVALUATIONS: Decoder = Decoder::new(&[ARGUMENT], 1);
 /// Added to the node's nice value, as for training.
 const NICENESS: i32 = 10;
 
-/// Interval of the child's signs of life.
+/// Interval between the child's keep-alive messages.
 const HEARTBEAT: Duration = Duration::from_secs(20);
 
 #[derive(Serialize, Deserialize)]
@@ -31,7 +32,7 @@ impl Job for Evaluate {
     const LIMITS: Limits = Limits { memory_mib: 16 << 10, seconds: 3600, message_mib: 16 };
 
     fn run(self, file: &[u8], output: &mut Output) {
-        // The evaluation is right at any priority.
+        // Ignore a failure: the priority does not affect the result.
         let _ = rustix::process::nice(NICENESS);
         let (done, outcome) = mpsc::sync_channel(1);
         let run = || {
@@ -54,7 +55,7 @@ impl Job for Evaluate {
     }
 }
 
-/// Runs an encoded [`Assignment`]. The error is the cause in words.
+/// Runs an encoded [`Assignment`]. The error is a human-readable cause.
 pub(crate) async fn evaluate(assignment: Vec<Arc<[u8]>>) -> Result<Review, String> {
     let read = |child: &mut Child| loop {
         if let Some(review) = child.message()? {

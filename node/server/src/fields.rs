@@ -4,7 +4,7 @@ use std::{fmt, path::PathBuf, str::FromStr};
 
 use toml::{Table, Value};
 
-/// Everything that is wrong with one file.
+/// All validation errors of one file.
 #[derive(Debug, thiserror::Error)]
 pub struct Problems {
     file: PathBuf,
@@ -12,12 +12,12 @@ pub struct Problems {
 }
 
 impl Problems {
-    /// One problem with `file` as a whole.
+    /// Creates a single error that concerns `file` as a whole.
     pub fn one(file: impl Into<PathBuf>, problem: impl Into<String>) -> Problems {
         Problems { file: file.into(), problems: vec![problem.into()] }
     }
 
-    /// `Err` if there are any.
+    /// Returns `Err` unless `problems` is empty.
     pub fn check(file: impl Into<PathBuf>, problems: Vec<String>) -> Result<(), Problems> {
         if problems.is_empty() { Ok(()) } else { Err(Problems { file: file.into(), problems }) }
     }
@@ -35,17 +35,18 @@ impl fmt::Display for Problems {
     }
 }
 
-/// A table that is being read. Every field that is there must be asked for.
+/// A reader for one table. `finish` reports every field that was not read as unknown.
 pub struct Fields<'a> {
     table: Table,
     place: String,
     problems: &'a mut Vec<String>,
-    /// What was asked for, as far as it has a fixed name.
+    /// The names passed to `take`, from which `finish` suggests corrections.
     asked: Vec<String>,
 }
 
 impl<'a> Fields<'a> {
-    /// Reads `table`; `place` (such as `nodes[2]`) begins every message, and may be empty.
+    /// Creates a reader for `table`. `place` (such as `nodes[2]`) is the prefix of every error
+    /// message, and may be empty.
     pub fn new(
         table: Table,
         place: impl Into<String>,
@@ -54,7 +55,7 @@ impl<'a> Fields<'a> {
         Fields { table, place: place.into(), problems, asked: Vec::new() }
     }
 
-    /// Notes a problem with `field`.
+    /// Records a validation error for `field`.
     pub fn problem(&mut self, field: &str, problem: impl fmt::Display) {
         let dot = if self.place.is_empty() { "" } else { "." };
         self.problems.push(format!("{}{dot}{field}: {problem}", self.place));
@@ -69,12 +70,12 @@ impl<'a> Fields<'a> {
         value
     }
 
-    /// Whether the field is there and was not asked for yet.
+    /// Whether the field is present and has not been read yet.
     pub fn has(&self, field: &str) -> bool {
         self.table.contains_key(field)
     }
 
-    /// A text.
+    /// Reads a required string.
     pub fn text(&mut self, field: &str) -> Option<String> {
         match self.take(field)? {
             Value::String(text) => Some(text),
@@ -85,7 +86,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// A text that parses as `T`.
+    /// Reads a required string, and parses it as `T`.
     pub fn parsed<T: FromStr<Err: fmt::Display>>(&mut self, field: &str) -> Option<T> {
         let text = self.text(field)?;
         match text.parse() {
@@ -97,7 +98,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// A number of at least `least`.
+    /// Reads a required integer that is at least `least`.
     pub fn number(&mut self, field: &str, least: u64) -> Option<u64> {
         let value = self.take(field)?;
         match value.as_integer().and_then(|n| u64::try_from(n).ok()) {
@@ -112,7 +113,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// `true` or `false`.
+    /// Reads a required boolean.
     pub fn flag(&mut self, field: &str) -> Option<bool> {
         let value = self.take(field)?;
         let flag = value.as_bool();
@@ -122,7 +123,7 @@ impl<'a> Fields<'a> {
         flag
     }
 
-    /// A list of texts that parse as `T`; empty if it is not there.
+    /// Reads a list of strings, and parses each as `T`. An absent field is an empty list.
     pub fn parsed_list<T: FromStr<Err: fmt::Display>>(&mut self, field: &str) -> Vec<T> {
         let Some(value) = self.table.remove(field) else { return Vec::new() };
         let Value::Array(items) = value else {
@@ -141,7 +142,7 @@ impl<'a> Fields<'a> {
         parsed
     }
 
-    /// A table.
+    /// Reads a required table.
     pub fn table(&mut self, field: &str) -> Option<Table> {
         match self.take(field)? {
             Value::Table(table) => Some(table),
@@ -152,7 +153,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// An array of tables (`[[field]]`).
+    /// Reads a required array of tables (`[[field]]`).
     pub fn tables(&mut self, field: &str) -> Vec<Table> {
         let Some(value) = self.take(field) else { return Vec::new() };
         let tables: Option<Vec<Table>> = match value {
@@ -168,12 +169,12 @@ impl<'a> Fields<'a> {
         })
     }
 
-    /// The field names that are left, in order.
+    /// Returns the names of the fields that have not been read, in order.
     pub fn names(&self) -> Vec<String> {
         self.table.keys().cloned().collect()
     }
 
-    /// Notes every field nobody asked for, with the one that was probably meant.
+    /// Reports every unread field as unknown, and suggests a similar known name if there is one.
     pub fn finish(mut self) {
         for name in self.names() {
             match closest(&name, &self.asked).map(str::to_owned) {
@@ -186,10 +187,10 @@ impl<'a> Fields<'a> {
     }
 }
 
-/// Letters by which a misspelt name may differ from the one that was meant.
+/// Maximum edit distance between a misspelt name and the suggested name.
 const MISSPELT: usize = 2;
 
-/// The known name that is closest to `name`, if it is close.
+/// Returns the known name that is closest to `name`, if it is close enough.
 fn closest<'a>(name: &str, known: &'a [String]) -> Option<&'a str> {
     let distances = known.iter().map(|known| (strsim::levenshtein(name, known), known.as_str()));
     let (distance, known) = distances.min()?;
@@ -197,12 +198,12 @@ fn closest<'a>(name: &str, known: &'a [String]) -> Option<&'a str> {
     (distance <= MISSPELT.min(known.len() / 2)).then_some(known)
 }
 
-/// Configurations as nobody should write them.
+/// Generates corrupted configuration files for property tests.
 #[cfg(test)]
 pub(crate) mod damage {
     use proptest::prelude::*;
 
-    /// What is put in the place of values: of every kind, and at the ends of their ranges.
+    /// Replacement values: every TOML type, and extreme values.
     const VALUES: &[&str] = &[
         "",
         "\"\"",
@@ -222,7 +223,7 @@ pub(crate) mod damage {
         "1979-05-27",
     ];
 
-    /// Something done to a line.
+    /// A mutation of one line.
     #[derive(Debug, Clone)]
     enum Harm {
         Remove,
@@ -232,7 +233,7 @@ pub(crate) mod damage {
         Move(usize),
     }
 
-    /// `text` with some of its lines harmed.
+    /// Returns a strategy that mutates some lines of `text`.
     pub(crate) fn harmed(text: &str) -> impl Strategy<Value = String> + use<> {
         let lines: Vec<String> = text.lines().map(str::to_owned).collect();
         let harm = prop_oneof![

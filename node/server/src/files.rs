@@ -1,4 +1,5 @@
-//! Bounded reads of files, and writes that leave a file or directory whole or absent, also after a power failure.
+//! Size-limited file reads, and atomic writes: a file or directory is either complete or absent,
+//! even after a power failure.
 
 use std::{
     fs::{self, File},
@@ -9,7 +10,8 @@ use std::{
 /// Largest genesis, configuration, key, trust file or similar small file, in bytes.
 const MAX_SMALL_BYTES: u64 = 16 * 1024 * 1024;
 
-/// Reads a file of at most `limit` bytes. A larger one is refused unread; a pipe or device when it reaches the limit.
+/// Reads a file of at most `limit` bytes. A larger file is refused without being read. A pipe or
+/// device is refused once it exceeds the limit.
 pub fn read_at_most(path: &Path, limit: u64) -> io::Result<Vec<u8>> {
     let (file, mut bytes) = (File::open(path)?, Vec::new());
     let size = file.metadata()?.len();
@@ -36,13 +38,13 @@ pub fn read_small_text(path: &Path) -> io::Result<String> {
         .map_err(|it| io::Error::new(io::ErrorKind::InvalidData, it))
 }
 
-/// Returns the bytes that the disk of a directory has free.
+/// Returns the free space of the file system that contains `directory`, in bytes.
 pub fn free_in(directory: &Path) -> io::Result<u64> {
     let found = rustix::fs::statvfs(directory)?;
     Ok(found.f_bavail.saturating_mul(found.f_frsize))
 }
 
-/// Gives a finished file, or a directory with all that is in it, its final name.
+/// Syncs a finished file, or a directory with all its content, and renames it durably to `place`.
 pub fn publish(unfinished: &Path, place: &Path) -> io::Result<()> {
     sync(unfinished)?;
     fs::rename(unfinished, place)?;

@@ -1,4 +1,4 @@
-//! The sources of a key: a file of the node, or something outside the node.
+//! The sources of a key: a key file of the node, an environment variable, or a program.
 
 use std::{
     fmt,
@@ -17,14 +17,15 @@ use crate::keyfile;
 /// How long a program may take to print a key.
 const PRINTED_WITHIN: Duration = Duration::from_secs(30);
 
-/// Where a key comes from.
+/// The source of a key.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum KeySource {
-    /// A file among the node's keys, which the node makes itself.
+    /// A file in the node's key directory, which the node generates.
     File,
-    /// A variable of the node's environment.
+    /// An environment variable of the node's process.
     Variable(String),
-    /// What a program prints, such as the client of a key management service: its name and arguments.
+    /// The output of a program, such as the client of a key management service. Holds the program's
+    /// name and arguments.
     Program(Vec<String>),
 }
 
@@ -79,7 +80,7 @@ impl KeySource {
     }
 }
 
-/// What a program prints.
+/// Runs a program, and returns its standard output.
 fn printed(words: &[String]) -> anyhow::Result<String> {
     let mut program = Command::new(&words[0]);
     program.args(&words[1..]).stdin(Stdio::null()).stdout(Stdio::piped());

@@ -1,4 +1,4 @@
-//! Secret files: 32 random bytes as hex, readable by their owner alone.
+//! Secret files: 32 random bytes in hexadecimal, readable only by their owner.
 
 use std::{
     fs::{self, OpenOptions},
@@ -54,7 +54,7 @@ pub fn read_text(path: &Path) -> anyhow::Result<Zeroizing<String>> {
     Ok(Zeroizing::new(text.with_context(|| format!("cannot read the key file {name}"))?))
 }
 
-/// Reads a secret that is written as a secret file has it.
+/// Parses a secret in the format of a secret file.
 pub fn parse(text: &str) -> anyhow::Result<Zeroizing<[u8; 32]>> {
     if precinto_api::FileKey::is_encrypted(text) {
         bail!(

@@ -1,10 +1,12 @@
-//! The time of a node's last good backup, which `precinto node backup` records and the node watches.
+//! The time of a node's last successful backup, which `precinto node backup` records and the node
+//! monitors.
 
 use std::{fs, io, os::unix::fs::PermissionsExt, path::Path};
 
 use crate::files;
 
-/// Name of the file in the data directory. It has Unix time in milliseconds, as a decimal number.
+/// Name of the file in the data directory. It contains Unix time in milliseconds, as a decimal
+/// number.
 const FILE: &str = "last-backup";
 
 /// Records a good backup that began at `time_ms`.

@@ -1,12 +1,14 @@
 //! The runtime of a node, and its configuration.
 //!
 //! # Mental model
-//! [`node`] connects the other crates to threads, clocks, disks and sockets: it runs consensus and execution
-//! on their own threads, serves peers and the HTTP API, and exchanges private records. The other modules read
-//! a node's files: [`node_config`] and [`settings`], [`genesis`], [`keyfile`], [`secrets`] and [`vault_key`].
+//! [`node`] connects the other crates to threads, clocks, disks and sockets: it runs consensus and
+//! execution on their own threads, serves peers and the HTTP API, and exchanges private records.
+//! The other modules read a node's files: [`node_config`] and [`settings`], [`genesis`],
+//! [`keyfile`], [`secrets`] and [`vault_key`].
 //!
-//! Rules that all nodes must apply identically belong in `precinto-consensus`, `precinto-execution` or a
-//! contract. This crate makes only local decisions, such as rate limits, approvals and when to stop.
+//! Rules that all nodes must apply identically belong in `precinto-consensus`, `precinto-execution`
+//! or a contract. This crate makes only local decisions, such as rate limits, approvals and when to
+//! stop.
 //!
 //! # What this crate must never depend on
 //! The HTTP client, the administration tools and the CLI.

@@ -1,5 +1,5 @@
-//! A contract's manifest: its id and methods, with the policy that each has unless the network file
-//! says otherwise; and the schemas of its records, if it has any.
+//! A contract's manifest: its id, its methods with their default policies, and the schemas of its
+//! records, if any. The network file can override the policies.
 
 use std::{collections::BTreeMap, path::Path, str::FromStr};
 
@@ -9,7 +9,7 @@ use toml::Table;
 
 use crate::fields::Fields;
 
-/// A schema of records as a manifest names it: one by which nodes can check them.
+/// A record schema name in a manifest. Parsing succeeds only for a schema that nodes can validate.
 struct KnownSchema;
 
 impl FromStr for KnownSchema {
@@ -24,7 +24,7 @@ impl FromStr for KnownSchema {
     }
 }
 
-/// See the module.
+/// The id and the default policies of a contract, read from its manifest.
 #[derive(Debug)]
 pub struct Manifest {
     /// The contract's id.
@@ -37,7 +37,7 @@ impl Manifest {
     /// Reads the manifest of `contract`, `<contract>.toml` beside its module in `modules`.
     ///
     /// # Errors
-    /// Everything that is wrong with it, each with the file's name.
+    /// All validation errors of the manifest, each prefixed with the file's name.
     pub fn read(contract: &str, modules: &Path) -> Result<Manifest, Vec<String>> {
         let file = modules.join(format!("{contract}.toml"));
         let place = file.display();
@@ -60,7 +60,7 @@ impl Manifest {
         manifest.ok_or(problems)
     }
 
-    /// `None` if there are problems.
+    /// Returns `None` if the manifest is invalid.
     fn parse(table: Table, problems: &mut Vec<String>) -> Option<Manifest> {
         let mut fields = Fields::new(table, "", problems);
         let id = fields.number("id", u64::from(GOVERNANCE_CONTRACT));

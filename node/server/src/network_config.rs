@@ -17,25 +17,25 @@ use crate::{
     manifest::Manifest,
 };
 
-/// A network to be made.
+/// The definition of a network that is to be created.
 #[derive(Debug)]
 pub struct NetworkConfig {
-    /// Its name.
+    /// The network's name.
     pub name: String,
-    /// Its members.
+    /// The initial members.
     pub members: Vec<MemberConfig>,
-    /// Its nodes.
+    /// The initial nodes.
     pub nodes: Vec<NodeEntry>,
-    /// Its contracts.
+    /// The initial contracts.
     pub contracts: Vec<ContractConfig>,
-    /// Its parameters, sorted by name.
+    /// The initial parameters, sorted by name.
     pub parameters: Vec<(String, u64)>,
 }
 
 /// A member of the network.
 #[derive(Debug)]
 pub struct MemberConfig {
-    /// Id.
+    /// The member's id.
     pub id: MemberId,
     /// Official name.
     pub name: String,
@@ -46,7 +46,7 @@ pub struct MemberConfig {
 /// A node of the network.
 #[derive(Debug)]
 pub struct NodeEntry {
-    /// Id.
+    /// The node's id.
     pub id: NodeId,
     /// The member that runs it.
     pub member: MemberId,
@@ -56,14 +56,14 @@ pub struct NodeEntry {
     pub addresses: Vec<String>,
     /// Address on which the node listens for peers.
     pub p2p: SocketAddr,
-    /// Where clients connect.
+    /// Address on which the node listens for clients.
     pub api: SocketAddr,
 }
 
 /// A contract of the network.
 #[derive(Debug)]
 pub struct ContractConfig {
-    /// Id.
+    /// The contract's id.
     pub id: u32,
     /// Name; its module is `<name>.wasm`.
     pub name: String,
@@ -72,11 +72,12 @@ pub struct ContractConfig {
 }
 
 impl NetworkConfig {
-    /// Reads and checks the form of `file`; what the parts mean together is genesis' to check. The
-    /// manifests of its contracts are beside their modules in the directory `modules`.
+    /// Reads `file` and validates its format. The genesis checks later whether the parts are
+    /// consistent with each other. The contracts' manifests are beside their modules in the
+    /// directory `modules`.
     ///
     /// # Errors
-    /// Every problem of the file at once.
+    /// All validation errors of the file, reported together.
     pub fn read(file: &Path, modules: &Path) -> Result<NetworkConfig, Problems> {
         let text =
             crate::files::read_small_text(file).map_err(|e| Problems::one(file, e.to_string()))?;
@@ -154,8 +155,9 @@ fn node(fields: &mut Fields<'_>) -> Option<NodeEntry> {
     Some(NodeEntry { id: id?, member: member?, role: role?, addresses, p2p: p2p?, api: api? })
 }
 
-/// Returns the default listen address of a node that peers dial at `address`: that address if it is an IP address,
-/// loopback for `localhost`, and all interfaces for another name. Returns `None` unless `address` is `host:port`.
+/// Returns the default listen address of a node that peers dial at `address`: that address if it is
+/// an IP address, loopback for `localhost`, and all interfaces for another name. Returns `None`
+/// unless `address` is `host:port`.
 pub fn default_listen(address: &str) -> Option<SocketAddr> {
     if let Ok(socket) = address.parse() {
         return Some(socket);
@@ -166,7 +168,7 @@ pub fn default_listen(address: &str) -> Option<SocketAddr> {
     Some(SocketAddr::new(ip.into(), port.parse().ok()?))
 }
 
-/// A contract as its manifest describes it, with the policies that the network file overrides.
+/// Reads a contract's manifest, and applies the policy overrides of the network file.
 fn contract(
     name: String,
     value: toml::Value,
@@ -202,7 +204,7 @@ fn contract(
     Some(ContractConfig { id: manifest.id, name, policies })
 }
 
-/// The contracts that networks can have: their names and manifests.
+/// Returns the name and the manifest path of every shipped contract.
 #[cfg(test)]
 pub(crate) fn shipped() -> Vec<(String, std::path::PathBuf)> {
     let folders = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../contracts");
@@ -223,7 +225,7 @@ mod tests {
 
     const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
-    /// The manifests of the contracts that ship, as they are installed.
+    /// Copies the shipped contracts' manifests to a directory, under their installed names.
     fn manifests() -> tempfile::TempDir {
         let modules = tempfile::tempdir().unwrap();
         for (contract, manifest) in shipped() {
@@ -254,7 +256,7 @@ mod tests {
     }
 
     proptest! {
-        /// Whatever is wrong with a file is a problem that is told, never a panic.
+        /// An invalid file causes a reported error, never a panic.
         #[test]
         fn a_harmed_file_is_read_or_has_problems(text in harmed(DEV)) {
             let modules = &*MODULES;

@@ -35,45 +35,52 @@ pub const USERS_FILE: &str = "users.json";
 
 /// Directory of the audit trail in a node's directory.
 pub const AUDIT_DIRECTORY: &str = "audit";
-/// Directory of what accounts save at the node, in the directory of a node or a channel; the running node owns it.
+/// Directory of the items that accounts save, in the directory of a node or a channel; the running
+/// node owns it.
 pub const SAVED_DIRECTORY: &str = "saved";
 
 /// File with the webhooks in a node's directory; the running node owns it.
 pub const WEBHOOKS_FILE: &str = "webhooks.json";
 
-/// File in a node's directory with the key from which the pseudonyms of single sign-on accounts are derived.
+/// File in a node's directory with the key from which the pseudonyms of single sign-on accounts are
+/// derived.
 pub const SSO_KEY_FILE: &str = "sso.key";
 
 /// Directory of the private records in a node's directory.
 pub const VAULT_DIRECTORY: &str = "vault";
 
-/// Directory of the further channels in a node's directory, one directory per channel; need not exist.
+/// Directory of the additional channels in a node's directory, with one subdirectory per channel;
+/// need not exist.
 pub const CHANNELS_DIRECTORY: &str = "channels";
 
-/// File in a further channel's directory: the node takes no part in it any more.
+/// Marker file in an additional channel's directory, which means that the node leaves the channel.
 pub const LEAVING_FILE: &str = "LEAVING";
 
 /// File with the newest note that outside witnesses cosigned, in a node's directory.
 pub const WITNESSED_FILE: &str = "witnessed.note";
 
-/// Name of the list of nodes beside it that a node which joins is given.
+/// File in a node's directory with the list of nodes that the node received in order to join.
 pub const CONTACTS_FILE: &str = "nodes.cbor";
 
-/// File in a node's directory with the epoch that the channel had when the node joined, as a decimal number; absent for 0.
+/// File in a node's directory with the epoch that the channel had when the node joined, as a
+/// decimal number; absent for 0.
 pub const EPOCH_FILE: &str = "epoch";
 
 /// File in a node's directory with the last recovery statement that its administrator applied.
 pub const RECOVERY_FILE: &str = "recovery.cbor";
 
-/// File in a node's data directory with the channel's configuration, which the running node keeps current.
+/// File in a node's data directory with the channel's configuration, which the running node keeps
+/// current.
 pub const CONFIGURATION_FILE: &str = "configuration.cbor";
-/// File beside it with the admin identities of the node's member, revoked ones included.
+/// File in a node's data directory with the admin identities of the node's member, including
+/// revoked ones.
 pub const ADMINS_FILE: &str = "admins.cbor";
 
-/// The channel that every network has. It lies in the node's directory itself.
+/// The channel that every network has. Its files are directly in the node's directory.
 pub const MAIN_CHANNEL: &str = "main";
 
-/// Whether a further channel may have this name: the rule is that of members' ids.
+/// Whether `name` is valid for an additional channel: it follows the rule for member ids, and is
+/// not `main`.
 pub fn is_channel_name(name: &str) -> bool {
     is_member_id(name) && name != MAIN_CHANNEL
 }
@@ -93,11 +100,11 @@ pub struct NodeConfig {
     pub keys: PathBuf,
     /// The encryption of the secret files (`key_source`).
     pub secrets: Secrets,
-    /// The nodes that one which joins was told of, beside the file; need not exist.
+    /// File beside `node.toml` with the nodes that a joining node first contacts; need not exist.
     pub contacts: PathBuf,
-    /// Where peers connect.
+    /// Address on which the node listens for peers.
     pub p2p: SocketAddr,
-    /// Where clients connect.
+    /// Address on which the node listens for clients.
     pub api: SocketAddr,
     /// Address at which users reach the node, without a trailing slash.
     pub public_url: Option<String>,
@@ -111,51 +118,51 @@ pub struct NodeConfig {
     pub timing: Timing,
     /// Local accounts of the administration's own staff.
     pub users: PathBuf,
-    /// Webhooks: whom the node tells by itself.
+    /// File with the webhooks that the node notifies.
     pub webhooks: PathBuf,
     /// Watch lists and saved import mappings.
     pub saved: PathBuf,
     /// Directory of the private records.
     pub vault: PathBuf,
-    /// What they are sealed under (table `vault`).
+    /// The key that encrypts the private records (table `vault`).
     pub vault_key: VaultKey,
-    /// What another member may fetch of them (table `exchange`).
+    /// Limits on the private records that another member may fetch (table `exchange`).
     pub quota: Quota,
-    /// Directory of the further channels; need not exist.
+    /// Directory of the additional channels; need not exist.
     pub channels: PathBuf,
     /// Directory of the audit trail.
     pub audit: PathBuf,
-    /// How long logins live (table `sessions`).
+    /// Lifetimes of login sessions (table `sessions`).
     pub sessions: SessionLimits,
-    /// Address of the reverse proxy whose `X-Forwarded-For` is believed (`trusted_proxy`).
+    /// Address of the reverse proxy whose `X-Forwarded-For` is trusted (`trusted_proxy`).
     pub trusted_proxy: Option<IpAddr>,
-    /// Form of log lines.
+    /// Format of log lines.
     pub log_format: LogFormat,
-    /// What is logged.
+    /// The log filter.
     pub log_level: LogLevel,
-    /// How long after the loss of the quorum an answer is not stale yet.
+    /// Time after the loss of the quorum during which responses are not yet marked as stale.
     pub cut_off_max_age: Duration,
     /// The age at which a backup is overdue.
     pub backup_max_age: Option<Duration>,
-    /// Room that is kept free on each disk, in bytes.
+    /// Free space to reserve on each disk, in bytes.
     pub disk_reserve: u64,
-    /// Whether `/metrics` answers without a token to clients on this machine.
+    /// Whether clients on this machine may read `/metrics` without a token.
     pub metrics_open_on_loopback: bool,
     /// Whether anybody may read the log without an account.
     pub tlog_open: bool,
     /// Outside witnesses that cosign checkpoints.
     pub witnesses: Vec<WitnessAddress>,
-    /// The newest note that they cosigned; need not exist.
+    /// File with the newest note that the witnesses cosigned; need not exist.
     pub witnessed: PathBuf,
-    /// What the node does not endorse.
+    /// Rules for the calls that the node refuses to endorse.
     pub endorsement: Rules,
-    /// Types of records whose changes a second person of the member must approve.
+    /// Record types whose changes need four-eyes approval within the member.
     pub approval: BTreeSet<RecordType>,
     /// For an additional channel, its settings that are weaker than its node's.
     pub weaker: Vec<&'static str>,
 }
 
-/// The files that the directory `keys` can have.
+/// The files that the directory `keys` can contain.
 const KEY_FILES: [&str; 8] = [
     "identity.key",
     "network.key",
@@ -170,14 +177,15 @@ const KEY_FILES: [&str; 8] = [
 /// Bytes in the unit of `disk.reserve_mib`.
 const MIB: u64 = 1024 * 1024;
 
-/// Least reserve, in MiB: what the databases hold in memory and may have to write at once.
+/// Minimum reserve, in MiB: the amount that the databases buffer in memory and may have to flush at
+/// one time.
 const LEAST_RESERVE_MIB: u64 = 64;
 
 impl NodeConfig {
     /// Reads and checks `file`.
     ///
     /// # Errors
-    /// Every problem of the file at once.
+    /// All validation errors of the file, reported together.
     pub fn read(file: &Path) -> Result<NodeConfig, Problems> {
         let base = file.parent().unwrap_or(Path::new("."));
         let node = node_of(base).map(|it| NodeConfig::read(&it.join(NODE_FILE))).transpose()?;
@@ -198,7 +206,7 @@ impl NodeConfig {
         self.secrets.read(&self.keys.join(name))
     }
 
-    /// Reads a signing key there.
+    /// Reads a signing key in the directory `keys`.
     ///
     /// # Errors
     /// As [`NodeConfig::key`].
@@ -206,8 +214,9 @@ impl NodeConfig {
         Ok(SigningKey::from_seed(&*self.key(name)?))
     }
 
-    /// Returns the existing files with this channel's secrets. The key of TLS and the client secret of single sign-on count
-    /// only within the node's directory, because other programs may share a file elsewhere.
+    /// Returns the existing files with this channel's secrets. The TLS key and the client secret
+    /// for single sign-on are included only if they are inside the node's directory, because other
+    /// applications may share a file elsewhere.
     pub fn secret_files(&self) -> Vec<PathBuf> {
         let keys = KEY_FILES.iter().map(|it| self.keys.join(it));
         let others = [self.webhooks.clone(), self.users.with_file_name(SSO_KEY_FILE)];
@@ -225,12 +234,14 @@ impl NodeConfig {
         keys.chain(others).filter(|it| it.exists()).chain(tls.chain(sso).filter(is_own)).collect()
     }
 
-    /// Returns the secrets in the node's directory that are not encrypted, although `key_source` is set.
+    /// Returns the secrets in the node's directory that are not encrypted, although `key_source` is
+    /// set.
     pub fn exposed_files(&self) -> Vec<PathBuf> {
         self.secrets.exposed(self.users.parent().unwrap_or(Path::new(".")), &self.secret_files())
     }
 
-    /// Returns the address at which a client on this machine reaches the API. A certificate is valid for the public name.
+    /// Returns the URL at which a client on this machine reaches the API. With TLS, this is the
+    /// public URL if one is set, because the certificate is valid for that name.
     pub fn url(&self) -> String {
         match (&self.tls, &self.public_url) {
             (None, _) => format!("http://{}", self.api),
@@ -345,7 +356,7 @@ impl NodeConfig {
     }
 }
 
-/// The configuration in force in `file`, each setting with its meaning and origin.
+/// Returns the effective configuration of `file`, with the meaning and origin of each setting.
 ///
 /// # Errors
 /// As [`NodeConfig::read`].
@@ -375,7 +386,7 @@ fn timing(mut fields: Fields<'_>) -> Option<Timing> {
     timing
 }
 
-/// Of the types that are filed at a node.
+/// Reads the record types that need approval. Only types that are filed at a node are valid.
 fn approval(mut fields: Fields<'_>) -> BTreeSet<RecordType> {
     let types: Vec<RecordType> = fields.parsed_list("approval");
     for other in types.iter().filter(|it| !FILED.contains(it)) {
@@ -385,10 +396,10 @@ fn approval(mut fields: Fields<'_>) -> BTreeSet<RecordType> {
     types.into_iter().collect()
 }
 
-/// Without the directory of the keys, and their encryption.
+/// Reads the table `vault`. The caller fills in `keys` and `secrets`.
 fn vault_key(mut fields: Fields<'_>) -> Option<VaultKey> {
     let source = fields.parsed("key");
-    // An empty text stands for none.
+    // An empty string means that there is no previous key.
     let before = match fields.text("key_before").as_deref() {
         None | Some("") => None,
         Some(text) => match text.parse::<KeySource>() {
@@ -410,7 +421,8 @@ fn quota(mut fields: Fields<'_>) -> Option<Quota> {
     Some(Quota { records: records?, bytes: mib?.saturating_mul(MIB) })
 }
 
-/// An empty text stands for none.
+/// Reads `trusted_proxy`. Returns `Some(None)` for an empty string, and `None` for an invalid
+/// value.
 fn trusted_proxy(fields: &mut Fields<'_>) -> Option<Option<IpAddr>> {
     let text = fields.text("trusted_proxy")?;
     if text.is_empty() {
@@ -450,7 +462,7 @@ mod tests {
     "#;
 
     proptest! {
-        /// Whatever is wrong with a file is a problem that is told, never a panic.
+        /// An invalid file causes a reported error, never a panic.
         #[test]
         fn a_harmed_file_is_read_or_has_problems(text in harmed(&every_setting())) {
             if let Err(problems) = NodeConfig::parse(&text, Path::new("/x")) {

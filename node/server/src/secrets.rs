@@ -1,4 +1,5 @@
-//! A node's secret files: in plaintext, or encrypted with one key from outside the node (the setting `key_source`).
+//! A node's secret files: in plaintext, or encrypted with one key from outside the node (the
+//! setting `key_source`).
 
 use std::{
     collections::BTreeSet,
@@ -13,16 +14,17 @@ use zeroize::Zeroizing;
 
 use crate::{files, key_source::KeySource, keyfile, temporary::Temporary};
 
-/// The size up to which an unknown file may be a key, in bytes.
+/// Maximum size of an unknown file that is inspected as a possible key, in bytes.
 const MAX_KEY_BYTES: u64 = 16 * 1024;
 
-/// The entries of a node's directory that are searched for keys.
+/// Maximum number of entries in a node's directory that are searched for keys.
 const MAX_DIRECTORY_ENTRIES: usize = 500;
 
-/// The directories that only the node fills. Each channel searches its own.
+/// Directories that are not searched, because only the node writes to them. Each channel searches
+/// its own directory.
 const UNSEARCHED: [&str; 7] = ["audit", "channels", "code", "data", "saved", "tokens", "vault"];
 
-/// The way in which a node stores its secrets. Clones share the key, which is fetched at its first use.
+/// The storage of a node's secrets. Clones share the encryption key, which is fetched on first use.
 #[derive(Clone)]
 pub struct Secrets {
     source: KeySource,
@@ -42,12 +44,15 @@ impl fmt::Debug for Secrets {
 }
 
 impl Secrets {
-    /// Creates the storage whose key comes from `source`. With [`KeySource::File`], nothing is encrypted.
+    /// Creates the storage whose key comes from `source`. With [`KeySource::File`], nothing is
+    /// encrypted.
     pub fn new(source: KeySource) -> Secrets {
         Secrets { source, key: Arc::default() }
     }
 
-    /// Does the same for files that do not exist yet, after checking that the source repeats its key and keeps it secret.
+    /// Creates the storage for files that do not exist yet. First checks that the source supplies
+    /// the same key each time, and that a program's arguments contain neither the key nor a
+    /// relative file path.
     pub fn checked(source: &KeySource) -> anyhow::Result<Secrets> {
         let key = source.fetch()?;
         ensure!(
@@ -109,7 +114,8 @@ impl Secrets {
         keyfile::write_new(file, &self.encode(&Zeroizing::new(hex::encode(key)))?)
     }
 
-    /// Reads a key, after creating it atomically if it does not exist. An interrupted command thus resumes with the same key.
+    /// Reads a key, after creating it atomically if it does not exist. An interrupted command thus
+    /// resumes with the same key.
     pub fn read_or_create(&self, file: &Path) -> anyhow::Result<Zeroizing<[u8; 32]>> {
         if !file.try_exists()? {
             std::fs::create_dir_all(file.parent().expect("a key file is in a directory"))?;
@@ -120,7 +126,8 @@ impl Secrets {
         self.read(file)
     }
 
-    /// Returns the plaintext secrets of a node that encrypts them: among its `own` files, and any other key below `dir`.
+    /// Returns the plaintext secret files of a node that should encrypt them: those among its `own`
+    /// files, and any other key below `dir`.
     pub(crate) fn exposed(&self, dir: &Path, own: &[PathBuf]) -> Vec<PathBuf> {
         if !self.encrypts() {
             return Vec::new();

@@ -1,20 +1,22 @@
-//! The table of all settings of `node.toml`, each with its name, purpose and default. The parser's defaults, the file
-//! that `precinto network init` writes, `precinto node config` and docs/operating/CONFIGURATION.md all come from it.
+//! The table of all settings of `node.toml`, each with its name, purpose and default. The parser's
+//! defaults, the file that `precinto network init` writes, `precinto node config` and
+//! docs/operating/CONFIGURATION.md all come from this table.
 //!
-//! A value in the file overrides the default; an additional channel's defaults are its node's values. All errors are reported together ([`crate::fields`]).
+//! A value in the file overrides the default. An additional channel's defaults are its node's
+//! values. All errors are reported together ([`crate::fields`]).
 
 use std::{collections::BTreeMap, fmt::Write};
 
 use toml::{Table, Value};
 
-/// A setting.
+/// The definition of one setting.
 #[derive(Debug, Clone, Copy)]
 pub struct Setting {
-    /// Its name, with the table it stands in (`log.format`).
+    /// The name, prefixed with its table (`log.format`).
     pub name: &'static str,
-    /// Its default as TOML; without one the file must have it.
+    /// The default value as TOML; `None` for a required setting.
     pub default: Option<&'static str>,
-    /// What it is for: lines of a comment.
+    /// The description, which generated files show as comment lines.
     pub about: &'static str,
 }
 
@@ -26,7 +28,7 @@ const fn with_default(name: &'static str, default: &'static str, about: &'static
     Setting { name, default: Some(default), about }
 }
 
-/// Every setting of a node; those of one table stand together, those of none first.
+/// All settings of a node, grouped by table. Top-level settings come first.
 #[rustfmt::skip]
 pub const SETTINGS: &[Setting] = &[
     required("node", "Id of this node, as registered on the ledger."),
@@ -71,7 +73,8 @@ pub const SETTINGS: &[Setting] = &[
     with_default("metrics.open_on_loopback", "true", "Whether clients on this machine may read /metrics without a token.\nA request with X-Forwarded-For, Forwarded or X-Real-IP always needs a token. Set to false behind a\nlocal proxy that adds none of these headers."),
 ];
 
-/// The settings that an additional channel never takes from its node: its identity and paths, and those that publish its log.
+/// The settings that an additional channel never inherits from its node: its identity and paths,
+/// and the settings that publish its log.
 const OF_EACH_CHANNEL: [&str; 7] =
     ["node", "genesis", "data", "keys", "p2p", "tlog.open", "tlog.witnesses"];
 
@@ -91,7 +94,7 @@ pub const OF_THE_PROCESS: [&str; 12] = [
     "metrics",
 ];
 
-/// Where a value comes from.
+/// The origin of a setting's value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Origin {
     /// The file.
@@ -102,17 +105,18 @@ pub enum Origin {
     Default,
 }
 
-/// A file's table with the defaults beneath it.
+/// The settings of a file, merged with inherited values and defaults.
 #[derive(Debug)]
 pub struct Layered {
-    /// Every value there is, known or not.
+    /// All values, including those of unknown settings.
     pub table: Table,
     origins: BTreeMap<&'static str, Origin>,
 }
 
 impl Layered {
-    /// Puts the defaults beneath `file`, and for an additional channel the file of its `node` between them. What is not a
-    /// table where one must be stays for the parser to refuse.
+    /// Fills in the settings that `file` omits: from the file of its `node` for an additional
+    /// channel, and otherwise from the defaults. A value that should be a table but is not stays
+    /// unchanged, so that the parser rejects it.
     pub fn new(mut file: Table, node: Option<&Table>) -> Layered {
         file.retain(|name, _| node.is_none() || !OF_THE_PROCESS.contains(&name));
         let mut layered = Layered { table: file, origins: BTreeMap::new() };
@@ -130,7 +134,7 @@ impl Layered {
         layered
     }
 
-    /// Returns a setting to its default, if it has the node's value.
+    /// Resets a setting to its default, if its value was inherited from the node.
     pub fn disinherit(&mut self, name: &'static str) {
         let default = SETTINGS.iter().find(|it| it.name == name).and_then(|it| it.default);
         if let Some(default) = default.filter(|_| self.origins.get(name) == Some(&Origin::Node)) {
@@ -138,7 +142,7 @@ impl Layered {
         }
     }
 
-    /// Returns a setting's value, if that is a text.
+    /// Returns a setting's value, if it is a string.
     pub fn text(&self, name: &'static str) -> Option<&str> {
         get(&self.table, name)?.as_str()
     }
@@ -157,7 +161,8 @@ impl Layered {
         self.origins.insert(name, origin);
     }
 
-    /// The effective configuration as a file with every setting, its comment and its origin.
+    /// Renders the effective configuration as a file with every setting, its comment and its
+    /// origin.
     pub fn explain(&self, file: &str) -> String {
         render(|setting| {
             let value = get(&self.table, setting.name)?;
@@ -171,8 +176,8 @@ impl Layered {
     }
 }
 
-/// A new file: the settings in `values` (TOML) are set, the others stand as comments with their
-/// default.
+/// Renders a new file that sets the settings in `values` (TOML). The other settings appear as
+/// comments with their defaults.
 pub fn template(values: &BTreeMap<&str, String>) -> String {
     render(|setting| {
         let key = split(setting.name).1;
@@ -202,7 +207,7 @@ fn render(line: impl Fn(&Setting) -> Option<String>) -> String {
     text.trim_start().to_owned()
 }
 
-/// The reference, as docs/operating/CONFIGURATION.md shows it.
+/// Renders the settings reference, docs/operating/CONFIGURATION.md.
 pub fn reference() -> String {
     let mut text = String::from(
         "# Node configuration\n\n\
@@ -221,7 +226,7 @@ pub fn reference() -> String {
     text
 }
 
-/// Section and key of a name.
+/// Splits a setting's name into its section and its key.
 fn split(name: &'static str) -> (Option<&'static str>, &'static str) {
     name.split_once('.').map_or((None, name), |(section, key)| (Some(section), key))
 }

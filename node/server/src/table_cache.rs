@@ -1,6 +1,7 @@
 //! The rows and correlations of published tables, decoded once and kept in memory for a short time.
 //!
-//! All channels share the caches, which decide nothing about access: a caller first checks that it may read the file.
+//! All channels share the caches, which do no access control: a caller must first check that it may
+//! read the file.
 
 use std::{
     collections::VecDeque,
@@ -19,7 +20,8 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::decoding::{ARGUMENT, unavailable};
 
-/// Time after which a table is dropped, so that the content of an erased file does not stay in memory.
+/// Time after which a table is evicted, so that the content of an erased file does not stay in
+/// memory.
 const KEPT_FOR: Duration = Duration::from_secs(300);
 
 const MAX_ENTRIES: usize = 32;
@@ -93,7 +95,8 @@ impl From<Error> for Refusal {
     }
 }
 
-/// The latest results of a job, including refusals. Together they are no larger than the job's largest message.
+/// The latest results of a job, including refusals. Their total size is at most the job's message
+/// size limit.
 pub(crate) struct Cache<J, T> {
     /// Oldest first.
     entries: Mutex<VecDeque<Cached<J, T>>>,
@@ -113,7 +116,8 @@ impl<J: Job + Clone + PartialEq + Sync, T: DeserializeOwned + Send + Sync + 'sta
         Cache { entries: Mutex::new(VecDeque::new()), turn: tokio::sync::Mutex::const_new(()) }
     }
 
-    /// Returns the result of a job for the file with this digest. Awaits `file` only if the result is not cached.
+    /// Returns the result of a job for the file with this digest. Awaits `file` only if the result
+    /// is not cached.
     pub(crate) async fn get(
         &'static self,
         key: (Hash, J),

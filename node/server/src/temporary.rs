@@ -1,7 +1,7 @@
 //! Temporary files and directories that do not outlive their command.
 //!
-//! A [`Temporary`] is removed when it is dropped, and by [`remove_all`] when a signal ends the process. A later command
-//! removes what SIGKILL or a power failure left.
+//! A [`Temporary`] is removed when it is dropped, and by [`remove_all`] when a signal ends the
+//! process. A later command removes the leftovers of a SIGKILL or a power failure.
 
 use std::{
     fs::{self, DirBuilder, File},
@@ -13,10 +13,10 @@ use std::{
 
 use crate::{files, keyfile};
 
-/// The paths of this process, in the order of their creation.
+/// The temporary paths of this process, in the order of their creation.
 static PATHS: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
 
-/// Attempts at a step that another thread or process can undo.
+/// Maximum number of attempts at a step that another thread or process can undo.
 const ATTEMPTS: usize = 100;
 
 fn paths() -> MutexGuard<'static, Vec<PathBuf>> {
@@ -31,26 +31,28 @@ pub struct Temporary {
 }
 
 impl Temporary {
-    /// Takes charge of a path that need not exist yet.
+    /// Takes ownership of a path that need not exist yet.
     pub fn adopt(path: PathBuf) -> Temporary {
         paths().push(path.clone());
         Temporary { path, _lock: None }
     }
 
-    /// Takes charge of a fixed path, and removes what an earlier run left there. The caller creates the file or directory.
+    /// Takes ownership of a fixed path, and removes any leftover of an earlier run there. The
+    /// caller creates the file or directory.
     pub fn at(path: PathBuf) -> io::Result<Temporary> {
         remove(&path)?;
         Ok(Temporary::adopt(path))
     }
 
-    /// Creates a directory with mode 0700 in `parent`, and removes the abandoned directories of this user there.
+    /// Creates a directory with mode 0700 in `parent`, and removes this user's abandoned temporary
+    /// directories there.
     pub fn directory_in(parent: &Path) -> io::Result<Temporary> {
         for _ in 0..ATTEMPTS {
             let name = format!("precinto-{}.unfinished", hex::encode(keyfile::random::<8>()));
             let mut new = Temporary::adopt(parent.join(name));
             uninterrupted(|| DirBuilder::new().mode(0o700).create(&new.path))?;
-            // Until the lock is held, another command may take the directory for abandoned. On a file system without
-            // locks, no command does.
+            // Until the lock is held, another command may remove the directory as abandoned. On a
+            // file system without locks, no command removes it.
             new._lock = File::open(&new.path).ok().filter(|it| it.lock().is_ok());
             if let Ok(own) = fs::metadata(&new.path) {
                 remove_abandoned(parent, &new.path, own.uid());
@@ -60,7 +62,7 @@ impl Temporary {
         Err(io::Error::other("another process keeps removing the temporary directory"))
     }
 
-    /// Does the same in the directory that will contain `place`.
+    /// Calls `directory_in` for the directory that will contain `place`.
     pub fn directory_beside(place: &Path) -> io::Result<Temporary> {
         let parent = place.parent().filter(|it| !it.as_os_str().is_empty());
         Temporary::directory_in(parent.unwrap_or(Path::new(".")))
@@ -93,13 +95,15 @@ pub fn is_temporary(name: &str) -> bool {
     id.is_some_and(|it| it.len() == 16 && it.bytes().all(|it| it.is_ascii_hexdigit()))
 }
 
-/// Runs a short step that must not follow [`remove_all`], because it would publish a directory or create it again.
+/// Runs a short step that must not run after [`remove_all`], because the step would publish a
+/// directory or create it again.
 pub fn uninterrupted<T>(step: impl FnOnce() -> T) -> T {
     let _held = paths();
     step()
 }
 
-/// Removes all temporary paths of this process, and then calls `exit`. No thread publishes a path meanwhile.
+/// Removes all temporary paths of this process, and then calls `exit`. No thread publishes a path
+/// meanwhile.
 pub fn remove_all(exit: impl FnOnce()) {
     let paths = paths();
     for path in paths.iter() {

@@ -1,16 +1,19 @@
-//! How `precinto node backup` gets a vault, or a ledger, that does not change while the command reads it.
+//! Provides `precinto node backup` with a vault or a ledger that does not change while the command
+//! reads it.
 //!
 //! The command locks the vault of a stopped node. A running node creates a copy on request:
 //!
 //! ```text
-//! backup.request                     a random id; the command holds a lock on the file while it needs the copy
-//! vault/backup-copy/content/vault/   the copy, inside the vault because hard links need one file system
+//! backup.request                     a random id; the command holds a lock on the file while it
+//!                                    needs the copy
+//! vault/backup-copy/content/vault/   the copy, inside the vault because hard links need one file
+//!                                    system
 //! vault/backup-copy/<id>             the node's reply: empty, or the reason for a failure
 //! ```
-//! The copy holds record keys that an erasure must wipe. The node therefore removes the copy as soon as nobody holds the
-//! lock, and declares no erasure until then.
+//! The copy holds record keys that an erasure must wipe. The node therefore removes the copy as
+//! soon as the lock is released, and declares no erasure until then.
 //!
-//! A ledger is requested in the same way, with `data/snapshots/` in the place of `vault/`.
+//! A ledger is requested in the same way, with `data/snapshots/` instead of `vault/`.
 
 use std::{
     fs::{self, DirBuilder, File, Permissions, TryLockError},
@@ -30,7 +33,7 @@ use crate::{
     temporary::{Temporary, remove},
 };
 
-/// Name of the request, beside the vault.
+/// Name of the request file, which is beside the vault.
 pub const REQUEST_FILE: &str = "backup.request";
 
 /// Name of the directory with the copy and the reply, in the vault.
@@ -75,7 +78,8 @@ pub(crate) fn serve_ledger(
     })
 }
 
-/// Creates the copy that is requested, and removes a copy that is not. Keeps no state, so a restart changes nothing.
+/// Creates the requested copy, and removes a copy that is no longer requested. Keeps no state in
+/// memory, so a restart has no effect on a request.
 fn serve_in(place: &Path, copy_into: impl FnOnce(&Path) -> anyhow::Result<()>) -> io::Result<()> {
     let copy = place.join(COPY_DIRECTORY);
     let content = copy.join(CONTENT);
@@ -98,7 +102,7 @@ fn serve_in(place: &Path, copy_into: impl FnOnce(&Path) -> anyhow::Result<()>) -
     fs::rename(copy.join("reply"), copy.join(id))
 }
 
-/// Returns the id of the request that a command holds.
+/// Returns the id of the request, if a command holds the lock on the request file.
 fn requested(vault: &Path) -> io::Result<Option<String>> {
     let file = match File::open(vault.with_file_name(REQUEST_FILE)) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
@@ -118,7 +122,8 @@ fn requested(vault: &Path) -> io::Result<Option<String>> {
 /// A request for a copy, withdrawn on drop.
 struct Request {
     id: String,
-    /// The request and the copy. The node removes the copy too, but may have stopped meanwhile.
+    /// The request file and the copy. The node also removes the copy, but the node may have stopped
+    /// meanwhile.
     _paths: [Temporary; 2],
     _locked: File,
 }
@@ -146,13 +151,13 @@ pub struct Frozen {
     _locks: Vec<File>,
 }
 
-/// The right to request the copies of one channel, which keeps other backups out.
+/// The exclusive right to request copies of one channel, which prevents concurrent backups.
 pub struct Turn {
     _lock: File,
 }
 
 impl Turn {
-    /// Takes the turn for the channel in `dir`.
+    /// Acquires the lock for the channel in `dir`.
     ///
     /// # Errors
     /// If another backup is running.
@@ -183,7 +188,7 @@ impl Turn {
         Frozen::wait(vault, vault, VAULT, || Ok(vault.to_owned()))
     }
 
-    /// Does the same for the ledger in `data`.
+    /// Locks the ledger in `data`, or waits for the running node's copy.
     ///
     /// # Errors
     /// If there is no ledger, or the node does not deliver a copy.
@@ -197,7 +202,8 @@ impl Turn {
 }
 
 impl Frozen {
-    /// Returns `original` once the database `locked` can be locked, or the node's copy of `kind` in `place`.
+    /// Waits until the database `locked` can be locked, and returns `original`; or until the
+    /// running node has created its copy of `kind` in `place`, and returns that copy.
     fn wait(
         locked: &Path,
         place: &Path,
@@ -211,7 +217,8 @@ impl Frozen {
             if let Some(lock) =
                 Vault::lock(locked).with_context(|| format!("cannot lock {name}"))?
             {
-                // A killed command may have left these, and no node is running to remove the copy.
+                // A killed command may have left a request and a copy, and no node is running to
+                // remove the copy.
                 remove(&place.with_file_name(REQUEST_FILE))
                     .and_then(|()| remove(&copy))
                     .with_context(|| format!("cannot remove {}", copy.display()))?;

@@ -11,24 +11,24 @@ use zeroize::Zeroizing;
 
 use crate::{key_source::KeySource, keyfile, secrets::Secrets};
 
-/// The key's file among the node's keys.
+/// Name of the vault key's file in the node's key directory.
 pub const FILE: &str = "vault.key";
 
-/// The copy of the member's id keys, among the node's keys.
+/// Name of the file with a copy of the member's id keys, in the node's key directory.
 pub const ID_KEYS_FILE: &str = "record-ids.key";
 
-/// The vault key's file, of the key before, until the vault is sealed under the new one.
+/// File that holds the previous key until the vault is encrypted with the new key.
 const FILE_BEFORE: &str = "vault.key.before";
 
-/// The same, of the key after, until it is written.
+/// File that holds the new key until that key is completely written.
 const FILE_NEXT: &str = "vault.key.next";
 
-/// Where the key of one vault comes from.
+/// The key sources of one vault.
 #[derive(Clone, Debug)]
 pub struct VaultKey {
-    /// The key.
+    /// The source of the current key.
     pub source: KeySource,
-    /// The key before, for a vault that is still sealed under it.
+    /// The source of the previous key, for a vault that is still encrypted with it.
     pub before: Option<KeySource>,
     /// Directory of the node's keys.
     pub keys: PathBuf,
@@ -37,10 +37,11 @@ pub struct VaultKey {
 }
 
 impl VaultKey {
-    /// Opens the vault in `directory`. One that is sealed under the key before gets the present one.
+    /// Opens the vault in `directory`. A vault that is encrypted with the previous key is rotated
+    /// to the current key.
     ///
     /// # Errors
-    /// If there is no key, or it is another vault's.
+    /// If there is no key, or the key belongs to another vault.
     pub fn open(&self, directory: &Path) -> anyhow::Result<Vault> {
         let key = self.present(directory)?;
         let vault = match Vault::open(directory, &key) {
@@ -59,10 +60,11 @@ impl VaultKey {
         Ok(vault)
     }
 
-    /// Opens the vault of a stopped node without changing the vault or a key. Returns `None` if there is no vault yet.
+    /// Opens the vault of a stopped node without changing the vault or a key. Returns `None` if
+    /// there is no vault yet.
     ///
     /// # Errors
-    /// If there is no key, it is another vault's, or the vault is damaged.
+    /// If there is no key, the key belongs to another vault, or the vault is damaged.
     pub fn open_read_only(&self, directory: &Path) -> anyhow::Result<Option<Vault>> {
         if fs::read_dir(directory).map_or(true, |mut it| it.next().is_none()) {
             return Ok(None);
@@ -84,8 +86,9 @@ impl VaultKey {
         self.source.fetch().context("the vault key is not available")
     }
 
-    /// Returns the key file that opens the vault in `directory`, which nothing may be writing. Returns `None` if the key
-    /// does not come from a file, or if there is neither a key nor a vault yet.
+    /// Returns the key from the key file that opens the vault in `directory`. No process may be
+    /// writing to the vault. Returns `None` if the key does not come from a file, or if there is
+    /// neither a key nor a vault yet.
     ///
     /// # Errors
     /// If no key file opens the vault, or the vault is damaged.
@@ -110,10 +113,12 @@ impl VaultKey {
         Ok(None)
     }
 
-    /// Seals a vault under another key: a new one, or what a program prints now.
+    /// Rotates the vault's key: to a newly generated key file, or to the key that the external
+    /// source supplies now.
     ///
     /// # Errors
-    /// If there is no other key, or the vault cannot take one now. It keeps the one that it has.
+    /// If there is no different key, or the vault cannot be rotated now. The vault then keeps its
+    /// key, except that after a storage error it may use either key.
     pub fn rotate(&self, vault: &Vault) -> anyhow::Result<()> {
         if self.source != KeySource::File {
             return Ok(vault.rotate(&*self.read(&self.source, FILE)?)?);
@@ -123,18 +128,20 @@ impl VaultKey {
         remove(&next)?;
         let key = Zeroizing::new(keyfile::random());
         self.secrets.create(&next, &key)?;
-        // Whenever the node stops: a key that opens the vault is in one of the two places where the next start looks.
+        // If the node stops at any point, a key that opens the vault is in one of the two files
+        // that the next start tries.
         fs::rename(&file, &before)?;
         fs::rename(&next, &file)?;
         self.sync()?;
         self.settle(vault.rotate(&key))
     }
 
-    /// Removes the key that the vault does not have after a rotation.
+    /// Removes the key that the vault does not use after a rotation attempt.
     fn settle(&self, rotated: Result<(), VaultError>) -> anyhow::Result<()> {
         match rotated {
             Ok(()) => self.forget_before(),
-            // What a disk refused may be on it all the same. The next start finds out.
+            // A write that failed may still have reached the disk. The next start determines which
+            // key is in use.
             Err(error @ VaultError::Storage(_)) => Err(error).context(format!(
                 "the vault uses either {FILE} or {FILE_BEFORE}: keep both keys and restart the node"
             )),
@@ -146,12 +153,13 @@ impl VaultKey {
         }
     }
 
-    /// The key that a vault is to have. A new vault gets a new one, where the node makes it.
+    /// Returns the key that the vault should use. If the source is a file, generates the key for a
+    /// new vault.
     fn present(&self, vault: &Path) -> anyhow::Result<Zeroizing<[u8; 32]>> {
         let [file, before] = [FILE, FILE_BEFORE].map(|name| self.keys.join(name));
         if self.source == KeySource::File && !file.exists() {
             if before.exists() {
-                // The node stopped while it put another key in its place.
+                // The node stopped in the middle of a rotation.
                 fs::rename(&before, &file)?;
             } else {
                 let is_empty = fs::read_dir(vault).map_or(true, |mut it| it.next().is_none());
@@ -167,7 +175,8 @@ impl VaultKey {
         self.read(&self.source, FILE)
     }
 
-    /// Returns the earlier key that opens the vault: that of a file that is left, or that of the setting.
+    /// Returns the previous key that opens the vault: from a leftover key file, or from the setting
+    /// `key_before`.
     fn key_before(&self, vault: &Path) -> anyhow::Result<Option<Zeroizing<[u8; 32]>>> {
         let left = self.keys.join(FILE_BEFORE).exists().then_some(&KeySource::File);
         for source in left.into_iter().chain(&self.before) {
@@ -179,13 +188,13 @@ impl VaultKey {
         Ok(None)
     }
 
-    /// The key of a source; `file` is its name if it is a file.
+    /// Returns the key of `source`. `file` is the name to read if the source is a file.
     fn read(&self, source: &KeySource, file: &str) -> anyhow::Result<Zeroizing<[u8; 32]>> {
         let external = source.fetch().context("the vault key is not available")?;
         external.map_or_else(|| self.secrets.read(&self.keys.join(file)), Ok)
     }
 
-    /// What was sealed under the key before is not any more.
+    /// Removes the previous key's file. The vault must no longer be encrypted with that key.
     fn forget_before(&self) -> anyhow::Result<()> {
         remove(&self.keys.join(FILE_BEFORE))
     }
@@ -195,7 +204,7 @@ impl VaultKey {
     }
 }
 
-/// Removes a file, if it is there.
+/// Removes a file, if it exists.
 fn remove(file: &Path) -> anyhow::Result<()> {
     match fs::remove_file(file) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.into()),
@@ -207,7 +216,8 @@ fn remove(file: &Path) -> anyhow::Result<()> {
 mod tests {
     use super::*;
 
-    /// A node's directory: `keys` and `vault`.
+    /// Creates a node directory with `keys`, and returns it with the key sources and the vault's
+    /// path.
     fn place(source: &str) -> (tempfile::TempDir, VaultKey, PathBuf) {
         let node = tempfile::tempdir().unwrap();
         let (keys, vault) = (node.path().join("keys"), node.path().join("vault"));
@@ -230,12 +240,12 @@ mod tests {
         key.rotate(&vault).unwrap();
         let second = file(FILE).unwrap();
         assert!(second != first && file(FILE_BEFORE).is_none());
-        // It is refused while the last one is under way, and nothing has changed.
+        // A rotation is refused while the previous one is in progress, and changes nothing.
         assert!(key.rotate(&vault).is_err());
         assert_eq!(file(FILE).as_deref(), Some(&second[..]));
         drop(vault);
 
-        // Stopped after the first step, and after the second.
+        // Simulate a stop after the first rename, and then after the second.
         fs::rename(key.keys.join(FILE), key.keys.join(FILE_BEFORE)).unwrap();
         drop(key.open(&directory).unwrap());
         assert_eq!(file(FILE).as_deref(), Some(&second[..]));
@@ -258,7 +268,7 @@ mod tests {
         fs::rename(key.keys.join(FILE), key.keys.join(FILE_BEFORE)).unwrap();
         keyfile::create(&key.keys.join(FILE), &[7; 32]).unwrap();
         let both = files();
-        // A failure of the disk as well as any: the database is in use.
+        // The database is in use, which causes a storage error like that of a failed disk.
         let failed = Vault::open(&directory, &[7; 32]).map(drop);
         let told = key.settle(failed).unwrap_err().to_string();
         assert!(told.contains("restart the node"), "{told}");
@@ -287,7 +297,8 @@ mod tests {
         print("03");
         let wrong = format!("{:#}", key.open(&directory).map(drop).unwrap_err());
         assert!(wrong.contains("a different key") && wrong.contains("program cat"), "{wrong}");
-        // A variable cannot change while the node runs: the vault gets the new key at the next start.
+        // A variable cannot change while the node runs, so the vault is rotated to the new key at
+        // the next start.
         let old = node.path().join("old");
         fs::write(&old, "02".repeat(32)).unwrap();
         key.before = Some(format!("program cat {}", old.display()).parse().unwrap());

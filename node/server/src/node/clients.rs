@@ -1,8 +1,8 @@
 //! The threads that serve clients.
 //!
-//! A request reads storage, runs contracts and checks signatures on the thread that accepted it, because a switch to
-//! another thread and back costs as much as a query of one record. These threads may therefore block. Nothing else runs
-//! on them, so clients never delay peers.
+//! A request reads storage, runs contracts and checks signatures on the thread that accepted it,
+//! because a switch to another thread and back costs as much as a query of one record. These
+//! threads may therefore block. Nothing else runs on them, so clients never delay peers.
 
 use std::{net::SocketAddr, num::NonZero, thread, time::Duration};
 
@@ -17,19 +17,20 @@ use tokio::{
 
 use super::owner;
 
-/// Threads beyond one per core, so that the cores stay busy while a request waits for the disk. More would take the
-/// cores from the apply thread, for which every write waits.
+/// Threads in addition to one per core, so that the cores stay busy while a request waits for the
+/// disk. More threads would take CPU time from the apply thread, for which every write waits.
 const SPARE_THREADS: usize = 1;
 
-/// Threads at most. The engine has room for 32 calls of contracts: the apply thread must never wait
-/// for a place.
+/// Maximum number of threads. The engine has 32 slots for contract calls, and the apply thread must
+/// never wait for a slot.
 const MAX_THREADS: usize = 16;
 
-/// Transactions of one request that are worked on at once: in some milliseconds. More are left to
-/// another thread, so that small requests get their turn.
+/// Maximum number of a request's transactions that are processed inline, which takes a few
+/// milliseconds. A larger request moves to another thread, so that it does not delay small
+/// requests.
 const AT_ONCE: usize = 32;
 
-/// How long a request that blocks may hold up the end of the node.
+/// Maximum time for which a blocked request may delay the node's shutdown.
 const END_WITHIN: Duration = Duration::from_secs(5);
 
 /// The HTTP server and its threads.
@@ -40,8 +41,8 @@ pub(super) struct Clients {
 }
 
 impl Clients {
-    /// Listens on `address` and serves `router` until [`Clients::stop`]; `stop` is set to true then,
-    /// and who watches it may end what waits.
+    /// Listens on `address` and serves `router` until [`Clients::stop`] is called. That call sets
+    /// `stop` to true, so that its receivers can end requests that are waiting.
     pub(super) async fn serve(
         address: SocketAddr,
         tls: Option<Tls>,
@@ -70,14 +71,14 @@ impl Clients {
         };
         let mut stopping = stop.subscribe();
         let stopped = async move {
-            // A dropped sender means the node is gone: stop, too.
+            // A dropped sender means that the node has stopped, so the server stops too.
             let _ = stopping.wait_for(|stop| *stop).await;
         };
         let server = runtime.spawn(precinto_api::serve_with(listener, tls, router, stopped));
         Ok(Clients { runtime, server, stop })
     }
 
-    /// Ends it: open requests first, then the threads.
+    /// Stops the server: waits for the open requests, and then shuts down the threads.
     pub(super) async fn stop(self) {
         let Clients { runtime, server, stop } = self;
         stop.send_replace(true);
@@ -89,7 +90,8 @@ impl Clients {
     }
 }
 
-/// Does what a request asks for each of its `count` transactions.
+/// Runs `work`, which processes the `count` transactions of a request: inline if they are few, and
+/// otherwise on a blocking thread.
 pub(super) async fn for_each_of<T: Send + 'static>(
     count: usize,
     work: impl FnOnce() -> T + Send + 'static,

@@ -1,9 +1,10 @@
 //! The node's process: the channel `main`, additional channels, and the state that they share.
 //!
-//! An additional channel is a directory `channels/<name>` with the same layout as the node's directory. It has its own
-//! configuration, genesis, keys, ledger, vault, peers and threads. The host opens a channel when its directory appears,
-//! and closes it when the node leaves it. A channel that fails to open, has no leader or is halted does not affect the
-//! others, but an error that ends the process ends all channels.
+//! An additional channel is a directory `channels/<name>` with the same layout as the node's
+//! directory. It has its own configuration, genesis, keys, ledger, vault, peers and threads. The
+//! host opens a channel when its directory appears, and closes it when the node leaves it. A
+//! channel that fails to open, has no leader or is halted does not affect the others, but an error
+//! that ends the process ends all channels.
 
 use std::{
     collections::BTreeSet,
@@ -58,20 +59,22 @@ use crate::{
     },
 };
 
-/// Further channels of a node at most: the threads that execute blocks, one of each channel, share the places for
-/// contracts with clients, and must never wait for one.
+/// Maximum number of additional channels. Each channel has a thread that executes blocks. These
+/// threads share the engine's slots for contract calls with clients, and must never wait for a
+/// slot.
 const MAX_FURTHER: usize = 7;
 
-/// Threads for the tasks of a further channel.
+/// Worker threads for the tasks of an additional channel.
 const WORKER_THREADS: usize = 2;
 
-/// How long work of a further channel that blocks may hold up its end.
+/// Maximum time for which blocking work may delay the shutdown of an additional channel.
 const END_WITHIN: Duration = Duration::from_secs(5);
 
-/// How often the node looks for channels that are new or to be left: somebody waits for it.
+/// Interval at which the node checks for channels to open or leave. It is short, because an
+/// administrator waits for the result.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
-/// What a directory says of a channel, and of the node in it.
+/// The files that define a channel and this node's part in it.
 pub struct ChannelFiles {
     /// `node.toml`.
     pub config: NodeConfig,
@@ -81,10 +84,10 @@ pub struct ChannelFiles {
 }
 
 impl ChannelFiles {
-    /// Reads and checks them.
+    /// Reads and validates the files in `dir`.
     ///
     /// # Errors
-    /// What is wrong with a file.
+    /// If a file is unreadable or invalid.
     pub fn read(dir: &Path) -> anyhow::Result<ChannelFiles> {
         let config = NodeConfig::read(&dir.join(NODE_FILE))?;
         let genesis = read_genesis(&config.genesis)?;
@@ -92,7 +95,8 @@ impl ChannelFiles {
         Ok(ChannelFiles { config, genesis, contacts })
     }
 
-    /// Returns the channel's configuration as the node last exported it; that of the genesis if the node has not run yet.
+    /// Returns the channel's configuration as the node last exported it, or that of the genesis if
+    /// the node has not run yet.
     ///
     /// # Errors
     /// The exported file cannot be read.
@@ -106,7 +110,8 @@ impl ChannelFiles {
         cbor::decode(&crate::files::read_small(&file)?).with_context(damaged)
     }
 
-    /// The member that runs the node; `None` if nobody has registered it.
+    /// Returns the member that runs the node; `None` if neither the genesis nor the contacts list
+    /// the node.
     pub fn member(&self) -> Option<&MemberId> {
         let node = self.config.node;
         let listed = self.genesis.nodes.iter().find(|it| it.id == node);
@@ -114,22 +119,22 @@ impl ChannelFiles {
     }
 }
 
-/// What the channels of a node share. Clones share everything.
+/// The state that a node's channels share. Clones refer to the same state.
 #[derive(Clone)]
 pub(super) struct Host {
-    /// Who may use the node.
+    /// The user accounts.
     pub(super) accounts: Accounts,
     /// The identity provider, if there is one.
     pub(super) sso: Option<Sso>,
     /// Client for the node's own HTTP requests.
     pub(super) outbound: Outbound,
-    /// Where reads are recorded.
+    /// The audit trail, which records reads.
     pub(super) trail: Trail,
     /// Runs contracts.
     pub(super) tools: Tools,
-    /// Of the engine, for peers.
+    /// The contract engine's fingerprint, which is sent to peers.
     pub(super) fingerprint: Hash,
-    /// The further channels, for clients.
+    /// The additional channels, as clients see them.
     pub(super) channels: watch::Receiver<FurtherChannels>,
     /// The APIs of all channels.
     pub(super) siblings: Siblings,
@@ -137,11 +142,12 @@ pub(super) struct Host {
     pub(super) tls: Option<Tls>,
     /// The channel `main`, in an additional channel.
     pub(super) main: Option<MainChannel>,
-    /// Whether clients are served no more.
+    /// Becomes `true` when the node stops serving clients.
     pub(super) stopping: watch::Receiver<bool>,
 }
 
-/// Contract code that is withheld once the start is cancelled, which ends compilation after the present contract.
+/// A source of contract code that fails once startup is cancelled, so that compilation ends after
+/// the current contract.
 struct CancellableCode {
     code: CodeDirectory,
     cancelled: Arc<AtomicBool>,
@@ -195,11 +201,11 @@ impl Host {
     }
 }
 
-/// Runs the node whose directory is `dir` until SIGINT or SIGTERM.
-/// `log_format` goes before the configuration's. `pages` are the explorer's files.
+/// Runs the node whose directory is `dir` until SIGINT or SIGTERM, or until the node is retired.
+/// `log_format` overrides the configured format. `pages` are the explorer's files.
 ///
-/// The future is boxed, so that the node's tasks are compiled in this crate and at its level of optimization, and not in
-/// the crate that polls the future.
+/// The future is boxed, so that the node's tasks are compiled in this crate and at its optimization
+/// level, and not in the crate that polls the future.
 pub fn run(
     dir: &Path,
     log_format: Option<LogFormat>,
@@ -211,7 +217,7 @@ pub fn run(
 async fn run_node(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> anyhow::Result<()> {
     let files = ChannelFiles::read(dir)?;
     let node = files.config.clone();
-    // A node that nobody has registered is refused below, with what to do about it.
+    // An unregistered node is refused later, with an error that explains the fix.
     let whose = Whose { node: node.node, member: files.member().cloned().unwrap_or_default() };
     logging::of_node(whose, log_format.unwrap_or(node.log_format), &node.log_level);
     let mut interrupt = signal(SignalKind::interrupt())?;
@@ -277,16 +283,17 @@ async fn run_node(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> an
     Ok(())
 }
 
-/// A further channel that runs.
+/// A running additional channel.
 struct Opened {
     name: String,
     running: Running,
-    /// Has all of its tasks, which end with it.
+    /// Runs all tasks of the channel. They end when this runtime shuts down.
     runtime: Runtime,
 }
 
 impl Opened {
-    /// Ends it. Its threads and its storage follow as soon as no client waits for an answer.
+    /// Stops the channel. Its threads end and its storage closes as soon as no client waits for a
+    /// response.
     async fn close(self) {
         let Opened { running, runtime, .. } = self;
         running.stop().await;
@@ -295,19 +302,19 @@ impl Opened {
     }
 }
 
-/// The channels beside `main`.
+/// The manager of the additional channels.
 struct Further {
     host: Host,
     node: NodeConfig,
     interfaces: Arc<Channels>,
-    /// Names of those that were opened, or could not be.
+    /// Names of the channels that were opened or failed to open.
     seen: BTreeSet<String>,
     running: Vec<Opened>,
 }
 
 impl Further {
-    /// Opens every channel that is there or appears, and closes those that are left, until the sender of `ended` is gone;
-    /// gives those that run.
+    /// Opens every channel that exists or appears, and closes those that the node leaves, until the
+    /// sender of `ended` is dropped. Returns the channels that are still running.
     async fn open_until(mut self, mut ended: oneshot::Receiver<()>) -> Vec<Opened> {
         let mut timer = interval(LOOK_EVERY);
         loop {
@@ -319,7 +326,8 @@ impl Further {
                 self.close(&name).await;
             }
             for name in self.unseen() {
-                // Of the highest level, so that no filter takes the name from a line that it lets pass.
+                // The span has the highest level, so that no log filter removes the channel's name
+                // from a line.
                 let span = tracing::error_span!("in", channel = name);
                 let opened = self.open(&name).instrument(span).await;
                 let opened = opened.map_err(|error| {
@@ -333,7 +341,9 @@ impl Further {
         }
     }
 
-    /// Directories that are there for the first time. One that is being made has another name.
+    /// Returns the channels that the node has not tried to open yet, including joined channels
+    /// whose directory is missing. A directory that is still being created has no valid channel
+    /// name.
     fn unseen(&self) -> Vec<String> {
         let entries = fs::read_dir(&self.node.channels).into_iter().flatten();
         let names = entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
@@ -346,7 +356,7 @@ impl Further {
         unseen
     }
 
-    /// Those that the node is to take part in no more.
+    /// Returns the seen channels in which the node no longer takes part.
     fn left(&self) -> Vec<String> {
         self.seen.iter().filter(|name| !self.takes_part(name)).cloned().collect()
     }

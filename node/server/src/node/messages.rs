@@ -1,5 +1,5 @@
-//! Requests and replies between nodes, as deterministic CBOR; consensus encodes Raft messages itself. The types are
-//! public for the fuzz targets.
+//! Requests and replies between nodes, as deterministic CBOR; consensus encodes Raft messages
+//! itself. The types are public for the fuzz targets.
 
 use minicbor::{Decode, Encode, bytes::ByteVec};
 use precinto_core::attest::Dispute;
@@ -16,35 +16,43 @@ use precinto_protocol::{
 /// A request on the request lane.
 #[derive(Debug, Encode, Decode)]
 pub enum PeerRequest {
-    /// Order these encoded transactions, if you lead. The answer is a [`ForwardAnswer`](precinto_core::intake::ForwardAnswer).
+    /// Forwards encoded transactions to the leader for ordering. The reply is a
+    /// [`ForwardAnswer`](precinto_core::intake::ForwardAnswer).
     #[n(0)]
     Submit(#[n(0)] Vec<ByteVec>),
-    /// Endorse these transactions. The answer is an array of [`EndorseAnswer`], in their order.
+    /// Requests endorsements of transactions. The reply is an array of [`EndorseAnswer`], in the
+    /// same order.
     #[n(1)]
     Endorse(#[n(0)] EndorseRequest),
-    /// What time is it? The answer is a `ClockAnswer`.
+    /// Requests the node's wall-clock time. The reply is a `ClockAnswer`.
     #[n(2)]
     Clock,
-    /// Give me these records. The answer is an array of [`precinto_exchange::Given`], in their order.
+    /// Requests private records. The reply is an array of [`precinto_exchange::Given`], in the same
+    /// order.
     #[n(3)]
     Records(#[n(0)] Ask),
-    /// Give me this part of a record's file. The answer is a [`precinto_exchange::GivenChunk`], or null if the file is lost.
+    /// Requests a chunk of a record's file. The reply is a [`precinto_exchange::GivenChunk`], or
+    /// null if the file is lost.
     #[n(4)]
     Chunk(#[n(0)] WantedChunk),
-    /// What was read at your node of my member's records? You have notarized it for the period that ended at this ledger time.
-    /// The answer is a [`precinto_protocol::agreements::ToldList`], or null if it is not there.
+    /// Requests the access report on the records of the sender's member, which the node notarized
+    /// for the period that ended at this ledger time. The reply is a
+    /// [`precinto_protocol::agreements::ToldList`], or null if the node has none.
     #[n(5)]
     Reading(#[n(0)] u64),
-    /// Requests the node's COSE receipt for a committed transaction. The reply is a byte string, or null if the node has none.
+    /// Requests the node's COSE receipt for a committed transaction. The reply is a byte string, or
+    /// null if the node has none.
     #[n(6)]
     Receipt(#[n(0)] TransactionId),
-    /// Requests the contract module with this code hash. The reply is a byte string, or null if the node has none.
+    /// Requests the contract module with this code hash. The reply is a byte string, or null if the
+    /// node has none.
     #[n(7)]
     Module(#[n(0)] Hash),
     /// Requests the newest protocol version that the node executes. The reply is a number.
     #[n(8)]
     Protocol,
-    /// Requests a chunk of a published table's file. The reply is a [`precinto_exchange::GivenChunk`], or null.
+    /// Requests a chunk of a published table's file. The reply is a
+    /// [`precinto_exchange::GivenChunk`], or null.
     #[n(9)]
     Table {
         /// SHA-256 of the file.
@@ -57,17 +65,20 @@ pub enum PeerRequest {
         #[n(2)]
         index: u32,
     },
-    /// Requests the height of the node's first block. The reply is that number, 0 for the whole history, or null if unknown.
+    /// Requests the height of the node's first block. The reply is that number, 0 for the whole
+    /// history, or null if unknown.
     #[n(10)]
     History,
-    /// Sends the id keys to another node of the same member. The reply is the union with that node's keys.
+    /// Sends the id keys to another node of the same member. The reply is the union with that
+    /// node's keys.
     #[n(11)]
     IdKeys(#[n(0)] IdKeys),
-    /// Queries a node's copies of the sender's own records. The reply is an array of [`precinto_exchange::Returned`] for
-    /// the first queries.
+    /// Queries a node's copies of the sender's own records. The reply is an array of
+    /// [`precinto_exchange::Returned`] for the first queries.
     #[n(12)]
     Reclaim(#[n(0)] Vec<Reclaim>),
-    /// Requests a chunk of a file of the sender's own record. The reply is a [`precinto_exchange::GivenChunk`], or null.
+    /// Requests a chunk of a file of the sender's own record. The reply is a
+    /// [`precinto_exchange::GivenChunk`], or null.
     #[n(13)]
     ReclaimChunk(#[n(0)] WantedChunk),
 }
@@ -75,7 +86,8 @@ pub enum PeerRequest {
 /// Transactions to be endorsed.
 #[derive(Debug, Encode, Decode)]
 pub struct EndorseRequest {
-    /// What the asker has executed: judge on a state that is not older.
+    /// The height that the requester has executed. The endorser must validate on a state at this
+    /// height or later.
     #[n(0)]
     pub height: u64,
     /// Encoded transactions, with the endorsements they have already.
@@ -83,36 +95,37 @@ pub struct EndorseRequest {
     pub transactions: Vec<ByteVec>,
 }
 
-/// What an endorser says to one transaction.
+/// An endorser's reply for one transaction.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub enum EndorseAnswer {
-    /// Its member agrees.
+    /// The endorser's member endorses the transaction.
     #[n(0)]
     Endorsed(#[n(0)] Endorsement),
-    /// Its member does not.
+    /// The endorser's member refuses to endorse the transaction.
     #[n(1)]
     Refused {
         /// Stable kebab-case code: that of the call's failure, or of the member's own rules.
         #[n(0)]
         code: String,
-        /// For people.
+        /// A human-readable explanation.
         #[n(1)]
         message: String,
     },
 }
 
-/// A refusal's message, in characters: what a person reads in an error that names several.
+/// Maximum length of a refusal's message, in characters, so that an error that lists several
+/// refusals stays readable.
 const MAX_REFUSAL_CHARS: usize = 200;
 
 impl EndorseAnswer {
-    /// A refusal that says no more than people read.
+    /// Creates a refusal with a sanitized code and a truncated message.
     pub(super) fn refused(code: &str, message: &str) -> EndorseAnswer {
         let (code, message) = readable(code, message);
         EndorseAnswer::Refused { code, message }
     }
 }
 
-/// Code and message as they may stand in an error, whoever wrote them.
+/// Sanitizes an untrusted code and message, so that they can be shown in an error.
 pub(super) fn readable(code: &str, message: &str) -> (String, String) {
     let code = if is_code(code.as_bytes()) { code } else { "refused" };
     let message = message.chars().filter(|c| !c.is_control()).take(MAX_REFUSAL_CHARS).collect();
@@ -122,8 +135,8 @@ pub(super) fn readable(code: &str, message: &str) -> (String, String) {
 /// A request on the snapshot lane.
 #[derive(Debug, Encode, Decode)]
 pub enum SnapshotRequest {
-    /// The chunk with this number of the snapshot at this raft index. The answer is the chunk; an
-    /// empty one says that the snapshot is gone.
+    /// Requests a chunk of the snapshot at a Raft index. The reply is the chunk; an empty chunk
+    /// means that the snapshot no longer exists.
     #[n(0)]
     Chunk {
         /// Raft index of the snapshot.
@@ -133,7 +146,8 @@ pub enum SnapshotRequest {
         #[n(1)]
         chunk: u32,
     },
-    /// Requests consecutive blocks. The reply is an array of [`precinto_protocol::block::ExecutedBlock`].
+    /// Requests consecutive blocks. The reply is an array of
+    /// [`precinto_protocol::block::ExecutedBlock`].
     #[n(1)]
     Blocks {
         /// Height of the first block, which is sent whatever its size.
@@ -151,10 +165,11 @@ pub enum Gossip {
     /// The sender's newest checkpoint.
     #[n(0)]
     Checkpoint(#[n(0)] SignedCheckpoint),
-    /// The active nodes: a peer that was offline may not know them, or their roles and addresses.
+    /// The active nodes. A peer that was offline may not know them, or their roles and addresses.
     #[n(1)]
     Nodes(#[n(0)] Vec<Node>),
-    /// A block of the sender's ledger: the one that it signed last, or one at which a checkpoint contradicts it.
+    /// A block of the sender's ledger: the last block that the sender signed, or a block at which a
+    /// checkpoint contradicts that ledger.
     #[n(2)]
     Block(#[n(0)] SignedHeader),
     /// Sent only after histories have diverged. Earlier releases drop it as malformed.

@@ -7,9 +7,10 @@
 //!                                                  |
 //!                                                  +--> heights: waiters, events, attestation
 //! ```
-//! Owner threads ([`owner`]) hold all mutable state. Tokio tasks only read it: they serve peers and, on separate
-//! threads, [`clients`]. Every queue is bounded, by its own length or by the replica's windows. The HTTP API enters
-//! through `port` for transactions, which `ledger` orders and executes, and through `services` for records.
+//! Owner threads ([`owner`]) hold all mutable state. Tokio tasks only read it: they serve peers
+//! and, on separate threads, [`clients`]. Every queue is bounded, by its own length or by the
+//! replica's windows. The HTTP API enters through `port` for transactions, which `ledger` orders
+//! and executes, and through `services` for records.
 
 mod clients;
 mod health;

@@ -1,5 +1,6 @@
-//! Owner threads, each with exclusive access to its mutable state. A panic leaves that state unreliable, so it ends the
-//! process immediately. Everything that was acknowledged is already on disk.
+//! Owner threads, each with exclusive access to its mutable state. A panic leaves that state
+//! unreliable, so it ends the process immediately. Everything that was acknowledged is already on
+//! disk.
 
 use std::{
     any::Any,
@@ -14,7 +15,7 @@ use futures::{FutureExt, future::BoxFuture};
 use tokio::task::spawn_blocking;
 use tracing::{Instrument, Span};
 
-/// Stack of an owner thread: contracts run on the apply thread, with native frames of their own.
+/// Stack size of an owner thread. Contracts run on the apply thread, and need native stack frames.
 pub const STACK_BYTES: usize = 16 * 1024 * 1024;
 
 /// The owner threads of this process.
@@ -42,13 +43,13 @@ pub(super) fn spawn(name: &'static str, body: impl FnOnce() + Send + 'static) {
     threads().push(thread);
 }
 
-/// Starts a task that the node cannot do without. Should it panic, the process ends, as with an
-/// owner thread: a node that silently no longer hears its peers is worse than none.
+/// Starts an essential task. If the task panics, the process aborts, as for an owner thread: a node
+/// that silently stops receiving from its peers is worse than a stopped node.
 pub(super) fn spawn_task(name: &'static str, body: impl Future<Output = ()> + Send + 'static) {
     spawn_boxed_task(name, body.boxed());
 }
 
-/// The runtime's code is compiled once for each type of task, so all tasks have this one type.
+/// Spawns a boxed task. Tokio's code is compiled once per task type, so all tasks share this type.
 fn spawn_boxed_task(name: &'static str, body: BoxFuture<'static, ()>) {
     let task = async move {
         if AssertUnwindSafe(body).catch_unwind().await.is_err() {
@@ -58,14 +59,15 @@ fn spawn_boxed_task(name: &'static str, body: BoxFuture<'static, ()>) {
     tokio::spawn(task.in_current_span());
 }
 
-/// Does work that may block, for a task. When the node stops it may never begin: then this never ends either, and the
-/// task goes with all others.
+/// Runs blocking work for a task. If the node is stopping, the work may never start. The future
+/// then never completes, and the task is dropped with all other tasks.
 pub(super) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
     let done = blocking_boxed(Box::new(move || Box::new(work()))).await;
     *done.downcast().expect("the result has the type that `work` returns")
 }
 
-/// The runtime's code is compiled once for each type of work and of result, so both are boxed.
+/// Runs boxed work. Tokio's code is compiled once per type of work and of result, so both are
+/// boxed.
 async fn blocking_boxed(
     work: Box<dyn FnOnce() -> Box<dyn Any + Send> + Send>,
 ) -> Box<dyn Any + Send> {
@@ -76,19 +78,20 @@ async fn blocking_boxed(
     }
 }
 
-/// Waits until every owner thread has ended: each does when the raft thread was stopped and the
-/// runtime's tasks are gone, so that nobody can ask it anything any more. The last act of the
-/// process, for a thread that closes RocksDB while the process exits would find RocksDB's own
-/// statics gone and abort.
+/// Waits until every owner thread has ended. A thread ends once the Raft thread is stopped and the
+/// runtime's tasks are dropped, because no sender can then reach it.
+///
+/// Call this last, before the process exits. A thread that closes RocksDB during the exit would
+/// find RocksDB's statics already destroyed, and abort.
 pub fn join_all() {
     let threads = mem::take(&mut *threads());
     for thread in threads {
-        // Its panic would have ended the process.
+        // The join cannot fail, because a panic in the thread aborts the process.
         let _ = thread.join();
     }
 }
 
-/// Ends the process: going on would break a promise. The reason is logged first.
+/// Logs the reason and aborts the process. Used when continuing would violate a guarantee.
 pub(super) fn halt(reason: &str) -> ! {
     tracing::error!(reason, "halt");
     std::process::abort()

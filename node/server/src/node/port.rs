@@ -71,7 +71,7 @@ use super::{
 /// How long a linearizable read may wait for the leader.
 const READ_WITHIN: Duration = Duration::from_secs(5);
 
-/// See the module.
+/// The components of a channel that serve the HTTP API.
 pub(super) struct Port {
     /// The channel's genesis.
     pub genesis: Genesis,
@@ -79,15 +79,15 @@ pub(super) struct Port {
     pub origin: Origin,
     /// This node, as it was registered when it started.
     pub node: Node,
-    /// What is asked about.
+    /// The ledger that requests read.
     pub ledger: LedgerCell,
     /// Contract modules, active or not.
     pub code: CodeDirectory,
     /// Runs queries.
     pub queries: Queries,
-    /// Takes transactions in.
+    /// Admits transactions.
     pub submitter: Submitter,
-    /// Completes transactions with the endorsements they lack.
+    /// Collects the missing endorsements of transactions.
     pub collector: Arc<Collector>,
     /// Combines small requests under load.
     pub gatherer: Gatherer<Write>,
@@ -97,17 +97,17 @@ pub(super) struct Port {
     pub pending: Arc<Pending>,
     /// Counts of the transactions of this node's own clients.
     pub submissions: Submissions,
-    /// Clients that wait.
+    /// The clients that wait for transactions to finish.
     pub waiters: Arc<Waiters>,
-    /// The replica.
+    /// The handle of the Raft replica.
     pub raft: RaftHandle,
-    /// The peers.
+    /// The connections to peers.
     pub network: NetworkHandle,
     /// The applied height.
     pub heights: watch::Receiver<u64>,
-    /// How much members have signed.
+    /// The progress of the members' signatures.
     pub signed: watch::Receiver<Signed>,
-    /// What can be proven.
+    /// The states for which this node can build proofs.
     pub provable: Provable,
     /// The registry's nodes.
     pub registered: Registered,
@@ -117,9 +117,9 @@ pub(super) struct Port {
     pub halt: Halt,
     /// Whether the node reaches a quorum.
     pub link: Link,
-    /// The channel's problems.
+    /// The channel's metrics and current problems.
     pub metrics: Arc<Metrics>,
-    /// Who holds which blocks.
+    /// The part of the block history that each node holds.
     pub history: Arc<History>,
     /// The parties' withholdings.
     pub withholdings: withholdings::LiveWithholdings,
@@ -134,7 +134,7 @@ pub(super) struct Port {
 pub(super) struct SharedPort(pub Arc<Port>);
 
 impl SharedPort {
-    /// Reads storage, here: the threads of clients may block.
+    /// Reads storage on the calling thread, because the threads that serve clients may block.
     fn read<T: Send + 'static>(
         &self,
         read: impl FnOnce(&Port, LedgerView) -> anyhow::Result<T> + Send + 'static,
@@ -161,7 +161,7 @@ pub(super) fn internal(error: &anyhow::Error) -> NodeError {
     NodeError::new(codes::INTERNAL, "internal error; see the node's log for the cause")
 }
 
-/// What would need room, and is refused.
+/// Returns the error for a request that needs disk space while the disk is full.
 pub(super) fn disk_full() -> NodeError {
     let message = "this node's disk is full; records are refused until space is freed";
     NodeError::new(codes::DISK_FULL, message).retryable()
@@ -183,7 +183,7 @@ impl NodePort for SharedPort {
     fn tin_max_length(&self) -> usize {
         let state = StatePort(self.0.ledger.view());
         let parameter = Registry::new(&state).parameter(parameter::TIN_MAX_LENGTH);
-        // Absent or unreadable: the most that any channel takes.
+        // If the parameter is absent or unreadable, use the maximum that any channel accepts.
         let length = parameter.ok().flatten().and_then(|length| usize::try_from(length).ok());
         length.unwrap_or(MAX_IDENTIFIER_CHARS)
     }
@@ -288,7 +288,7 @@ impl NodePort for SharedPort {
 
     fn blocks(&self, from: u64, limit: u32) -> BoxFuture<'_, Result<Vec<BlockSummary>, NodeError>> {
         self.read(move |_, view| {
-            // Height 0 is the genesis, which is no block.
+            // Height 0 is the genesis, which is not a block.
             let stored = view.summaries(from.max(1), limit as usize)?;
             let mut blocks = Vec::with_capacity(stored.len());
             for summary in stored {
@@ -448,7 +448,7 @@ fn head(view: &LedgerView) -> anyhow::Result<Head> {
     view.head()?.ok_or_else(|| anyhow::anyhow!("the ledger has no genesis block"))
 }
 
-/// Of the block that a snapshot stands at there is a summary alone.
+/// Returns the height of the first stored block. A snapshot's own block has only a summary.
 fn first_height(view: &LedgerView) -> anyhow::Result<u64> {
     Ok(view.base()? + 1)
 }

@@ -16,7 +16,7 @@ use super::{
     services::exchange::Exchange,
 };
 
-/// Answers requests until the network ends.
+/// Replies to requests until the network shuts down.
 pub(super) async fn answer_requests(
     mut requests: Receiver<Request>,
     submitter: Submitter,
@@ -29,7 +29,8 @@ pub(super) async fn answer_requests(
     while let Some(request) = requests.recv().await {
         let (submitter, endorser, history) = (submitter.clone(), endorser.clone(), history.clone());
         let (exchange, tlog, modules) = (exchange.clone(), tlog.clone(), modules.clone());
-        // The asker counts as no answer, and sends again if it must, what it gets no answer for.
+        // A failed reply is ignored: the requester treats the request as unanswered, and retries if
+        // necessary.
         tokio::task::spawn_blocking(move || match cbor::decode(&request.body) {
             Ok(PeerRequest::Submit(transactions)) => {
                 let answer = submitter.take_forwarded(transactions);

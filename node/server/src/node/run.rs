@@ -58,11 +58,11 @@ use super::{
 };
 use crate::node_config::{NodeConfig, RECOVERY_FILE};
 
-/// How often a leader that stops asks another voter to take over, each time the next one: the first may be unfit to
-/// lead, or not have answered lately.
+/// Number of attempts by a stopping leader to transfer leadership, each to the next voter. The
+/// first voter may be unfit to lead, or may not have replied recently.
 const HAND_OVERS: u32 = 3;
 
-/// How long it waits for each: a hand-over takes a round trip.
+/// Timeout of each attempt. A leadership transfer takes one round trip.
 const HAND_OVER_WITHIN: Duration = Duration::from_millis(700);
 
 /// A running channel.
@@ -72,11 +72,11 @@ pub(super) struct Running {
     network: NetworkHandle,
     ledger: LedgerCell,
     link: Link,
-    /// Whether its member has put another node in its place.
+    /// Becomes `true` when this node is retired, because its member has replaced it.
     pub(super) retired: watch::Receiver<bool>,
 }
 
-/// What the parts of a channel share.
+/// The state that a channel's components share.
 struct Shared {
     host: Host,
     genesis: Genesis,
@@ -99,14 +99,15 @@ struct Shared {
 }
 
 impl Running {
-    /// Starts the channel of `files`, whose figures go to `registry`; also gives its interface for clients.
+    /// Starts the channel of `files`, and registers its metrics in `registry`. Also returns the
+    /// router of the channel's HTTP API.
     pub(super) async fn start(
         files: ChannelFiles,
         host: Host,
         registry: prometheus::Registry,
     ) -> anyhow::Result<(Running, Router)> {
         let ChannelFiles { config, genesis, contacts } = files;
-        // A wrong one is told at once, not after all contracts were compiled.
+        // Report an unusable key immediately, not after all contracts have been compiled.
         for key in ["identity.key", "network.key", "attestation.key", "lookup.key"] {
             config.key(key)?;
         }
@@ -204,12 +205,12 @@ impl Running {
         Ok((running, interface))
     }
 
-    /// Returns what additional channels must know of this one.
+    /// Returns the parts of this channel that additional channels need.
     pub(super) fn as_main(&self) -> MainChannel {
         MainChannel { ledger: self.ledger.clone(), link: self.link.clone() }
     }
 
-    /// Gives up leadership, so that the others go on without a pause.
+    /// Transfers leadership, if this node leads, so that the other nodes continue without a pause.
     pub(super) async fn hand_over(&self) {
         if self.raft.status().leader != Some(self.node) {
             return;
@@ -225,12 +226,12 @@ impl Running {
         tracing::warn!("failed to transfer leadership to another node");
     }
 
-    /// Lets the raft thread end, and with it the other threads.
+    /// Stops the Raft thread, which causes the other owner threads to end.
     pub(super) fn stop_replica(&self) {
         self.raft.stop();
     }
 
-    /// Ends it, once no client is served any more.
+    /// Stops the channel. Call it only after the channel has stopped serving clients.
     pub(super) async fn stop(self) {
         self.network.shutdown().await;
         self.stop_replica();
@@ -247,7 +248,7 @@ impl Running {
     }
 }
 
-/// What goes into the owner threads.
+/// The values that move into the owner threads.
 struct Threads {
     directory: ChannelDirectory,
     raft_log: RaftLog,
@@ -258,7 +259,7 @@ struct Threads {
     registered: watch::Sender<Arc<Vec<Node>>>,
 }
 
-/// What peers and clients are served with.
+/// The components that are needed to serve peers and clients.
 struct Served {
     inbox: Inbox,
     snapshots: Arc<Snapshots>,
@@ -280,7 +281,7 @@ impl Shared {
         Introducer { node, origin, ledger, provable, network, raft, heard }
     }
 
-    /// Starts the owner threads, wired as the module's picture shows.
+    /// Starts the owner threads, and connects them as the diagram in the parent module shows.
     fn start_threads(&self, threads: Threads) -> Arc<Snapshots> {
         let Threads { directory, raft_log, executor, replica, raft_inbox, heights, registered } =
             threads;
@@ -343,7 +344,7 @@ impl Shared {
         snapshots
     }
 
-    /// Serves peers; gives the interface for clients.
+    /// Starts serving peers, and returns the router of the HTTP API.
     fn serve(&self, served: Served) -> anyhow::Result<Router> {
         let Served { inbox, snapshots, config, registry, heard } = served;
         let (submitter, endorser) = (self.submitter(), self.endorser(&config)?);
@@ -362,7 +363,8 @@ impl Shared {
         self.interface(&config, (submitter, endorser), (registry, signatures), (exchange, tlog))
     }
 
-    /// What this node does for all by itself. Returns the evidence that it keeps.
+    /// Starts the governance tasks that this node runs automatically for the channel. Returns a
+    /// receiver for the evidence store.
     fn see_to_duties(&self, config: &NodeConfig, calls: OwnCalls) -> watch::Receiver<Docket> {
         let (node, ledger) = (self.node.id, self.ledger.clone());
         let installer = Installer {
@@ -443,7 +445,7 @@ impl Shared {
         })
     }
 
-    /// Serves peers; what they gossip is left to the caller.
+    /// Starts the tasks that serve peers. Returns the gossip frames, which the caller must handle.
     fn serve_peers(
         &self,
         inbox: Inbox,
@@ -478,7 +480,7 @@ impl Shared {
         gossip
     }
 
-    /// Starts attestation; returns how much members have signed.
+    /// Starts attestation, and returns a receiver for the progress of the members' signatures.
     fn attest(
         &self,
         gossip: tokio::sync::mpsc::Receiver<Frame>,
@@ -529,7 +531,7 @@ impl Shared {
 async fn hand_to_raft(mut frames: tokio::sync::mpsc::Receiver<Frame>, raft: RaftHandle) {
     while let Some(frame) = frames.recv().await {
         let input = Input::Message { from: frame.from, bytes: frame.bytes.to_vec() };
-        // Full: dropped, as the network might have; raft repeats itself.
+        // A full queue drops the message, as the network also may. Raft retransmits.
         let _ = raft.outside(input);
     }
 }

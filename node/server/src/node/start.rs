@@ -1,4 +1,5 @@
-//! Startup: determines the node's identity, and the initial configuration of the replica and the network.
+//! Startup: determines the node's identity, and the initial configuration of the replica and the
+//! network.
 
 use anyhow::Context;
 use precinto_consensus::{Config, Margin};
@@ -18,12 +19,12 @@ use crate::{
     node_config::{EPOCH_FILE, NodeConfig},
 };
 
-/// Variable that lowers how many Raft entries are kept for followers, so that a test sees a
-/// snapshot without writing thousands of blocks.
+/// Environment variable that lowers the number of Raft entries retained for followers, so that a
+/// test can trigger a snapshot without writing thousands of blocks.
 const KEEP_ENTRIES: &str = "PRECINTO_KEEP_ENTRIES";
 
-/// This node's registration. One that joins finds it in the list it was given, until its own ledger
-/// has got there.
+/// Returns this node's registration. A joining node finds it in its contacts until its own ledger
+/// contains the registration.
 pub(super) fn this_node(
     config: &NodeConfig,
     nodes: &[Node],
@@ -51,7 +52,7 @@ pub(super) fn this_node(
     Ok(node.clone())
 }
 
-/// Who is who when the node starts.
+/// The nodes that are known at startup.
 #[derive(Clone, Copy)]
 pub(super) struct Known<'a> {
     pub(super) node: &'a Node,
@@ -90,7 +91,8 @@ pub(super) fn replica_config(
     })
 }
 
-/// Returns the channel and its epoch: the ledger's, or for a node that joins after a recovery, the one that it was given.
+/// Returns the channel and its epoch. The epoch is the ledger's, or for a node that joins after a
+/// recovery, the one in its epoch file.
 pub(super) fn origin(config: &NodeConfig, executor: &Executor) -> anyhow::Result<Origin> {
     let (origin, file) = (executor.tip().origin, config.contacts.with_file_name(EPOCH_FILE));
     if executor.membership().contains(config.node) || !file.exists() {
@@ -103,7 +105,8 @@ pub(super) fn origin(config: &NodeConfig, executor: &Executor) -> anyhow::Result
     Ok(Origin { epoch: given.max(origin.epoch), ..origin })
 }
 
-/// Returns the name of the ledger in the hello. It differs between epochs, so that their nodes refuse each other.
+/// Returns the ledger's name for the hello message. The name differs between epochs, so that nodes
+/// of different epochs refuse each other.
 pub(super) fn ledger_name(origin: Origin) -> Hash {
     match origin.epoch {
         0 => origin.channel,

@@ -1,4 +1,4 @@
-//! The settings of `node.toml` for TLS and single sign-on. An empty text turns a setting off.
+//! The settings of `node.toml` for TLS and single sign-on. An empty string turns a setting off.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -20,7 +20,7 @@ fn file(fields: &mut Fields<'_>, name: &str, base: &Path) -> Option<PathBuf> {
     optional(fields, name).map(|text| base.join(text))
 }
 
-/// Parses an address to which passwords or tokens travel.
+/// Parses a URL to which passwords or tokens are sent.
 fn protected_url(text: &str) -> Result<Url, &'static str> {
     let url: Url = text.parse().map_err(|_| "expected a URL that starts with https://")?;
     let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']);
@@ -40,7 +40,7 @@ pub(super) fn public_url(fields: &mut Fields<'_>) -> Option<String> {
         "/" => Ok(url.origin().ascii_serialization()),
         _ => Err("the URL must have no path"),
     });
-    // A refused value stays, so that [sso] does not also report it as missing.
+    // Keep an invalid value, so that `[sso]` does not also report it as missing.
     Some(origin.unwrap_or_else(|rule| {
         fields.problem("public_url", format_args!("{text:?}: {rule}"));
         text

@@ -1,4 +1,5 @@
-//! The settings of an additional channel: those of its node, unless the channel's own file overrides them.
+//! The settings of an additional channel: those of its node, unless the channel's own file
+//! overrides them.
 
 use std::path::{Path, PathBuf};
 
@@ -9,7 +10,8 @@ use crate::{fields::Problems, files, key_source::KeySource, settings::Layered, v
 
 /// Returns the directory of the node, if `dir` is that of an additional channel.
 pub fn node_of(dir: &Path) -> Option<PathBuf> {
-    // The first form also finds the node of a channel's directory that links to another disk.
+    // The unresolved path finds the node even if the channel's directory is a symbolic link to
+    // another disk.
     let spellings = [std::path::absolute(dir.join(".")), dir.join(".").canonicalize()];
     spellings.into_iter().flatten().find_map(|dir| {
         let node = dir.parent().filter(|it| it.ends_with(CHANNELS_DIRECTORY))?.parent()?;
@@ -17,7 +19,7 @@ pub fn node_of(dir: &Path) -> Option<PathBuf> {
     })
 }
 
-/// Reads the settings in force in `file`, without checking them.
+/// Reads the effective settings of `file`, without validating them.
 ///
 /// # Errors
 /// If the file, or that of its node, is unreadable or is not TOML.

@@ -8,19 +8,20 @@ use std::{
 
 use tokio::{sync::oneshot, time::timeout};
 
-/// Unfinished transactions from which a node counts as loaded.
+/// Number of unfinished transactions at which a node counts as loaded.
 const LOADED_FROM: usize = 16;
 
-/// Time for which a load is remembered, at least. A block ends many requests at once, and their clients return together.
+/// Minimum time for which a load is remembered. A block finishes many requests together, and their
+/// clients then all send new requests.
 const REMEMBERED: Duration = Duration::from_millis(100);
 
-/// Longest wait of a request for others.
+/// Maximum time for which a request waits for other requests.
 const MAX_LINGER: Duration = Duration::from_millis(25);
 
-/// Transactions from which a group waits for no more: as many as one request to an endorser carries.
+/// Number of transactions at which a group closes: as many as one request to an endorser carries.
 const MAX_GROUP: usize = 64;
 
-/// When a group ends.
+/// The time and size limits at which a group closes.
 #[derive(Clone, Copy)]
 pub(super) struct Limits {
     linger: Duration,
@@ -36,7 +37,7 @@ struct State<R> {
     room: usize,
     /// Ends the wait of the open group when it is dropped.
     waiting: Option<oneshot::Sender<()>>,
-    /// The highest load of the previous period and of the current one, and the start of the current one.
+    /// The highest load of the previous period and of the current period, which began at `since`.
     peaks: [usize; 2],
     since: Instant,
 }
@@ -50,10 +51,12 @@ impl<R> Default for Gatherer<R> {
 }
 
 impl<R: Send + 'static> Gatherer<R> {
-    /// Notes the number of other unfinished transactions at a request's arrival. Returns `None` unless the node is loaded.
+    /// Records the number of other unfinished transactions when a request arrives. Returns `None`
+    /// unless the node is loaded.
     ///
-    /// A group waits for half of the interval between blocks, which fits any machine's speed. It ends earlier with half of
-    /// the load, because clients that wait for their answers send nothing more.
+    /// A group waits for half of the interval between blocks, which adapts to the machine's speed.
+    /// It closes earlier once it holds half of the peak load, because clients that wait for their
+    /// responses send no more requests.
     pub(super) fn limits(&self, now: Instant, load: usize, interval: Duration) -> Option<Limits> {
         let mut state = self.state();
         let age = now.saturating_duration_since(state.since);
@@ -69,8 +72,8 @@ impl<R: Send + 'static> Gatherer<R> {
 
     /// Adds a request with `count` transactions to the open group.
     ///
-    /// The first request opens a group, and its `process` receives all requests of the group in order. That happens in a
-    /// task, because the first client may disconnect.
+    /// The first request opens a group, and its `process` receives all requests of the group in
+    /// order. `process` runs in its own task, because the first client may disconnect.
     pub(super) fn add<F: Future<Output = ()> + Send>(
         &self,
         (request, count): (R, usize),
@@ -82,7 +85,7 @@ impl<R: Send + 'static> Gatherer<R> {
             let ((waiting, full), gatherer) = (oneshot::channel(), Gatherer(self.0.clone()));
             (state.room, state.waiting) = (limits.transactions, Some(waiting));
             tokio::spawn(async move {
-                // The group ends in either case.
+                // The group closes whether it is full or has timed out.
                 let _ = timeout(limits.linger, full).await.is_ok();
                 let requests = mem::take(&mut gatherer.state().requests);
                 process(requests).await;

@@ -1,5 +1,6 @@
-//! Indexes the keyed calls of this node's member in the last day's blocks, so that a key protects a write at each of the
-//! member's nodes. The index is in memory, and follows the ledger when a request looks a key up.
+//! Indexes the keyed calls of this node's member in the last day's blocks, so that an idempotency
+//! key protects a write at each of the member's nodes. The index is in memory, and catches up with
+//! the ledger when a request looks up a key.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -19,18 +20,20 @@ use precinto_storage::{BlockSummary, LedgerView};
 
 use crate::node::services::search::last_height;
 
-/// Calls that the index holds at most, in about 30 MB.
+/// Maximum number of calls in the index, which then takes about 30 MB.
 const MAX_CALLS: usize = 250_000;
 
-/// Blocks and transactions that one step examines, so that other requests run while the index loads.
+/// Number of blocks and transactions that one step examines, so that other requests can run while
+/// the index loads.
 const STEP: u32 = 5_000;
 
 const RETENTION_MS: u64 = KEY_RETENTION.as_millis() as u64;
 
-/// See the module.
+/// The index of the member's recent keyed calls, by nonce.
 #[derive(Default)]
 pub(in crate::node) struct KeyIndex {
-    /// The height and the time of the snapshot after which the ledger had every block; `None` before the first request.
+    /// The height and the time of the snapshot after which the ledger had every block; `None`
+    /// before the first request.
     base: Option<(u64, u64)>,
     /// The last block that was examined, and its time.
     reached: (u64, u64),

@@ -1,7 +1,7 @@
 //! Slows this node's clients down while the members that sign the log fall behind.
 //!
-//! Raft does not wait for a follower's execution. If a lagging member is needed for the majority, every node retains the
-//! states that await its signature, and proofs grow stale.
+//! Raft does not wait for a follower's execution. If a lagging member is needed for the majority,
+//! every node retains the states that await its signature, and proofs grow stale.
 
 use std::time::{Duration, Instant};
 
@@ -10,10 +10,12 @@ use tokio::time::timeout;
 use super::SharedPort;
 use crate::node::ledger::attest::Signed;
 
-/// Leaves without a majority's signatures from which writes are delayed: 8,000 transactions, more than are in transit.
+/// Number of leaves without a majority's signatures above which writes are delayed. This is 8,000
+/// transactions, more than are in transit.
 const MAX_UNSIGNED: u64 = 16_000;
 
-/// Time without progress after which the members count as absent. Waiting for those would not help.
+/// Time without progress after which the lagging members count as offline. Waiting for offline
+/// members would not help.
 const ABSENT_AFTER: Duration = Duration::from_secs(5);
 
 /// Longest delay for each transaction of a request, so that an officer does not notice it.

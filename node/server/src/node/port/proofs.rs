@@ -16,11 +16,12 @@ use tokio::time::{Instant, timeout_at};
 
 use super::{Port, SharedPort, internal};
 
-/// How long a proof may wait until members have signed what changed.
+/// Maximum time for which a proof waits for the members to sign recent changes.
 const SIGNED_WITHIN: Duration = Duration::from_secs(2);
 
 impl Port {
-    /// Returns an encoded bundle that proves all of `what`, with the results of the present state or a later one.
+    /// Returns an encoded bundle that proves all of `what`, with the results of the current state
+    /// or a later one.
     pub(super) async fn prove(&self, what: &[ProofOf]) -> Result<Vec<u8>, NodeError> {
         // The target is fixed here, so records that change in every block are still proven.
         let requested = self.provable.newest().ok_or_else(not_attested)?;

@@ -19,7 +19,7 @@ use tokio::{
 use super::{Port, SharedPort};
 
 impl SharedPort {
-    /// What is known of one.
+    /// Returns the status and the outcome of one transaction.
     pub(super) fn read_transaction(
         &self,
         id: TransactionId,
@@ -27,7 +27,8 @@ impl SharedPort {
         self.read(move |port, _| Ok(views(port, &[id])?.remove(0)))
     }
 
-    /// What is known of each once all are as far as `wait` says, or when its time is up.
+    /// Waits until all transactions have reached the stage that `wait` specifies, or until its
+    /// timeout. Returns the status and the outcome of each.
     pub(super) async fn wait_for(
         &self,
         ids: Vec<TransactionId>,
@@ -36,12 +37,12 @@ impl SharedPort {
         let until = Instant::now() + wait.within;
         let busy =
             |_| NodeError::new(codes::OVERLOADED, "too many clients are waiting").retryable();
-        // First the subscriptions, then the look: nothing can happen unseen in between.
+        // Subscribe before reading the status, so that no completion is missed in between.
         let subscribe = |id: &TransactionId| self.0.waiters.wait(*id).map_err(busy);
         let finished: Vec<_> = ids.iter().map(subscribe).collect::<Result<_, _>>()?;
         let unfinished = self.unfinished(&ids).await?;
         let finished = finished.into_iter().zip(unfinished).filter(|(_, unfinished)| *unfinished);
-        // Too late or not: the status by then is the answer.
+        // Ignore a timeout: the response is the status at that time.
         let _ = timeout_at(until, all(finished.map(|(finished, _)| finished).collect())).await;
         let read = |ids: Vec<_>| self.read(move |port, _| views(port, &ids));
         let views = read(ids.clone()).await?;
@@ -52,8 +53,8 @@ impl SharedPort {
         read(ids).await
     }
 
-    /// Which of them may still be finished. One that is noted as pending will be; only of others
-    /// the ledger may know more.
+    /// Returns, for each transaction, whether it may still finish. A pending transaction will
+    /// finish, so the ledger is read only if some are not pending.
     async fn unfinished(&self, ids: &[TransactionId]) -> Result<Vec<bool>, NodeError> {
         let pending: Vec<bool> = ids.iter().map(|id| self.0.pending.contains(id)).collect();
         if pending.iter().all(|pending| *pending) {
@@ -69,10 +70,10 @@ impl SharedPort {
     }
 }
 
-/// Completes when all have.
+/// Completes when all receivers have completed.
 async fn all(finished: Vec<oneshot::Receiver<()>>) {
     for one in finished {
-        // Whoever would tell is gone: then it is the time that ends the wait.
+        // A dropped sender can send no notification, so stop waiting for it.
         let _ = one.await;
     }
 }
@@ -112,14 +113,15 @@ fn finished_view(
     Ok(TransactionView { id, status, outcome: Some(record), attested, transaction })
 }
 
-/// Encoded blocks of a ledger. What was submitted together mostly stands in one, which is read once.
+/// Reads encoded blocks, and caches the last one. Transactions that were submitted together are
+/// usually in one block, which is then read once.
 struct Blocks<'v> {
     view: &'v LedgerView,
     newest: Option<(u64, Arc<[u8]>)>,
 }
 
 impl Blocks<'_> {
-    /// An item of a block, where the ledger has it.
+    /// Returns an item of a block, if the ledger has it.
     fn item(&mut self, height: u64, index: u32) -> anyhow::Result<Option<&[u8]>> {
         if self.newest.as_ref().is_none_or(|(newest, _)| *newest != height) {
             self.newest = self.view.shared_block(height)?.map(|block| (height, block));

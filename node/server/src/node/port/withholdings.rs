@@ -19,8 +19,9 @@ use precinto_protocol::{
 pub(in crate::node) struct LiveWithholdings(Mutex<Arc<Withholdings>>);
 
 impl LiveWithholdings {
-    /// Returns at least the decisions that a state has. The state is read without the contract, so a withholding holds
-    /// whichever module the channel runs.
+    /// Returns the withholding decisions, including at least all those in `state`. The state is
+    /// read without running the contract, so a withholding applies regardless of the module that
+    /// the channel runs.
     pub(super) fn current(&self, state: &StatePort) -> anyhow::Result<Arc<Withholdings>> {
         let Some(contract) = Registry::new(state).contract(aeo::CONTRACT)? else {
             return Ok(Arc::default());

@@ -1,5 +1,6 @@
-//! The write path: signs, endorses and submits a request's transactions, which continue in `ledger::submit`. Each step
-//! passes on the errors of earlier steps, so every item gets exactly one result.
+//! The write path: signs, endorses and submits a request's transactions, which continue in
+//! `ledger::submit`. Each step passes on the errors of earlier steps, so every item gets exactly
+//! one result.
 
 use std::time::Instant;
 
@@ -14,13 +15,13 @@ use crate::node::{
     ledger::{endorse::CollectError, submit::SubmitError},
 };
 
-/// Transactions from which a request is a batch of its own, and waits for no other.
+/// Number of transactions at which a request forms its own batch, and waits for no other request.
 const BATCH_FROM: usize = 32;
 
-/// One answer for each item of a request.
+/// One result for each item of a request.
 pub(super) type Answers = Vec<Result<TransactionId, NodeError>>;
 
-/// Where the endorsements of a request's transactions come from.
+/// The source of the endorsements of a request's transactions.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Endorsements {
     /// The client has attached them.
@@ -29,14 +30,15 @@ pub(super) enum Endorsements {
     Collected,
 }
 
-/// A request on its way into the node.
+/// A write request that has not been submitted yet.
 pub(in crate::node) struct Write {
     transactions: Vec<Vec<u8>>,
     endorsements: Endorsements,
     answers: oneshot::Sender<Answers>,
 }
 
-/// The items of several requests as one batch, with the number of items and the receiver of each request.
+/// The items of several requests as one batch, with the item count and the reply channel of each
+/// request.
 struct Batch<T> {
     items: Vec<T>,
     clients: Vec<(usize, oneshot::Sender<Answers>)>,
@@ -54,7 +56,7 @@ impl<T> Batch<T> {
 }
 
 impl Port {
-    /// Takes the good items in, and answers each request.
+    /// Submits the items that have not failed, and sends each request its results.
     fn take_in(&self, batch: Batch<Result<Vec<u8>, NodeError>>) {
         if batch.clients.is_empty() {
             return;
@@ -64,13 +66,14 @@ impl Port {
         let answers = answers.map(|answer| answer.map_err(|error| refused(&error)));
         let mut answers = fill(places, answers).into_iter();
         for (count, client) in batch.clients {
-            // A client that disconnected needs no answer.
+            // A client that disconnected needs no response.
             let _ = client.send(answers.by_ref().take(count).collect());
         }
     }
 
-    /// Takes in the requests that need no endorsement, so that no partner delays them. Returns the transactions of the
-    /// others, each with whether it lacks endorsements.
+    /// Submits the requests that need no further endorsement, so that no partner delays them.
+    /// Returns the transactions of the other requests, each with whether it is missing
+    /// endorsements.
     fn take_complete(&self, writes: Vec<Write>) -> Batch<(Vec<u8>, bool)> {
         let collects = |write: &Write| write.endorsements == Endorsements::Collected;
         let examined = writes.iter().filter(|it| collects(it)).flat_map(|it| &it.transactions);
@@ -92,7 +95,8 @@ impl Port {
 }
 
 impl SharedPort {
-    /// Returns the refusal of a write that cannot reach a quorum, or would get a wrong expiry. A halt or a full disk has its own, later refusal.
+    /// Returns the error for a write that cannot reach a quorum, or would get a wrong expiry. A
+    /// halt or a full disk causes its own error at a later step.
     fn unwritable(&self) -> Option<NodeError> {
         if self.0.halt.writes_stopped().is_some() {
             return None;
@@ -157,7 +161,7 @@ impl SharedPort {
         for_each_of(items.len(), move || self.0.take_in(Batch { items, clients })).await;
     }
 
-    /// Simulates the good ones, and drops them.
+    /// Simulates the transactions that have not failed, without submitting them.
     pub(super) async fn simulate(
         &self,
         transactions: Vec<Result<Vec<u8>, NodeError>>,
@@ -167,7 +171,7 @@ impl SharedPort {
         fill(places, results.map(|result| result.map_err(not_endorsed)))
     }
 
-    /// Signs for an officer.
+    /// Signs calls with the node's key, on behalf of `officer` if one is specified.
     pub(super) async fn sign(
         &self,
         officer: Option<OnBehalf>,
@@ -186,22 +190,23 @@ pub(super) fn with_random_nonces(calls: Vec<OfficerCall>) -> Vec<(Nonce, Officer
     calls.into_iter().map(|call| (crate::keyfile::random(), call)).collect()
 }
 
-/// Returns a client's own transactions in the form of [`SharedPort::sign`].
+/// Wraps transactions that a client has signed in the result type of [`SharedPort::sign`].
 pub(super) async fn signed(transactions: Vec<Vec<u8>>) -> Vec<Result<Vec<u8>, NodeError>> {
     transactions.into_iter().map(Ok).collect()
 }
 
-/// For each item of a request, why it is bad; `Ok` stands for the next good one.
+/// The error of each item of a request, or `Ok` as a placeholder for the next item without an
+/// error.
 type Places = Vec<Result<(), NodeError>>;
 
-/// The good items, and the places of all.
+/// Separates the items without an error from the errors, and records the position of each.
 fn good(items: Vec<Result<Vec<u8>, NodeError>>) -> (Vec<Vec<u8>>, Places) {
     let mut good = Vec::with_capacity(items.len());
     let places = items.into_iter().map(|item| item.map(|item| good.push(item))).collect();
     (good, places)
 }
 
-/// One answer per place: why the item is bad, or the next of `answers`.
+/// Returns one result per position: the item's earlier error, or the next of `answers`.
 fn fill<T>(
     places: Places,
     mut answers: impl Iterator<Item = Result<T, NodeError>>,

@@ -29,16 +29,16 @@ use crate::{
     node_config::NodeConfig,
 };
 
-/// What members' nodes have signed.
+/// The results of checking the signatures of the members' nodes.
 pub(super) struct Signatures {
-    /// How much, as this node computed it.
+    /// The progress of the signatures, as this node computed it.
     pub(super) signed: watch::Receiver<Signed>,
-    /// And what they must not have.
+    /// Evidence of misconduct: data that a node should not have signed.
     pub(super) docket: watch::Receiver<Docket>,
 }
 
 impl Shared {
-    /// The interface of the channel for clients.
+    /// Builds the router of the channel's HTTP API.
     pub(super) fn interface(
         &self,
         config: &NodeConfig,
@@ -131,7 +131,8 @@ impl Shared {
         }))
     }
 
-    /// What proves the log to others; witnesses are asked from now on.
+    /// Creates the transparency log service, and starts requesting cosignatures from the configured
+    /// witnesses.
     pub(super) fn tlog(&self, config: &NodeConfig) -> anyhow::Result<Arc<Tlog>> {
         let tlog = Arc::new(Tlog {
             node: self.node.id,
@@ -154,8 +155,8 @@ impl Shared {
     }
 }
 
-/// A height until the node stops: then the streams that follow it end with a last word,
-/// instead of being cut off.
+/// Forwards `heights` until the node stops. The streams that follow the returned receiver then end
+/// with a final message, instead of being cut off.
 fn until_stopped(
     mut heights: watch::Receiver<u64>,
     mut stopping: watch::Receiver<bool>,

@@ -23,11 +23,12 @@ use crate::{
     vault_copy,
 };
 
-/// Notices of deliveries that may wait for the counters. Beyond this number, all records are counted again.
+/// Maximum number of delivery notifications queued for the counters. On overflow, all records are
+/// counted again.
 const MAX_NOTICES: usize = 4096;
 
 impl Shared {
-    /// Opens the vault, and begins to fetch what is lacking in it.
+    /// Opens the vault, and starts the tasks of the exchange, which fetch the missing records.
     pub(super) fn exchange(
         &self,
         config: &NodeConfig,
@@ -96,14 +97,15 @@ impl Shared {
                 self.disk.clone(),
             ),
         );
-        // What the last run has left of a rotation.
+        // Finish any key rotation that the previous run left incomplete.
         let rewrapping = exchange.clone();
         owner::spawn("vault", move || rewrapping.rewrap());
         Ok(exchange)
     }
 }
 
-/// Creates and removes the copies of the vault and the ledger for `precinto node backup`, for the life of the node.
+/// Creates and removes the copies of the vault and the ledger for `precinto node backup`, as long
+/// as the node runs.
 async fn serve_copies(
     vault: Arc<Vault>,
     ledger: LedgerCell,
