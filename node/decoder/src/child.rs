@@ -22,7 +22,8 @@ pub struct Entry {
 }
 
 impl Entry {
-    /// Returns the entry of `J`. The type's name identifies the job, because both processes run the same binary.
+    /// Returns the entry of `J`. The type's name identifies the job, because both processes run the
+    /// same binary.
     pub fn of<J: Job>() -> Entry {
         Entry { name: type_name::<J>(), run: run::<J> }
     }
@@ -44,7 +45,8 @@ impl Output {
         }
     }
 
-    /// Sends the messages so far at once, for a job that computes for long between two.
+    /// Sends the buffered messages immediately. Use it in a job that computes for a long time
+    /// between messages.
     pub fn flush(&mut self) {
         if self.0.flush().is_err() {
             exit(1);
@@ -84,7 +86,8 @@ fn restrict(limits: Limits) -> io::Result<()> {
     }
     #[cfg(target_os = "linux")]
     {
-        // A host without free memory then kills this process first. Some containers forbid the write.
+        // Make this process the first that the kernel kills when memory runs out. Some containers
+        // forbid the write.
         let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
         // A core handler such as systemd-coredump is started regardless of the limit.
         process::set_dumpable_behavior(process::DumpableBehavior::NotDumpable)?;

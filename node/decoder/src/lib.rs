@@ -1,15 +1,18 @@
 //! Decodes untrusted files in child processes with limits on memory and time.
 //!
 //! # Mental model
-//! A [`Decoder`] starts the running binary again for each file, and sends it a [`Job`] and the file through a socket.
-//! The child calls [`serve`], limits itself, and writes messages to an [`Output`]. The parent reads them from the
-//! [`Child`]. A failed allocation, a panic or an endless loop in a parser thus becomes a [`Failure`].
+//! A [`Decoder`] starts the running binary again for each file, and sends it a [`Job`] and the file
+//! through a socket. The child calls [`serve`], limits itself, and writes messages to an
+//! [`Output`]. The parent reads them from the [`Child`]. A failed allocation, a panic or an endless
+//! loop in a parser thus becomes a [`Failure`].
 //!
 //! # Invariants
 //! * The limits apply before the child reads the file.
-//! * A child ends with its caller: when the [`Child`] or the future of [`Decoder::run`] is dropped, or the parent dies.
+//! * A child ends with its caller: when the [`Child`] or the future of [`Decoder::run`] is dropped,
+//!   or the parent dies.
 //! * The file reaches neither the disk nor the log.
-//! * The child has the parent's user and file access: it limits resource use, but is not a security sandbox.
+//! * The child has the parent's user and file access: it limits resource use, but is not a security
+//!   sandbox.
 //!
 //! # What this crate must never depend on
 //! Our other crates: callers supply the parsers.
@@ -26,14 +29,14 @@ use serde::{Serialize, de::DeserializeOwned};
 
 /// The parameters and the parser for one kind of file.
 pub trait Job: Serialize + DeserializeOwned + Send + 'static {
-    /// The resources of the child.
+    /// The resource limits of the child.
     const LIMITS: Limits;
 
     /// Decodes the file, in the child.
     fn run(self, file: &[u8], output: &mut Output);
 }
 
-/// The resources of one child.
+/// The resource limits of one child.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
     /// Heap, including the file, in MiB.

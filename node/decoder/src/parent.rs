@@ -22,7 +22,7 @@ use tokio::{sync::Semaphore, task::spawn_blocking};
 
 use crate::{Failure, Job, Limits, read_frame, write_frame};
 
-/// Longest wait for a child that gets no processor time.
+/// Timeout for one read or write on the socket, in case the child gets no processor time.
 const SILENCE: Duration = Duration::from_secs(120);
 
 /// Exit code of a Rust process after a panic.
@@ -35,13 +35,14 @@ pub struct Decoder {
 }
 
 impl Decoder {
-    /// Creates a decoder that runs `slots` jobs at a time. With `arguments`, the running binary must call
-    /// [`serve`](crate::serve).
+    /// Creates a decoder that runs `slots` jobs at a time. When the running binary is started with
+    /// `arguments`, it must call [`serve`](crate::serve).
     pub const fn new(arguments: &'static [&'static str], slots: usize) -> Decoder {
         Decoder { arguments, slots: Semaphore::const_new(slots) }
     }
 
-    /// Waits for a slot, starts a job, and calls `read` on a blocking thread. Dropping the future ends the child.
+    /// Waits for a slot, starts a job, and calls `read` on a blocking thread. Dropping the future
+    /// ends the child.
     ///
     /// # Errors
     /// If the child cannot be started, or `read` fails.
@@ -54,7 +55,8 @@ impl Decoder {
         self.run_on_parts(job, vec![file], read).await
     }
 
-    /// Like [`run`](Self::run), for a file that only the child joins from its parts.
+    /// Like [`run`](Self::run), for a file in several parts. The parts are joined only in the
+    /// child.
     ///
     /// # Errors
     /// If the child cannot be started, or `read` fails.
@@ -75,7 +77,8 @@ impl Decoder {
     }
 }
 
-/// Wakes the thread that waits for a child, which then ends the child.
+/// Shuts down the socket when dropped. This wakes the thread that waits for the child, and that
+/// thread then kills the child.
 struct Hangup(UnixStream);
 
 impl Drop for Hangup {
@@ -164,7 +167,8 @@ impl Child {
         if error.kind() == io::ErrorKind::FileTooLarge {
             return Failure::Output(self.limits.message_mib);
         }
-        // The child's standard input stays open until its exit status is fixed, so the kill does not hide a cause.
+        // The child's standard input stays open until its exit status is fixed, so the kill does
+        // not hide a cause.
         let Ok(status) = self.end() else { return error.into() };
         match status.signal().and_then(Signal::from_named_raw) {
             Some(Signal::ABORT) => Failure::Memory(self.limits.memory_mib),

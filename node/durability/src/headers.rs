@@ -1,8 +1,9 @@
 //! Damaged record headers that RocksDB does not notice.
 //!
-//! Write-ahead logs and manifests are sequences of records. RocksDB acts on a record's type before it compares the
-//! checksum. If damage gives a record one of the types of recycled log files, RocksDB 7 takes it for the regular end of
-//! the file, and RocksDB 9.10 reads it again without end. Our databases never recycle a log, so such a type is damage.
+//! Write-ahead logs and manifests are sequences of records. RocksDB acts on a record's type before
+//! it compares the checksum. If damage gives a record one of the types of recycled log files,
+//! RocksDB 7 takes it for the regular end of the file, and RocksDB 9.10 reads it again without end.
+//! Our databases never recycle a log, so such a type is damage.
 
 use std::{
     fs::{self, File},
@@ -13,13 +14,14 @@ use std::{
 
 use crate::VerifyError;
 
-/// No record crosses a multiple of this size.
+/// Size of a log block. No record crosses a block boundary.
 const BLOCK_BYTES: u64 = 32 * 1024;
 
 /// A header has a checksum of four bytes, a little-endian length of two, and a type of one.
 const HEADER_BYTES: usize = 7;
 
-/// A type that no RocksDB knows. With it, RocksDB compares the checksum and reports the record as damaged.
+/// A type that no RocksDB knows. With it, RocksDB compares the checksum and reports the record as
+/// damaged.
 const UNKNOWN_TYPE: u8 = 0x7f;
 
 /// Refuses a database with a header that RocksDB would misread. Changes no file.
@@ -33,8 +35,8 @@ pub fn check_headers(directory: &Path) -> Result<(), VerifyError> {
     }
 }
 
-/// Overwrites the type in each header that RocksDB would misread, so that RocksDB treats the record like any other
-/// damaged one. A database that is going to be opened for writing needs this first.
+/// Overwrites the type in each header that RocksDB would misread, so that RocksDB treats the record
+/// like any other damaged one. A database that is going to be opened for writing needs this first.
 ///
 /// # Errors
 /// [`VerifyError::Header`] if such a header cannot be overwritten.
@@ -46,7 +48,8 @@ pub fn mark_headers(directory: &Path) -> Result<(), VerifyError> {
     })
 }
 
-/// Returns the file and the offset of each misleading type. A file that cannot be read is left for RocksDB to report.
+/// Returns the file and the offset of each misleading type. A file that cannot be read is left for
+/// RocksDB to report.
 fn misleading_types(directory: &Path) -> impl Iterator<Item = (PathBuf, u64)> {
     let files = fs::read_dir(directory).into_iter().flatten().flatten().map(|it| it.path());
     files.filter(|it| has_records(it)).flat_map(|path| {
@@ -66,7 +69,8 @@ fn offsets_in(file: File) -> Vec<u64> {
     let mut start = 0;
     while (&file).take(BLOCK_BYTES).read_to_end(&mut block).is_ok_and(|read| read > 0) {
         match first_recycled_header(&block) {
-            // RocksDB reads a file that begins with such a record as a recycled one, and does not loop.
+            // RocksDB reads a file that begins with such a record as a recycled one, and does not
+            // loop.
             Some(0) if start == 0 => break,
             Some(header) => offsets.push(start + (header + HEADER_BYTES - 1) as u64),
             None => {}
@@ -77,7 +81,8 @@ fn offsets_in(file: File) -> Vec<u64> {
     offsets
 }
 
-/// RocksDB skips the rest of a block after a damaged record, so only the first one matters.
+/// Returns the position of the block's first header with a recycled type. Only the first one
+/// matters, because RocksDB skips the rest of a block after a damaged record.
 fn first_recycled_header(block: &[u8]) -> Option<usize> {
     let mut position = 0;
     loop {

@@ -1,17 +1,20 @@
 //! Detection of synced writes that a RocksDB database has lost.
 //!
 //! # Mental model
-//! RocksDB cannot distinguish a write-ahead log (WAL) that a crash has torn from one that the disk has damaged. Its
-//! default recovery drops everything after the first bad record. Its strict modes refuse the torn tail of an ordinary
-//! power failure, and still accept a truncated file or a flipped length field.
+//! RocksDB cannot distinguish a write-ahead log (WAL) that a crash has torn from one that the disk
+//! has damaged. Its default recovery drops everything after the first bad record. Its strict modes
+//! refuse the torn tail of an ordinary power failure, and still accept a truncated file or a
+//! flipped length field.
 //!
-//! A [`Watermark`] therefore records, in a file beside the database, the sequence number of the last synced write.
-//! [`verify`] replays the WAL read-only and refuses a database that ends below the watermark.
+//! A [`Watermark`] therefore records, in a file beside the database, the sequence number of the
+//! last synced write. [`verify`] replays the WAL read-only and refuses a database that ends below
+//! the watermark.
 //!
 //! # Invariants
-//! * The watermark is written after the sync and is not synced itself. It may lag after a power failure, but it is
-//!   never ahead of what was on disk, so a crash cannot cause a refusal.
-//! * [`verify`] changes no file. It must run before the database is opened for writing, which discards the WAL.
+//! * The watermark is written after the sync and is not synced itself. It may lag after a power
+//!   failure, but it is never ahead of what was on disk, so a crash cannot cause a refusal.
+//! * [`verify`] changes no file. It must run before the database is opened for writing, which
+//!   discards the WAL.
 //! * RocksDB reads no database before [`check_headers`] or [`mark_headers`] has passed it.
 //!
 //! # What this crate must never depend on
@@ -31,7 +34,8 @@ use rocksdb::{BlockBasedOptions, DB, DBRecoveryMode, Options, WriteBatch, WriteO
 
 pub use crate::headers::{check_headers, mark_headers};
 
-/// Holds the sequence number and its complement, each as a big-endian `u64`.
+/// Name of the watermark file. It holds the sequence number and its complement, each as a
+/// big-endian `u64`.
 const FILE: &str = "SYNCED";
 
 /// Reason why a database must not be used.
@@ -53,9 +57,11 @@ pub enum VerifyError {
     Database(#[from] rocksdb::Error),
 }
 
-/// Checks that a database still has every synced write, and returns it read-only with its default table.
+/// Checks that a database still has every synced write, and returns it read-only with its default
+/// table.
 ///
-/// A database without a valid watermark is refused for any bad WAL record but an incomplete last one.
+/// A database without a valid watermark is refused for any bad WAL record, except an incomplete
+/// last one.
 ///
 /// # Errors
 /// See [`VerifyError`].
@@ -70,7 +76,8 @@ pub fn verify(directory: &Path) -> Result<DB, VerifyError> {
     });
     let mut db = DB::open_for_read_only(&options, directory, false)?;
     if db.latest_sequence_number() < synced.unwrap_or(0) {
-        // RocksDB skips a WAL that the opened tables no longer need, although other tables may have writes in it.
+        // RocksDB skips a WAL that the opened tables no longer need, although other tables may have
+        // writes in it.
         let tables = DB::list_cf(&options, directory)?;
         // If the tables do not open together, the missing writes are the cause to report.
         db = DB::open_cf_for_read_only(&options, directory, tables, false).unwrap_or(db);
@@ -81,8 +88,8 @@ pub fn verify(directory: &Path) -> Result<DB, VerifyError> {
     }
 }
 
-/// Returns the options of table files that every supported RocksDB can read. RocksDB 9 would write format 6, which the
-/// RocksDB 7 of the packages refuses.
+/// Returns the options of table files that every supported RocksDB can read. RocksDB 9 would write
+/// format 6, which the RocksDB 7 of the packages refuses.
 pub fn portable_blocks() -> BlockBasedOptions {
     let mut blocks = BlockBasedOptions::default();
     blocks.set_format_version(5);
@@ -118,7 +125,8 @@ impl Watermark {
     /// # Errors
     /// If RocksDB refuses the write.
     pub fn write_synced(&self, db: &DB, batch: WriteBatch) -> Result<(), rocksdb::Error> {
-        // Read before the write: afterwards the number may include unsynced writes of other threads.
+        // Read before the write: afterwards the number may include unsynced writes of other
+        // threads.
         let sequence = db.latest_sequence_number() + batch.len() as u64;
         let mut options = WriteOptions::default();
         options.set_sync(true);
@@ -144,7 +152,8 @@ mod tests {
 
     use super::*;
 
-    /// Returns a closed database with three synced writes and an unsynced one, its WAL, and the synced length.
+    /// Returns a closed database with three synced writes and an unsynced one, its WAL, and the
+    /// synced length.
     fn database() -> (TempDir, PathBuf, usize) {
         let directory = tempfile::tempdir().unwrap();
         let db = DB::open_default(directory.path()).unwrap();

@@ -1,43 +1,44 @@
-//! Growing, jittered pauses between attempts.
+//! Exponential backoff with jitter.
 
 use std::{
     hash::{BuildHasher, RandomState},
     time::Duration,
 };
 
-/// First pause: long enough not to spin, short enough not to be noticed.
+/// The first delay: long enough to avoid a busy loop, and short enough to go unnoticed.
 const FIRST: Duration = Duration::from_millis(100);
 
-/// Longest pause: a peer that comes back is found within two seconds even if only we can dial.
+/// The longest delay. A peer that returns is reached within two seconds, even if only this node can
+/// dial.
 pub(crate) const LONGEST: Duration = Duration::from_secs(2);
 
-/// Doubling pauses from [`FIRST`] to [`LONGEST`], each shortened by up to a quarter so that peers
-/// do not move in step.
+/// Delays that double from [`FIRST`] to [`LONGEST`]. Each is randomly shortened by up to a quarter,
+/// so that peers do not retry at the same time.
 #[derive(Default)]
 pub(crate) struct Backoff {
     attempts: u32,
 }
 
 impl Backoff {
-    /// The next pause.
+    /// Returns the next delay.
     pub(crate) fn next(&mut self) -> Duration {
         let pause = FIRST.saturating_mul(1 << self.attempts.min(16)).min(LONGEST);
         self.attempts = self.attempts.saturating_add(1);
         pause - pause.mul_f64(jitter() / 4.0)
     }
 
-    /// Starts over: the last attempt succeeded.
+    /// Resets the delay after a successful attempt.
     pub(crate) fn reset(&mut self) {
         self.attempts = 0;
     }
 }
 
-/// A number in 0..1. The keys of the standard hasher are random, which is all jitter needs.
+/// Returns a number from 0 to 1. The standard hasher's keys are random enough for jitter.
 fn jitter() -> f64 {
     random() as f64 / u64::MAX as f64
 }
 
-/// A number that differs between calls and processes. Not for secrets.
+/// Returns a number that differs between calls and processes. Do not use it for secrets.
 pub(crate) fn random() -> u64 {
     RandomState::new().hash_one(0_u8)
 }

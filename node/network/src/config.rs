@@ -10,47 +10,47 @@ use precinto_protocol::{
 
 use crate::hello::{Hello, StorageId};
 
-/// What a node needs to take part.
+/// The network settings of this node.
 pub struct NetworkConfig {
-    /// The node's network identity. A key of its own: never the one that signs blocks, checkpoints
-    /// or transactions.
+    /// The node's network identity. It must be a dedicated key, never one that signs blocks,
+    /// checkpoints or transactions.
     pub identity: SigningKey,
-    /// Where to accept connections; port 0 takes a free one.
+    /// The addresses to listen on. Port 0 selects a free port.
     pub listen: Vec<SocketAddr>,
-    /// What we say about ourselves.
+    /// The hello that this node sends to its peers.
     pub hello: Hello,
 }
 
-/// Another node, as committed membership describes it.
+/// Another node, as described by the committed membership.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Peer {
-    /// Its id within the channel.
+    /// The peer's node id within the channel.
     pub node: NodeId,
-    /// Its network identity: an Ed25519 public key.
+    /// The peer's network identity: an Ed25519 public key.
     pub network_key: [u8; 32],
-    /// Where it can be reached, as `host:port`. Names are resolved at every attempt. May be empty
+    /// The peer's addresses, as `host:port`. Names are resolved at every dial attempt. May be empty
     /// for a peer that only dials.
     pub addresses: Vec<String>,
-    /// Its storage id where membership commits to one. Otherwise the first one seen binds it for
-    /// as long as this process runs.
+    /// The peer's storage id, if the membership records one. With `None`, the first id that the
+    /// peer presents is pinned until this process ends or the peer is removed.
     pub storage_id: Option<StorageId>,
 }
 
-/// Why the network did not start, or did not take a list of peers.
+/// The reason why the network did not start, or did not accept a list of peers.
 #[derive(Debug, thiserror::Error)]
 pub enum NetworkError {
-    /// A peer's network key is no canonical Ed25519 public key of full order.
+    /// A peer's network key is not a canonical Ed25519 public key of full order.
     #[error("the network key of node {0} is not a canonical Ed25519 public key of full order")]
     InvalidKey(NodeId),
     /// Two peers share a node id or a network key.
     #[error("node {0} shares its id or its network key with another peer")]
     Duplicate(NodeId),
-    /// An address cannot be listened on.
+    /// Listening on an address failed.
     #[error("cannot listen on {address}: {reason}")]
     Listen {
         /// The address.
         address: SocketAddr,
-        /// What the system said.
+        /// The operating system's error message.
         reason: String,
     },
     /// Noise could not be set up with the node's key.
@@ -67,7 +67,7 @@ pub(crate) struct KnownPeer {
     pub(crate) peer: Peer,
 }
 
-/// Parses keys, leaves out ourselves, refuses duplicates.
+/// Parses the peers' keys, skips this node, and refuses duplicates.
 pub(crate) fn check_peers(ours: NodeId, peers: Vec<Peer>) -> Result<Vec<KnownPeer>, NetworkError> {
     let (mut nodes, mut ids) = (BTreeSet::new(), BTreeSet::new());
     let mut known = Vec::with_capacity(peers.len());

@@ -37,42 +37,42 @@ use crate::{
     swarm::Behaviour,
 };
 
-/// Signals of readers and writers that wait; they wait too when it is full.
+/// Capacity of the signal queue. Senders wait while it is full.
 const SIGNALS: usize = 256;
 
-/// How long names are resolved before a dialing attempt fails.
+/// Timeout for name resolution, after which the dial attempt fails.
 const RESOLVE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// How long a shutdown waits for peers to read what is queued for them.
+/// Maximum time that a shutdown waits for peers to read their queued frames.
 const FLUSH_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// A stream that was opened, and on which connection.
+/// A newly opened stream and its connection.
 pub(crate) struct Opened {
     pub(crate) stream: Stream,
     pub(crate) connection: ConnectionId,
 }
 
-/// What readers, writers and resolvers tell the driver.
+/// A message to the driver from a reader, a writer, a keep-alive listener or a name resolver.
 pub(crate) enum Signal {
     /// A writer needs a stream. No reply comes if there is no connection or it is lost.
     Open { peer: PeerId, lane: Lane, reply: oneshot::Sender<Opened> },
-    /// The peer's hello is good.
+    /// The peer's hello was accepted.
     Accepted { peer: PeerId, connection: ConnectionId },
-    /// The peer's hello is not.
+    /// The peer's hello was refused.
     Refused { peer: PeerId, connection: ConnectionId },
-    /// The connection carried nothing for too long.
+    /// The connection's keep-alive timed out, or its stream broke.
     Silent { peer: PeerId, connection: ConnectionId },
-    /// Where the peer may be reached; empty if no name resolved.
+    /// The peer's resolved addresses. The list is empty if no name resolved.
     Resolved { peer: PeerId, addresses: Vec<Multiaddr> },
 }
 
-/// What the handle asks of the driver.
+/// A command from the handle to the driver.
 pub(crate) enum Command {
-    /// These are the peers from now on.
+    /// Replaces the allow-list.
     SetPeers { peers: Vec<KnownPeer>, done: oneshot::Sender<()> },
-    /// This is the node's part in introductions from now on.
+    /// Replaces the introduction settings.
     SetIntroductions(Introductions),
-    /// Flush and end.
+    /// Flushes the send queues and stops the driver.
     Shutdown { done: oneshot::Sender<()> },
 }
 
@@ -107,10 +107,11 @@ impl Driver {
         }
     }
 
-    /// Listens on `address`; returns it with the port that was bound.
+    /// Listens on `address`, and returns it with the port that was bound.
     pub(crate) async fn listen(&mut self, address: SocketAddr) -> Result<SocketAddr, NetworkError> {
         let failed = |reason: String| NetworkError::Listen { address, reason };
-        // libp2p sets SO_REUSEPORT, with which two nodes would share a port without a word.
+        // libp2p sets `SO_REUSEPORT`, so two nodes could silently share a port. A plain bind
+        // detects that the port is in use.
         if address.port() != 0 {
             TcpListener::bind(address).map_err(|error| failed(error.to_string()))?;
         }
@@ -146,7 +147,7 @@ impl Driver {
         }
     }
 
-    /// Runs until it is told to end or every handle is gone.
+    /// Runs until a shutdown command arrives or every handle is dropped.
     pub(crate) async fn run(mut self) {
         loop {
             let dial_at = self.links.values().filter_map(Link::dial_at).min();
@@ -159,7 +160,7 @@ impl Driver {
                 command = self.commands.recv() => match command {
                     Some(Command::SetPeers { peers, done }) => {
                         self.set_peers(peers);
-                        // A caller that no longer waits needs no word.
+                        // The caller may have stopped waiting.
                         let _ = done.send(());
                     }
                     Some(Command::SetIntroductions(new)) => self.guests.introductions = new,
@@ -167,7 +168,7 @@ impl Driver {
                         self.flush().await;
                         self.set_peers(Vec::new());
                         drop(self);
-                        // As above.
+                        // The caller may have stopped waiting.
                         let _ = done.send(());
                         return;
                     }
@@ -177,7 +178,7 @@ impl Driver {
         }
     }
 
-    /// Makes `peers` the allow-list: ends what is no longer in it, adds what is new.
+    /// Replaces the allow-list with `peers`: disconnects removed peers and adds new ones.
     pub(crate) fn set_peers(&mut self, peers: Vec<KnownPeer>) {
         let mut wanted: BTreeMap<_, _> =
             peers.into_iter().map(|known| (known.id, known.peer)).collect();
@@ -200,7 +201,7 @@ impl Driver {
             }
         }
         for (id, peer) in wanted {
-            // The connections of a guest have no lanes.
+            // A guest's connections have no lanes, so close them before it becomes a peer.
             self.dismiss(id);
             let state = Arc::new(PeerState::new(peer.node, id, peer.storage_id));
             self.shared.add(Arc::clone(&state));
@@ -209,7 +210,7 @@ impl Driver {
         }
     }
 
-    /// Ends the visit of a guest, and closes its connections.
+    /// Frees a guest's slot and closes its connections.
     fn dismiss(&mut self, id: PeerId) {
         if self.guests.remove(id) {
             self.swarm.behaviour_mut().allowed.disallow_peer(id);
@@ -240,7 +241,7 @@ impl Driver {
                         let streams = &mut self.swarm.behaviour_mut().streams;
                         streams.open(peer_id, connection_id, Purpose::Introduction);
                     }
-                    // Removed while the connection was made.
+                    // The peer was removed while the connection was being established.
                     None => {
                         self.swarm.close_connection(connection_id);
                     }
@@ -279,7 +280,7 @@ impl Driver {
             Negotiated::Inbound(Purpose::Introduction, stream) => {
                 link.introducing = Some(self.guests.introduce(stream))
             }
-            // The guest has become a peer meanwhile.
+            // The guest has become a peer since its introduction was requested.
             Negotiated::Outbound(Purpose::Introduction, _)
             | Negotiated::Failed(Purpose::Introduction) => {}
             Negotiated::Outbound(Purpose::Lane(lane), stream) => {
@@ -288,7 +289,7 @@ impl Driver {
             Negotiated::Failed(Purpose::Lane(lane)) => link.opened(lane, connection, None),
             Negotiated::Outbound(Purpose::Pulse, stream) => link.beat(connection, stream),
             Negotiated::Inbound(Purpose::Pulse, stream) => link.listen(connection, stream),
-            // The peer will hear no beat and give the connection up.
+            // The peer will receive no keep-alive, and will close the connection.
             Negotiated::Failed(Purpose::Pulse) => {}
             Negotiated::Inbound(Purpose::Lane(lane), stream) => {
                 let reader = Reader {
@@ -334,7 +335,8 @@ impl Driver {
         }
     }
 
-    /// Treats a connection as lost now: closing one whose other end is gone can take TCP minutes.
+    /// Treats a connection as lost immediately, because TCP can take minutes to close a connection
+    /// whose other end is gone.
     fn give_up(&mut self, peer: PeerId, connection: ConnectionId) {
         self.lost(peer, connection);
         self.swarm.close_connection(connection);
@@ -368,7 +370,7 @@ impl Driver {
         }
     }
 
-    /// Resolves the names of every peer whose time has come.
+    /// Starts name resolution for every peer that is due to be dialed.
     fn dial_due(&mut self) {
         let now = Instant::now();
         for (&peer, link) in &mut self.links {
@@ -379,7 +381,7 @@ impl Driver {
                 tokio::spawn(async move {
                     let resolved = timeout(RESOLVE_TIMEOUT, resolve(names)).await;
                     let addresses = resolved.unwrap_or_default();
-                    // A driver that is gone dials nobody.
+                    // If the driver has stopped, the addresses are not needed.
                     let _ = driver.send(Signal::Resolved { peer, addresses }).await;
                 });
             }
@@ -391,9 +393,9 @@ impl Driver {
             self.dial_failed(peer, "no address resolved");
             return;
         }
-        // From a new port: two nodes that dial each other from their listening ports at once
-        // would share one TCP connection on which both take the dialer's part. Unconditionally:
-        // a connection given up may linger.
+        // Dial from a new port. If two nodes dialed each other from their listening ports at the
+        // same time, they would share one TCP connection, and both would act as the dialer. Dial
+        // even if libp2p still has a connection: an abandoned one may not have closed yet.
         let options = DialOpts::peer_id(peer)
             .condition(PeerCondition::Always)
             .addresses(addresses)
@@ -413,7 +415,7 @@ impl Driver {
         link.dial_failed();
     }
 
-    /// Lets the writers of connected peers finish, within a bound.
+    /// Waits up to `FLUSH_TIMEOUT` for the writers of connected peers to finish.
     async fn flush(&mut self) {
         let mut writers = Vec::new();
         for link in self.links.values_mut().filter(|link| link.state.is_connected()) {
@@ -428,7 +430,7 @@ impl Driver {
         loop {
             tokio::select! {
                 _ = &mut finished => return,
-                // Nothing new matters now, but the connections must move on.
+                // Ignore new events, but poll the swarm so that the connections make progress.
                 _ = self.swarm.select_next_some() => {}
             }
         }
@@ -449,7 +451,7 @@ fn causes(error: &(dyn Error + 'static)) -> String {
     if texts.is_empty() { format!("{error:?}") } else { texts.join(": ") }
 }
 
-/// Takes no more frames for the peer and says so if it was connected.
+/// Closes the peer's send queues, and reports the disconnection if the peer was connected.
 fn disconnected(shared: &Shared, peer: &PeerState) {
     if peer.disconnected() {
         tracing::info!(node = peer.node, "disconnected");
@@ -457,7 +459,7 @@ fn disconnected(shared: &Shared, peer: &PeerState) {
     }
 }
 
-/// Returns at `instant`; never, without one.
+/// Sleeps until `instant`. Never returns if it is `None`.
 async fn at(instant: Option<Instant>) {
     match instant {
         Some(instant) => sleep_until(instant).await,

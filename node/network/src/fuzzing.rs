@@ -1,4 +1,4 @@
-//! The decoding of a peer's stream without the network around it, for `tests/fuzzing`.
+//! Decodes a peer's stream without a network, for `tests/fuzzing`.
 
 use std::sync::Arc;
 
@@ -16,13 +16,13 @@ use crate::{
     reader::Reader,
 };
 
-/// The node that reads; the peer is [`PEER`].
+/// The id of the receiving node. The sending node is [`PEER`].
 const NODE: u64 = 1;
 
-/// The node that writes.
+/// The id of the sending node.
 pub const PEER: u64 = 2;
 
-/// What a node says about itself here.
+/// Returns the hello that `node` uses in fuzz tests.
 pub fn hello(node: u64) -> Hello {
     Hello {
         genesis: Hash::ZERO,
@@ -37,7 +37,7 @@ pub fn hello(node: u64) -> Hello {
 /// requests that were delivered.
 ///
 /// # Panics
-/// If the reader waits for something else than room in the inbox.
+/// If the reader blocks on anything other than inbox capacity.
 pub fn deliver(lane: Lane, stream: &[u8]) -> Vec<Bytes> {
     let (senders, mut inbox) = inbox();
     let (driver, mut signals) = mpsc::channel(1);

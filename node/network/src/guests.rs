@@ -1,7 +1,9 @@
-//! Introductions: the only data that a node accepts from an unknown peer, and only while the caller asks for them.
+//! Introductions: the only data that a node accepts from an unknown peer, and only while the caller
+//! asks for them.
 //!
-//! An unknown peer that was refused may connect as a *guest* for a short time. A guest gets no lane and no hello. It is
-//! asked for one frame, which the caller verifies before it changes the allow-list.
+//! An unknown peer that was refused may connect as a *guest* for a short time. A guest gets no lane
+//! and no hello. It is asked for one frame, which the caller verifies before it changes the
+//! allow-list.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -16,28 +18,31 @@ use crate::{
     wire::{self, FrameReader},
 };
 
-/// Guests at a time.
+/// Maximum number of guests at a time.
 const MAX_GUESTS: usize = 4;
 
-/// How long a guest holds its slot: it dials again within two seconds, and then sends its introduction.
+/// How long a guest holds its slot: it dials again within two seconds, and then sends its
+/// introduction.
 const VISIT: Duration = Duration::from_secs(10);
 
 /// Largest introduction, in bytes.
 const MAX_BYTES: usize = 1024 * 1024;
 
-/// A node's part in introductions.
+/// A node's settings for sending and receiving introductions.
 #[derive(Default)]
 pub struct Introductions {
-    /// What this node sends to an allow-listed peer that does not know it.
+    /// The introduction that this node sends to an allow-listed peer that does not know it.
     pub own: Bytes,
-    /// Where unknown peers' introductions go, unverified. With `None`, unknown peers get no connection.
+    /// The channel that receives the unverified introductions of unknown peers. With `None`,
+    /// unknown peers get no connection.
     pub wanted: Option<mpsc::Sender<Bytes>>,
 }
 
 struct Guest {
     until: Instant,
     reader: Option<Task>,
-    /// Held open without a beat: a guest gives up a connection whose pulse breaks.
+    /// The keep-alive stream. Nothing is written to it, but it stays open, because a guest closes a
+    /// connection whose keep-alive stream breaks.
     pulse: Option<Stream>,
 }
 
@@ -62,7 +67,7 @@ impl Guests {
         admitted
     }
 
-    /// Whether the peer is a guest that has not been asked yet.
+    /// Returns whether the peer is a guest whose introduction has not been requested yet.
     pub(crate) fn awaits(&self, id: PeerId) -> bool {
         self.guests.get(&id).is_some_and(|guest| guest.reader.is_none())
     }
@@ -86,7 +91,7 @@ impl Guests {
         guest.reader.get_or_insert_with(|| Task(tokio::spawn(read)));
     }
 
-    /// Holds the stream on which a guest expects beats.
+    /// Holds open the stream on which a guest expects keep-alives.
     pub(crate) fn hold(&mut self, id: PeerId, stream: Stream) {
         if let Some(guest) = self.guests.get_mut(&id) {
             guest.pulse = Some(stream);

@@ -23,7 +23,7 @@ use crate::{
     wire::{Envelope, Kind},
 };
 
-/// Commands to the driver that wait; callers wait too when it is full.
+/// Capacity of the driver's command queue. Callers wait while it is full.
 const COMMANDS: usize = 16;
 
 /// Longest extension of a request's deadline: the largest reply takes this long at 280 kbit/s.
@@ -32,15 +32,15 @@ const MAX_EXTENSION: Duration = Duration::from_secs(120);
 /// Step by which a deadline is extended.
 const EXTENSION_STEP: Duration = Duration::from_millis(250);
 
-/// Starts networks.
+/// The entry point that starts a network.
 pub struct Network;
 
 impl Network {
-    /// Listens, then dials `peers` and goes on doing so. We ourselves may be among them. Must be
-    /// called within a tokio runtime, which runs the network's tasks.
+    /// Starts to listen, and keeps dialing `peers` whenever they are not connected. `peers` may
+    /// include this node. Must be called within a tokio runtime, which runs the network's tasks.
     ///
     /// # Errors
-    /// [`NetworkError`], if the peers are not sound or an address cannot be listened on.
+    /// [`NetworkError`] if a peer is invalid or duplicated, or if listening on an address fails.
     pub async fn start(
         config: NetworkConfig,
         peers: Vec<Peer>,
@@ -62,8 +62,8 @@ impl Network {
     }
 }
 
-/// Uses a running network. When the last clone is dropped, the network ends at once, without the
-/// flushing of [`NetworkHandle::shutdown`].
+/// A handle to a running network. When the last clone is dropped, the network stops immediately,
+/// without flushing as [`NetworkHandle::shutdown`] does.
 #[derive(Clone)]
 pub struct NetworkHandle {
     shared: Arc<Shared>,
@@ -72,8 +72,8 @@ pub struct NetworkHandle {
 }
 
 impl NetworkHandle {
-    /// Queues a one-way frame. Never waits; may be called from any thread. `Ok` says that it was
-    /// taken, not that it arrives.
+    /// Queues a one-way frame. Never blocks, and may be called from any thread. `Ok` means that the
+    /// frame was queued, not that it will arrive.
     ///
     /// # Errors
     /// [`SendError`]: nothing was sent.
@@ -87,9 +87,9 @@ impl NetworkHandle {
         peer.send(lane.into(), Outgoing { envelope: None, body: bytes.into() })
     }
 
-    /// Asks a node and waits for its answer for `deadline`, and for up to two more minutes while
-    /// bulk data is in transit to or from the node: the request or the answer may be part of that
-    /// data, or wait behind it. Dropping the future gives up.
+    /// Sends a request to a node and waits up to `deadline` for the reply. Waits up to two more
+    /// minutes while bulk data is in transit to or from the node, because the request or the reply
+    /// may be part of that data, or queued behind it. Dropping the future abandons the request.
     ///
     /// # Errors
     /// [`RequestError`]; see [`RequestError::outcome_unknown`].
@@ -109,7 +109,7 @@ impl NetworkHandle {
         loop {
             match timeout(wait, &mut ticket.answer).await {
                 Ok(Ok(answer)) => return answer,
-                // The table the ticket is in lives as long as the peer does.
+                // Not expected, because the table of pending requests lives as long as `peer`.
                 Ok(Err(_)) => return Err(RequestError::ConnectionLost),
                 Err(_) if peer.meter.is_busy() && Instant::now() < give_up => wait = EXTENSION_STEP,
                 Err(_) => return Err(RequestError::Timeout),
@@ -130,12 +130,12 @@ impl NetworkHandle {
         peers.filter(|peer| peer.meter.sent.had_bulk(period)).map(|peer| peer.node).collect()
     }
 
-    /// Makes `peers` the allow-list, as membership changes: connections of others are closed, new
-    /// ones are dialed, addresses are taken over. We ourselves may be among them.
+    /// Replaces the allow-list with `peers` after a membership change. Disconnects removed peers,
+    /// dials new ones, and updates the addresses of the others. `peers` may include this node.
     ///
     /// # Errors
-    /// [`NetworkError::InvalidKey`] and [`NetworkError::Duplicate`], the list before then stays;
-    /// [`NetworkError::Stopped`].
+    /// [`NetworkError::InvalidKey`] or [`NetworkError::Duplicate`], which leave the previous list
+    /// in effect, or [`NetworkError::Stopped`].
     pub async fn set_peers(&self, peers: Vec<Peer>) -> Result<(), NetworkError> {
         let peers: Vec<KnownPeer> = check_peers(self.shared.hello.node, peers)?;
         let (done, wait) = oneshot::channel();
@@ -156,26 +156,27 @@ impl NetworkHandle {
         self.commands.send(command).await.map_err(|_| NetworkError::Stopped)
     }
 
-    /// The peers as they stand, by node id.
+    /// Returns the current status of each peer, ordered by node id.
     pub fn peers(&self) -> Vec<PeerStatus> {
         self.shared.peers().iter().map(|peer| peer.status()).collect()
     }
 
-    /// Counters of the node as a whole.
+    /// Returns the node-wide counters.
     pub fn stats(&self) -> &NetworkStats {
         &self.shared.stats
     }
 
-    /// Where it listens, with the ports that were bound, in the order they were configured.
+    /// Returns the listen addresses with the ports that were bound, in the configured order.
     pub fn listen_addresses(&self) -> &[SocketAddr] {
         &self.listen_addresses
     }
 
-    /// Takes nothing more, gives peers half a second to read what is queued for them, and ends.
+    /// Stops accepting frames to send, gives peers half a second to read their queued frames, and
+    /// stops the network.
     pub async fn shutdown(&self) {
         let (done, wait) = oneshot::channel();
         if self.commands.send(Command::Shutdown { done }).await.is_ok() {
-            // An error says that the driver ended meanwhile, which is what was asked.
+            // An error means that the driver has already stopped.
             let _ = wait.await;
         }
     }

@@ -3,14 +3,16 @@
 use minicbor::{Decode, Encode};
 use precinto_protocol::{hash::Hash, identity::NodeId};
 
-/// Random id of a node's storage, written when it was created. A copied, restored or wiped disk
-/// shows as another id.
+/// The random id that a node's storage gets when it is created. A copied, restored or wiped disk
+/// appears with a different id.
 pub type StorageId = [u8; 16];
 
-/// Largest encoded hello, in bytes: two hashes, three numbers, an id, and room to grow.
+/// Maximum size of an encoded hello, in bytes: two hashes, three numbers, an id, and space for
+/// future fields.
 pub(crate) const MAX_HELLO_BYTES: usize = 256;
 
-/// What a node says about itself at the start of every stream, as deterministic CBOR.
+/// The message with which a node identifies itself at the start of every stream. It is encoded as
+/// deterministic CBOR.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Hello {
     /// Hash of the channel's genesis; after a recovery, a hash of the genesis and the epoch.
@@ -19,34 +21,35 @@ pub struct Hello {
     /// The protocol version the node executes.
     #[n(1)]
     pub protocol_version: u32,
-    /// Fingerprint of the contract engine; a difference is warned about, roots decide.
+    /// Fingerprint of the contract engine. A mismatch only causes a warning, because the roots show
+    /// whether execution diverges.
     #[n(2)]
     pub engine_fingerprint: Hash,
     /// The node's id within the channel.
     #[n(3)]
     pub node: NodeId,
-    /// The node's storage.
+    /// The id of the node's storage.
     #[cbor(n(4), with = "minicbor::bytes")]
     pub storage_id: StorageId,
 }
 
-/// Why a peer that is on the allow-list was refused all the same.
+/// The reason why a peer was refused although it is on the allow-list.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Refusal {
     /// The first frame was not a hello.
     #[error("the peer's first frame is not a hello message")]
     Malformed,
-    /// It belongs to another ledger.
+    /// The peer belongs to another ledger.
     #[error("the peer has a different genesis, or is in another epoch of this channel ({0})")]
     Genesis(Hash),
-    /// It speaks another protocol version.
+    /// The peer uses another protocol version.
     #[error("the peer uses a different protocol version, {0}")]
     ProtocolVersion(u32),
-    /// The node id it claims is not the one its key belongs to.
+    /// The peer claims a node id that does not belong to its key.
     #[error("the peer claims to be node {0}, but its key belongs to another node")]
     Node(NodeId),
-    /// Its storage is not the one known for this node: wiped, restored or copied. Such a node
-    /// joins as a new one.
+    /// The peer's storage id is not the one known for that node: its disk was wiped, restored or
+    /// copied. Such a node must join as a new node.
     #[error("the peer's storage id differs from the one known for that node")]
     Storage,
 }

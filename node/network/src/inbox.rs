@@ -9,27 +9,27 @@ use crate::requests::Request;
 /// A one-way frame. Its bytes count against the sender's budget on that lane until it is dropped.
 #[derive(Debug)]
 pub struct Frame {
-    /// Who sent it: the node of the authenticated connection.
+    /// The sending node, as authenticated by the connection.
     pub from: NodeId,
-    /// Its body.
+    /// The frame's body.
     pub bytes: Bytes,
     pub(crate) _budget: OwnedSemaphorePermit,
 }
 
-/// What happened to the link with a node. Events are hints: when nobody reads them they are
-/// dropped and counted, and [`crate::NetworkHandle::peers`] tells the present state.
+/// A change in the connection to a node. Events are hints: if the event queue is not read, they are
+/// dropped and counted. [`crate::NetworkHandle::peers`] returns the current state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum PeerEvent {
-    /// Connected, hello accepted: frames to it are taken from now on.
+    /// The node is connected and its hello was accepted. Frames can now be sent to it.
     Connected(NodeId),
-    /// No connection left: frames to it are refused from now on.
+    /// The last connection to the node was lost. Frames to it are now refused.
     Disconnected(NodeId),
-    /// The Raft lane to it broke; frames already taken may be lost.
+    /// The Raft stream to the node broke. Frames that were already queued may be lost.
     Unreachable(NodeId),
 }
 
-/// The receiving ends. Each queue is filled by its own tasks, so that an unread one holds up no
-/// other.
+/// The queues of incoming data. Separate tasks fill each queue, so an unread queue does not block
+/// the others.
 pub struct Inbox {
     /// Frames of [`crate::FrameLane::Raft`].
     pub raft: mpsc::Receiver<Frame>,
@@ -39,7 +39,7 @@ pub struct Inbox {
     pub requests: mpsc::Receiver<Request>,
     /// Requests on [`crate::RequestLane::Snapshot`].
     pub snapshots: mpsc::Receiver<Request>,
-    /// Peers coming and going.
+    /// Changes in the connections to peers.
     pub events: mpsc::Receiver<PeerEvent>,
 }
 
@@ -52,11 +52,11 @@ pub(crate) struct InboxSenders {
     pub(crate) events: mpsc::Sender<PeerEvent>,
 }
 
-/// Frames or requests waiting per lane, of all peers together: some milliseconds of work. Bytes
-/// are bounded per peer (`Limits::inbound_bytes`).
+/// Capacity of each lane's queue, in frames or requests from all peers: a few milliseconds of work.
+/// Bytes are bounded per peer (`Limits::inbound_bytes`).
 const INBOX_FRAMES: usize = 256;
 
-/// Peer events waiting: many times what a network of some dozen nodes produces at once.
+/// Capacity of the event queue: many times the largest burst in a network of a few dozen nodes.
 const INBOX_EVENTS: usize = 1024;
 
 pub(crate) fn inbox() -> (InboxSenders, Inbox) {

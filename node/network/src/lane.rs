@@ -1,16 +1,16 @@
 //! The lanes between two nodes, and the limits of each.
 
-/// One kind of traffic between two nodes: its own stream, queue and limits, so that bulk on one
-/// never waits in front of another.
+/// One class of traffic between two nodes. Each lane has its own stream, queue and limits, so that
+/// bulk data on one lane does not block another.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Lane {
     /// Raft messages.
     Raft,
-    /// Checkpoints and other small news.
+    /// Checkpoints and other small notifications.
     Gossip,
-    /// Requests that are answered at once: forwarded transactions, blocks, endorsements.
+    /// Requests that get an immediate reply: forwarded transactions, blocks, endorsements.
     Request,
-    /// Snapshot chunks and other bulk.
+    /// Snapshot chunks and other bulk data.
     Snapshot,
 }
 
@@ -23,7 +23,7 @@ pub enum FrameLane {
     Gossip,
 }
 
-/// A lane that carries requests and answers.
+/// A lane that carries requests and replies.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum RequestLane {
     /// [`Lane::Request`].
@@ -50,20 +50,20 @@ impl From<RequestLane> for Lane {
     }
 }
 
-/// What one lane of one peer may hold.
+/// The size limits of one lane of one peer.
 pub(crate) struct Limits {
-    /// Largest body of a frame, in bytes.
+    /// Maximum size of a frame's body, in bytes.
     pub(crate) body: usize,
-    /// Frames waiting to be sent.
+    /// Maximum number of frames in the send queue.
     pub(crate) queue_frames: usize,
-    /// Bytes waiting to be sent.
+    /// Maximum number of bytes in the send queue.
     pub(crate) queue_bytes: usize,
-    /// Bytes received and not yet consumed; see [`FRAME_COST`].
+    /// Maximum number of bytes received and not yet consumed. See [`FRAME_COST`].
     pub(crate) inbound_bytes: usize,
 }
 
-/// What every frame counts for in a byte budget beside its body, so that many empty frames are
-/// bounded too.
+/// Overhead that each frame adds to a byte budget in addition to its body, so that the number of
+/// empty frames is bounded too.
 pub(crate) const FRAME_COST: usize = 256;
 
 const KIB: usize = 1024;
@@ -73,7 +73,7 @@ impl Lane {
     /// Every lane, in the order of their numbers.
     pub const ALL: [Lane; 4] = [Lane::Raft, Lane::Gossip, Lane::Request, Lane::Snapshot];
 
-    /// How many lanes there are.
+    /// The number of lanes.
     pub(crate) const COUNT: usize = Lane::ALL.len();
 
     /// The lane's name in logs and metrics.
@@ -98,8 +98,8 @@ impl Lane {
 
     pub(crate) fn limits(self) -> Limits {
         match self {
-            // A Raft message carries some blocks of at most 1 MiB; the queue holds what Raft has
-            // in flight to one follower before it stops by itself.
+            // A Raft message carries several blocks of at most 1 MiB each. The queue holds all that
+            // Raft's flow control allows in flight to one follower.
             Lane::Raft => Limits {
                 body: 8 * MIB,
                 queue_frames: 1024,
@@ -112,14 +112,15 @@ impl Lane {
                 queue_bytes: 4 * MIB,
                 inbound_bytes: MIB,
             },
-            // A block (at most 1 MiB) with what surrounds it.
+            // One block (at most 1 MiB) and the message around it.
             Lane::Request => Limits {
                 body: 2 * MIB,
                 queue_frames: 1024,
                 queue_bytes: 16 * MIB,
                 inbound_bytes: 8 * MIB,
             },
-            // A 4 MiB chunk with its description. Few at a time: they share the connection with
+            // A snapshot chunk is at most 1 MiB (`SNAPSHOT_CHUNK_BYTES`), well below the body
+            // limit. Few frames are queued at a time, because they share the connection with
             // heartbeats.
             Lane::Snapshot => Limits {
                 body: 4 * MIB + 64 * KIB,

@@ -1,29 +1,32 @@
 //! The peer-to-peer network: authenticated connections between the nodes of one channel.
 //!
 //! # Mental model
-//! Nodes know each other from the committed membership ([`Peer`]). They connect over TCP, encrypted and authenticated
-//! with Noise and multiplexed with yamux. A [`Lane`] carries one class of traffic, on one long-lived stream per
-//! direction: the sender opens the stream, sends a [`Hello`], then writes length-prefixed frames. [`FrameLane`]s carry
-//! one-way frames; [`RequestLane`]s carry requests and replies, matched by correlation ids. An unknown peer gets no
-//! lane, and gets a connection only while the caller accepts [`Introductions`].
+//! Nodes know each other from the committed membership ([`Peer`]). They connect over TCP, encrypted
+//! and authenticated with Noise and multiplexed with yamux. A [`Lane`] carries one class of
+//! traffic, on one long-lived stream per direction: the sender opens the stream, sends a [`Hello`],
+//! then writes length-prefixed frames. [`FrameLane`]s carry one-way frames; [`RequestLane`]s carry
+//! requests and replies, matched by correlation ids. An unknown peer gets no lane, and gets a
+//! connection only while the caller accepts [`Introductions`].
 //!
-//! There are three kinds of task. The *driver* owns the connections: it dials, accepts, opens streams and reports which
-//! peers are connected. A *writer* per peer and lane drains that lane's queue. A *reader* per peer and lane checks the
-//! hello and passes frames to the [`Inbox`].
+//! There are three kinds of task. The *driver* owns the connections: it dials, accepts, opens
+//! streams and reports which peers are connected. A *writer* per peer and lane drains that lane's
+//! queue. A *reader* per peer and lane checks the hello and passes frames to the [`Inbox`].
 //!
 //! # Invariants
-//! * Frames from one node on one lane arrive in order, and never twice. They may be lost (a broken connection, a full
-//!   queue), so callers must tolerate loss.
-//! * A node sends to a peer, and delivers that peer's frames, only after accepting its hello: same genesis, same
-//!   protocol version, the node id that belongs to the authenticated key, and the storage id known for that node.
+//! * Frames from one node on one lane arrive in order, and never twice. They may be lost (a broken
+//!   connection, a full queue), so callers must tolerate loss.
+//! * A node sends to a peer, and delivers that peer's frames, only after accepting its hello: same
+//!   genesis, same protocol version, the node id that belongs to the authenticated key, and the
+//!   storage id known for that node.
 //! * Every queue is bounded in frames and bytes. A full outbound queue refuses the newest frame
-//!   ([`SendError::QueueFull`]). A full inbox pauses only that lane from that peer. A request that does not fit is
-//!   refused, not delayed.
+//!   ([`SendError::QueueFull`]). A full inbox pauses only that lane from that peer. A request that
+//!   does not fit is refused, not delayed.
 //! * A connection that carries nothing for [`SILENCE`] is closed as lost.
 //! * Timeouts are extended, within a bound, while bulk data is in transit to or from the peer.
 //!
 //! # What this crate must never depend on
-//! Consensus, storage, execution or the API. The caller names the peers, and frames are opaque bytes.
+//! Consensus, storage, execution or the API. The caller names the peers, and frames are opaque
+//! bytes.
 #![forbid(unsafe_code)]
 
 mod backoff;

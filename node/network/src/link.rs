@@ -20,10 +20,11 @@ use crate::{
     writer::Writer,
 };
 
-/// How long a refused peer is left alone. When its operator corrects it, it dials us.
+/// Delay before a refused peer is dialed again. After its operator fixes the cause, the peer dials
+/// this node itself.
 const REFUSED_PAUSE: Duration = Duration::from_secs(10);
 
-/// A task that ends with its owner.
+/// A task that is aborted when its owner drops it.
 pub(crate) struct Task(pub(crate) JoinHandle<()>);
 
 impl Drop for Task {
@@ -38,19 +39,19 @@ struct Opening {
     reply: oneshot::Sender<Opened>,
 }
 
-/// The beats of one connection, in both directions.
+/// The keep-alive tasks of one connection, for both directions.
 struct Pulse {
-    /// Takes the stream the peer beats on to the listener; empty afterwards.
+    /// Passes the peer's keep-alive stream to the listener task. `None` once it has been used.
     inbound: Option<oneshot::Sender<Stream>>,
     _listener: Task,
     _beat: Option<Task>,
 }
 
-/// One peer's connections, streams and dialing. Its tasks end with it.
+/// One peer's connections, streams and dial state. Dropping the link aborts its tasks.
 pub(crate) struct Link {
     pub(crate) state: Arc<PeerState>,
     pub(crate) peer: Peer,
-    /// Newest last.
+    /// The live connections, newest last.
     connections: watch::Sender<Vec<ConnectionId>>,
     pulses: BTreeMap<ConnectionId, Pulse>,
     openings: [Option<Opening>; Lane::COUNT],
@@ -65,7 +66,7 @@ pub(crate) struct Link {
 }
 
 impl Link {
-    /// A peer that is dialed at once, with a writer per lane.
+    /// Creates a link with one writer per lane. The peer is due to be dialed immediately.
     pub(crate) fn new(
         state: Arc<PeerState>,
         peer: Peer,
@@ -99,12 +100,13 @@ impl Link {
         }
     }
 
-    /// The connection to open streams on.
+    /// Returns the newest connection, on which new streams are opened.
     pub(crate) fn newest(&self) -> Option<ConnectionId> {
         self.connections.borrow().last().copied()
     }
 
-    /// A connection was established; `dialed` if by our dialing.
+    /// Records a new connection and starts its keep-alive listener. `dialed` is true if this node
+    /// dialed.
     pub(crate) fn established(
         &mut self,
         connection: ConnectionId,
@@ -118,30 +120,31 @@ impl Link {
         let state = Arc::clone(&self.state);
         let listener = tokio::spawn(async move {
             pulse::listen(stream, &state.meter).await;
-            // A driver that is gone takes every connection with it.
+            // If the driver has stopped, all connections are already closed.
             let _ = driver.send(Signal::Silent { peer, connection }).await;
         });
         let pulse = Pulse { inbound: Some(inbound), _listener: Task(listener), _beat: None };
         self.pulses.insert(connection, pulse);
     }
 
-    /// We may beat on this stream.
+    /// Starts to send keep-alives on `stream`.
     pub(crate) fn beat(&mut self, connection: ConnectionId, stream: Stream) {
         if let Some(pulse) = self.pulses.get_mut(&connection) {
             pulse._beat = Some(Task(tokio::spawn(pulse::beat(stream))));
         }
     }
 
-    /// The peer beats on this stream. Only the first one counts.
+    /// Starts to read the peer's keep-alives from `stream`. Only the first such stream of a
+    /// connection is used.
     pub(crate) fn listen(&mut self, connection: ConnectionId, stream: Stream) {
         let pulse = self.pulses.get_mut(&connection);
         if let Some(inbound) = pulse.and_then(|pulse| pulse.inbound.take()) {
-            // A listener that is gone has reported the silence.
+            // If the listener has ended, it has already reported the connection as silent.
             let _ = inbound.send(stream);
         }
     }
 
-    /// A connection is lost or given up. Whether it was the last one.
+    /// Removes a lost or abandoned connection, and returns whether it was the last one.
     pub(crate) fn lost(&mut self, connection: ConnectionId) -> bool {
         let known = self.connections.send_if_modified(|live| {
             match live.iter().position(|&id| id == connection) {
@@ -158,8 +161,8 @@ impl Link {
         }
         let last = known && self.newest().is_none();
         if last {
-            // Only a connection that lasted starts the pauses over: one that breaks at once would
-            // otherwise be dialed ten times a second.
+            // Reset the backoff only after a connection that lasted. Otherwise, a peer whose
+            // connections break immediately would be dialed ten times a second.
             if self.accepted.take().is_some_and(|since| since.elapsed() > backoff::LONGEST) {
                 self.backoff.reset();
             }
@@ -168,7 +171,8 @@ impl Link {
         last
     }
 
-    /// The hello on a connection was accepted.
+    /// Records that a hello was accepted on `connection`, and returns whether that connection is
+    /// still live.
     pub(crate) fn accepted(&mut self, connection: ConnectionId) -> bool {
         let live = self.connections.borrow().contains(&connection);
         if live && self.accepted.is_none() {
@@ -177,12 +181,12 @@ impl Link {
         live
     }
 
-    /// The hello was refused: no dialing for a while.
+    /// Postpones dialing after the peer's hello was refused.
     pub(crate) fn refused(&mut self) {
         self.dial_at = Instant::now() + REFUSED_PAUSE;
     }
 
-    /// A writer waits for a stream ordered on `connection`.
+    /// Records that a writer waits for a stream that was requested on `connection`.
     pub(crate) fn opening(
         &mut self,
         lane: Lane,
@@ -192,33 +196,36 @@ impl Link {
         self.openings[lane.index()] = Some(Opening { connection, reply });
     }
 
-    /// The stream ordered was opened, or (`None`) could not be.
+    /// Passes the requested stream to the waiting writer. `stream` is `None` if it could not be
+    /// opened.
     pub(crate) fn opened(&mut self, lane: Lane, connection: ConnectionId, stream: Option<Stream>) {
         let opening = self.openings[lane.index()].take_if(|waits| waits.connection == connection);
         if let (Some(opening), Some(stream)) = (opening, stream) {
-            // A writer that no longer waits was ended.
+            // If the writer no longer waits, its task was aborted.
             let _ = opening.reply.send(Opened { stream, connection });
         }
     }
 
-    /// The peer opened a stream. It replaces the one before, so that frames stay in order.
+    /// Starts a reader for a stream that the peer opened. Aborts the lane's previous reader, so
+    /// that frames stay in order.
     pub(crate) fn read(&mut self, reader: Reader, stream: Stream) {
         let slot = &mut self.readers[reader.lane.index()];
         *slot = Some(Task(tokio::spawn(reader.run(stream))));
     }
 
-    /// When to dial; `None` while connected, while dialing, or without an address.
+    /// Returns the time of the next dial attempt, or `None` if the peer is connected, is being
+    /// dialed, or has no address.
     pub(crate) fn dial_at(&self) -> Option<Instant> {
         let idle = !self.dialing && self.newest().is_none() && !self.peer.addresses.is_empty();
         idle.then_some(self.dial_at)
     }
 
-    /// Dialing begins.
+    /// Records that a dial attempt has started.
     pub(crate) fn dial_started(&mut self) {
         self.dialing = true;
     }
 
-    /// Dialing ended without a connection.
+    /// Records a failed dial attempt, and schedules the next one.
     pub(crate) fn dial_failed(&mut self) {
         self.dialing = false;
         self.dial_at = Instant::now() + self.backoff.next();

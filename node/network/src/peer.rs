@@ -61,9 +61,9 @@ const NEVER_POISONED: &str = "no code panics while it holds this lock";
 /// One lane of one peer.
 pub(crate) struct LaneState {
     pub(crate) queue: SendQueue,
-    /// Requests of ours that wait for their answer.
+    /// Outgoing requests that await a reply.
     pub(crate) pending: Pending,
-    /// Bytes the peer may have delivered and not yet consumed here.
+    /// The budget for bytes that were received from the peer, but not yet consumed.
     pub(crate) budget: Arc<Semaphore>,
     pub(crate) stats: LaneStats,
 }
@@ -107,7 +107,7 @@ impl PeerState {
         &self.lanes[lane.index()]
     }
 
-    /// Queues a frame and counts a refusal for want of room.
+    /// Queues a frame. If the queue is full, counts the refusal.
     pub(crate) fn send(&self, lane: Lane, frame: Outgoing) -> Result<(), SendError> {
         let lane = self.lane(lane);
         let sent = lane.queue.push(frame);
@@ -117,7 +117,8 @@ impl PeerState {
         sent
     }
 
-    /// Judges a hello of the peer and keeps the result. Warns when it is news.
+    /// Validates the peer's hello and records the result. Logs a warning only for a new refusal
+    /// reason or a new engine difference.
     pub(crate) fn judge(&self, ours: &Hello, hello: Option<Hello>) -> Result<(), Refusal> {
         let mut link = self.link();
         let judged = hello.ok_or(Refusal::Malformed).and_then(|hello| {
@@ -145,7 +146,8 @@ impl PeerState {
         }
     }
 
-    /// From now on frames are taken for it. Whether that is news.
+    /// Marks the peer as connected and opens its queues. Returns whether it was disconnected
+    /// before.
     pub(crate) fn connected(&self) -> bool {
         let mut link = self.link();
         if link.connected {
@@ -157,7 +159,8 @@ impl PeerState {
         true
     }
 
-    /// From now on frames to it are refused. Whether that is news.
+    /// Marks the peer as disconnected and closes its queues. Returns whether it was connected
+    /// before.
     pub(crate) fn disconnected(&self) -> bool {
         let mut link = self.link();
         for lane in &self.lanes {

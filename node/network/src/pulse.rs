@@ -1,7 +1,9 @@
-//! Keep-alive (the *pulse*): each side writes one byte every second, so a dead connection is detected.
+//! Keep-alive (the *pulse*): each side writes one byte every second, so a dead connection is
+//! detected.
 //!
-//! The keep-alive is per connection, not per lane: an idle lane costs nothing, and a lane that waits for its consumer
-//! is not mistaken for a dead one. The bytes also keep middleboxes from dropping the connection.
+//! The keep-alive is per connection, not per lane: an idle lane costs nothing, and a lane that
+//! waits for its consumer is not mistaken for a dead one. The bytes also keep middleboxes from
+//! dropping the connection.
 
 use std::time::Duration;
 
@@ -14,26 +16,26 @@ use tokio::{
 
 use crate::meter::Meter;
 
-/// Time between two beats: many fit into [`SILENCE`].
+/// Interval between keep-alive bytes. It is much shorter than [`SILENCE`].
 const BEAT: Duration = Duration::from_secs(1);
 
-/// How long a connection may carry no beat before it counts as lost. Above any pause of a healthy
-/// process; TCP alone takes a quarter of an hour.
+/// Time without a keep-alive after which a connection counts as lost. It is longer than any pause
+/// of a healthy process. TCP alone needs about 15 minutes to detect the loss.
 pub const SILENCE: Duration = Duration::from_secs(10);
 
-/// Periods of [`SILENCE`] for which a beat may wait behind bulk data from the peer. The bound is
-/// needed because that data may be arriving on another connection.
+/// Maximum number of [`SILENCE`] periods for which bulk data from the peer may delay a keep-alive.
+/// The bound is needed because that data may be arriving on another connection.
 const BUSY_PERIODS: u32 = 6;
 
-/// Beats until the stream breaks.
+/// Sends keep-alives until the stream breaks.
 pub(crate) async fn beat(mut stream: Stream) {
     while stream.write_all(&[1]).await.is_ok() && stream.flush().await.is_ok() {
         sleep(BEAT).await;
     }
 }
 
-/// Listens to the stream on which the peer beats; returns when it falls silent, breaks, or never
-/// comes.
+/// Reads the peer's keep-alives. Returns when they time out, when the stream breaks, or if the peer
+/// does not open the stream in time.
 pub(crate) async fn listen(stream: oneshot::Receiver<Stream>, meter: &Meter) {
     let Ok(Ok(mut stream)) = timeout(SILENCE, stream).await else {
         return;

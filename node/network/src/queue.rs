@@ -13,21 +13,21 @@ use crate::{
     wire::Envelope,
 };
 
-/// Why a frame was not taken for sending. None was sent, not even in part.
+/// The reason why a frame was not queued. No part of the frame was sent.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum SendError {
-    /// The node is no peer, or is not connected now.
+    /// The node is not a peer, or is not connected.
     #[error("the node is not connected")]
     NotConnected,
-    /// The peer does not keep up; the newest frame is the one dropped.
+    /// The queue is full because the peer reads too slowly. The newest frame is the one dropped.
     #[error("the queue to the node is full")]
     QueueFull,
-    /// The body exceeds what the lane carries.
+    /// The body exceeds the lane's size limit.
     #[error("the body exceeds the limit of its lane")]
     TooLarge,
 }
 
-/// A frame to send: on request lanes, with its envelope.
+/// A frame to send. It has an envelope only on request lanes.
 pub(crate) struct Outgoing {
     pub(crate) envelope: Option<Envelope>,
     pub(crate) body: Bytes,
@@ -35,10 +35,10 @@ pub(crate) struct Outgoing {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Phase {
-    /// Takes nothing: the peer is not connected.
+    /// The peer is not connected, so the queue refuses frames.
     Closed,
     Open,
-    /// Takes nothing more, gives what it has: shutting down.
+    /// The network is shutting down: the queue refuses new frames, but can still be drained.
     Finishing,
 }
 
@@ -83,8 +83,8 @@ impl SendQueue {
         Ok(())
     }
 
-    /// The oldest frame, as soon as there is one; `None` when finished and empty. Dropping the
-    /// future loses nothing. For one consumer.
+    /// Waits for a frame and removes the oldest one. Returns `None` when the queue is finished and
+    /// empty. Cancel-safe, and supports only one consumer.
     pub(crate) async fn pop(&self) -> Option<Outgoing> {
         loop {
             if let Some(frame) = self.try_pop() {
@@ -97,7 +97,7 @@ impl SendQueue {
         }
     }
 
-    /// The oldest frame, if there is one.
+    /// Removes and returns the oldest frame, if there is one.
     pub(crate) fn try_pop(&self) -> Option<Outgoing> {
         let mut state = self.lock();
         let frame = state.frames.pop_front()?;
@@ -105,17 +105,17 @@ impl SendQueue {
         Some(frame)
     }
 
-    /// How many frames wait.
+    /// Returns the number of queued frames.
     pub(crate) fn len(&self) -> usize {
         self.lock().frames.len()
     }
 
-    /// From now on frames are taken.
+    /// Starts to accept frames.
     pub(crate) fn open(&self) {
         self.lock().phase = Phase::Open;
     }
 
-    /// From now on frames are refused; those waiting are dropped. Returns how many.
+    /// Stops accepting frames, drops the queued ones, and returns their number.
     pub(crate) fn close(&self) -> usize {
         let mut state = self.lock();
         state.phase = Phase::Closed;
@@ -123,14 +123,14 @@ impl SendQueue {
         std::mem::take(&mut state.frames).len()
     }
 
-    /// Drops the frames that wait: the stream they were meant for broke. Returns how many.
+    /// Drops the queued frames after their stream broke, and returns their number.
     pub(crate) fn clear(&self) -> usize {
         let mut state = self.lock();
         state.bytes = 0;
         std::mem::take(&mut state.frames).len()
     }
 
-    /// From now on frames are refused; those waiting are still given out.
+    /// Stops accepting frames. The consumer can still drain the queued ones.
     pub(crate) fn finish(&self) {
         self.lock().phase = Phase::Finishing;
         self.changed.notify_one();

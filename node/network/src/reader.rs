@@ -44,7 +44,7 @@ impl From<ReadError> for End {
 }
 
 impl Reader {
-    /// Runs until the stream ends or must be ended; dropping it resets it.
+    /// Runs until the stream ends or the peer violates the protocol. Dropping the stream resets it.
     pub(crate) async fn run(self, stream: impl AsyncRead + Unpin) {
         let mut frames = FrameReader::new(stream);
         let end = match self.greet(&mut frames).await {
@@ -89,7 +89,8 @@ impl Reader {
         }
     }
 
-    /// Room first, bytes then: a peer whose frames nobody consumes waits on its own lane.
+    /// Delivers one frame. Reserves budget before it reads the body, so unconsumed frames apply
+    /// backpressure only to this peer on this lane.
     async fn deliver(
         &self,
         frames: &mut FrameReader<impl AsyncRead + Unpin>,
@@ -147,7 +148,7 @@ impl Reader {
     }
 
     async fn tell(&self, signal: Signal) {
-        // A driver that is gone takes every connection with it: nobody needs to be told.
+        // If the driver has stopped, all connections are closed and the signal is not needed.
         let _ = self.driver.send(signal).await;
     }
 }

@@ -18,35 +18,37 @@ use crate::{
     wire::{Envelope, Kind},
 };
 
-/// Requests of ours that may wait for their answer, per peer and lane: more than a peer works on
-/// at once, so that a longer line only adds waiting.
+/// Maximum number of outgoing requests that await a reply, per peer and lane. A peer processes
+/// fewer than this concurrently, so a higher limit would only add latency.
 const MAX_PENDING: usize = 256;
 
-/// Why a request has no answer.
+/// The reason why a request got no reply.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum RequestError {
-    /// No answer before the deadline. Whether the peer acted on it is unknown.
+    /// No reply arrived before the deadline. The peer may have acted on the request.
     #[error("the request timed out: the outcome is unknown")]
     Timeout,
-    /// The stream broke while the answer was awaited. Whether the peer acted on it is unknown.
+    /// The stream broke before the reply arrived. The peer may have acted on the request.
     #[error("the connection was lost: the outcome is unknown")]
     ConnectionLost,
-    /// The node is no peer, or is not connected now. Nothing was sent.
+    /// The node is not a peer, or is not connected. Nothing was sent.
     #[error("the node is not connected")]
     NotConnected,
-    /// Too many requests or bytes are under way to the peer. Nothing was sent.
+    /// Too many requests or bytes to the peer are outstanding. Nothing was sent.
     #[error("too many requests to the node are in progress")]
     QueueFull,
-    /// The body exceeds what the lane carries. Nothing was sent.
+    /// The body exceeds the lane's size limit. Nothing was sent.
     #[error("the body exceeds the limit of its lane")]
     TooLarge,
-    /// The peer did not take it up: it is busy, or has nobody to answer it.
+    /// The peer refused the request: it is busy, it has no handler for the request, or it could not
+    /// queue its reply.
     #[error("the node refused the request")]
     Refused,
 }
 
 impl RequestError {
-    /// Whether the peer may have acted on the request all the same.
+    /// Returns whether the request was queued, but neither a reply nor a refusal arrived. The peer
+    /// may then have acted on it.
     pub fn outcome_unknown(self) -> bool {
         matches!(self, RequestError::Timeout | RequestError::ConnectionLost)
     }
@@ -64,11 +66,12 @@ impl From<SendError> for RequestError {
 
 type Answer = Result<Bytes, RequestError>;
 
-/// Requests that wait for their answer, by correlation id.
+/// Outgoing requests that await a reply, by correlation id.
 pub(crate) struct Pending(Mutex<Table>);
 
 struct Table {
-    /// Starts anywhere, so that an answer to a request of our previous run fits none of this one.
+    /// The next correlation id. It starts at a random value, so that a reply to a request from
+    /// before a restart does not match a new request.
     next: u64,
     waiting: BTreeMap<u64, oneshot::Sender<Answer>>,
 }
@@ -79,7 +82,7 @@ impl Default for Pending {
     }
 }
 
-/// A place in [`Pending`], given up when dropped.
+/// An entry in [`Pending`], which is removed when the ticket is dropped.
 pub(crate) struct Ticket<'a> {
     pending: &'a Pending,
     pub(crate) id: u64,
@@ -99,16 +102,16 @@ impl Pending {
         Ok(Ticket { pending: self, id, answer })
     }
 
-    /// Hands an answer to who waits for it; whether somebody did.
+    /// Delivers a reply, and returns whether the requester was still waiting for it.
     fn answer(&self, id: u64, answer: Answer) -> bool {
         let waiting = self.lock().waiting.remove(&id);
         waiting.is_some_and(|waiting| waiting.send(answer).is_ok())
     }
 
-    /// Ends the waiting of all: their requests or answers may be lost.
+    /// Fails all pending requests, because a request or its reply may have been lost.
     pub(crate) fn connection_lost(&self) {
         for (_, waiting) in std::mem::take(&mut self.lock().waiting) {
-            // Who no longer waits needs no answer.
+            // The requester may have stopped waiting.
             let _ = waiting.send(Err(RequestError::ConnectionLost));
         }
     }
@@ -124,18 +127,18 @@ impl Drop for Ticket<'_> {
     }
 }
 
-/// A question of another node.
+/// A request from another node.
 #[derive(Debug)]
 pub struct Request {
-    /// Who asks: the node of the authenticated connection.
+    /// The requesting node, as authenticated by the connection.
     pub from: NodeId,
-    /// The question.
+    /// The request body.
     pub body: Bytes,
-    /// Where the answer goes. Dropped without one, it refuses.
+    /// The handle for the reply. Dropping it without a reply refuses the request.
     pub respond: Responder,
 }
 
-/// Answers one request. Holds the asker's budget for it until then.
+/// Replies to one request. Until then, the request counts against the requesting peer's budget.
 pub struct Responder {
     peer: Arc<PeerState>,
     lane: Lane,
@@ -145,14 +148,15 @@ pub struct Responder {
 }
 
 impl Responder {
-    /// Sends the answer.
+    /// Sends the reply.
     ///
     /// # Errors
-    /// As for any frame. The asker is told of a refusal, or its deadline passes.
+    /// `SendError` if the reply cannot be queued. The requester then receives a refusal, or times
+    /// out.
     pub fn respond(mut self, body: impl Into<Bytes>) -> Result<(), SendError> {
         self.answered = true;
         let sent = self.send(Kind::Response, body.into());
-        // What does not fit now may fit as an empty frame.
+        // If the reply was not queued, `drop` sends a refusal, which is empty and may still fit.
         self.answered = sent.is_ok();
         sent
     }
@@ -166,7 +170,7 @@ impl Responder {
 impl Drop for Responder {
     fn drop(&mut self) {
         if !self.answered {
-            // A refusal that cannot be sent leaves the asker to its deadline.
+            // If the refusal cannot be sent, the requester times out.
             let _ = self.send(Kind::Refused, Bytes::new());
         }
     }
@@ -178,8 +182,8 @@ impl std::fmt::Debug for Responder {
     }
 }
 
-/// Takes up a frame that arrived on a request lane. Never waits: an answer must not stand behind
-/// a request that finds no room. `None` if it is malformed.
+/// Handles a frame that arrived on a request lane, and returns `None` if it is malformed. Never
+/// waits, because a reply must not be delayed by a request for which there is no capacity.
 pub(crate) fn receive(
     inbox: &InboxSenders,
     peer: &Arc<PeerState>,
@@ -225,7 +229,7 @@ fn take_up(inbox: &InboxSenders, peer: &Arc<PeerState>, lane: Lane, question: Qu
     if let Err(mpsc::error::TrySendError::Full(_) | mpsc::error::TrySendError::Closed(_)) =
         line.try_send(request)
     {
-        // The request came back and was dropped: its responder has refused it.
+        // Dropping the returned request makes its responder send the refusal.
         note_refusal(peer, lane);
     }
 }
@@ -238,7 +242,7 @@ fn budget_for(state: &LaneState, body: usize) -> Option<OwnedSemaphorePermit> {
 fn refuse(peer: &PeerState, lane: Lane, id: u64) {
     note_refusal(peer, lane);
     let envelope = Some(Envelope { kind: Kind::Refused, id });
-    // A refusal that cannot be sent leaves the asker to its deadline.
+    // If the refusal cannot be sent, the requester times out.
     let _ = peer.send(lane, Outgoing { envelope, body: Bytes::new() });
 }
 

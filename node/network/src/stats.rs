@@ -9,37 +9,38 @@ use crate::{
     lane::Lane,
 };
 
-/// A number that only grows. Relaxed: it orders nothing.
+/// A monotonic counter. It uses relaxed ordering, because it synchronizes no other data.
 #[derive(Default, Debug)]
 pub struct Counter(AtomicU64);
 
 impl Counter {
-    /// The present value.
+    /// Returns the current value.
     pub fn get(&self) -> u64 {
         self.0.load(Ordering::Relaxed)
     }
 
-    /// Adds, and returns the value before.
+    /// Adds `amount`, and returns the previous value.
     pub(crate) fn add(&self, amount: usize) -> u64 {
         self.0.fetch_add(amount as u64, Ordering::Relaxed)
     }
 
-    /// Adds one; whether it was the first. What repeats is logged once and counted always.
+    /// Adds one, and returns whether the counter was zero. Callers use this to log a repeated
+    /// problem once, but count every occurrence.
     pub(crate) fn first(&self) -> bool {
         self.add(1) == 0
     }
 }
 
-/// Counters of the node as a whole.
+/// Node-wide counters.
 #[derive(Default, Debug)]
 pub struct NetworkStats {
-    /// Connections of strangers dropped: authenticated, but not on the allow-list.
+    /// Connections dropped because the peer was authenticated, but not on the allow-list.
     pub strangers: Counter,
-    /// Incoming connections that failed before they were authenticated, or above a limit.
+    /// Incoming connections that failed before authentication, or exceeded a connection limit.
     pub failed_incoming: Counter,
-    /// Attempts to reach a peer that failed.
+    /// Failed attempts to connect to a peer.
     pub failed_dials: Counter,
-    /// Peer events dropped because nobody read them.
+    /// Peer events dropped because the event queue was not being read.
     pub dropped_events: Counter,
 }
 
@@ -58,7 +59,8 @@ pub(crate) struct LaneStats {
     pub(crate) late_responses: Counter,
 }
 
-/// One lane of one peer as it stands: totals since the node started.
+/// The status of one lane of one peer. The counters are totals since the peer was added to the
+/// allow-list in this process.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LaneStatus {
     /// The lane.
@@ -67,23 +69,24 @@ pub struct LaneStatus {
     pub queued: usize,
     /// Frames received.
     pub frames_in: u64,
-    /// Bytes of their bodies and envelopes.
+    /// Bytes received, counting bodies and envelopes.
     pub bytes_in: u64,
     /// Frames written to a stream.
     pub frames_out: u64,
-    /// Bytes of their bodies.
+    /// Bytes written to a stream, counting only bodies.
     pub bytes_out: u64,
     /// Frames refused because the outbound queue was full.
     pub queue_full: u64,
     /// Frames dropped from the queue because the stream broke.
     pub lost: u64,
-    /// Streams closed for a frame above the lane's limit.
+    /// Streams closed because a frame exceeded the lane's size limit.
     pub oversized: u64,
-    /// Streams closed for a malformed hello, envelope or use of a stream.
+    /// Streams closed because of a malformed hello or envelope, or a write in the wrong direction.
     pub malformed: u64,
-    /// The peer's requests refused because it had too many open or nobody could take them.
+    /// Requests from the peer that were refused because it had too many in progress, or because the
+    /// inbox was full or closed.
     pub refused_requests: u64,
-    /// Answers that came after their deadline.
+    /// Replies that arrived after the requester had stopped waiting.
     pub late_responses: u64,
 }
 
@@ -106,23 +109,23 @@ impl LaneStats {
     }
 }
 
-/// One peer as it stands.
+/// The current status of one peer.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PeerStatus {
-    /// The node.
+    /// The peer's node id.
     pub node: NodeId,
-    /// Its libp2p peer id, in text form.
+    /// The peer's libp2p peer id, as text.
     pub peer_id: String,
-    /// Whether it is connected and its hello was accepted.
+    /// Whether the peer is connected and its hello was accepted.
     pub connected: bool,
-    /// How often it became connected.
+    /// The number of times that the peer has become connected.
     pub connects: u64,
-    /// Why its last hello was refused; `None` after one was accepted.
+    /// The reason why the peer's last hello was refused, or `None` if it was accepted.
     pub refusal: Option<Refusal>,
-    /// The storage id it is bound to: committed, or the first one seen.
+    /// The storage id that the peer must present: the committed one, or else the first one seen.
     pub storage_id: Option<StorageId>,
-    /// Whether its contract engine differs from ours.
+    /// Whether the peer's contract engine differs from this node's.
     pub engine_differs: bool,
-    /// Its lanes, in the order of [`Lane::ALL`].
+    /// The peer's lanes, in the order of [`Lane::ALL`].
     pub lanes: [LaneStatus; Lane::COUNT],
 }

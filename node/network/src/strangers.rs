@@ -4,15 +4,16 @@ use std::collections::BTreeSet;
 
 use libp2p::PeerId;
 
-/// Strangers remembered. Whoever makes up more identities is counted, no longer logged.
+/// Maximum number of unknown peers that are remembered. Further ones are counted, but not logged.
 const MAX_REMEMBERED: usize = 1024;
 
-/// The strangers seen so far.
+/// The unknown peers seen so far.
 #[derive(Default)]
 pub(crate) struct Strangers(BTreeSet<PeerId>);
 
 impl Strangers {
-    /// Whether to log this one: it is new, and there is room to remember it.
+    /// Remembers the peer, and returns whether to log it: the peer is new, and the set was not
+    /// full.
     pub(crate) fn is_news(&mut self, id: PeerId) -> bool {
         self.0.len() < MAX_REMEMBERED && self.0.insert(id)
     }

@@ -1,8 +1,8 @@
 //! The libp2p behaviour that opens and accepts the streams of the lanes.
 //!
-//! Written here rather than taken from `libp2p-stream`, because the driver needs to know on which
-//! connection a stream runs (to close the one that is silent), and because that crate drops
-//! incoming streams that are not polled in time and keeps an entry per connection for ever.
+//! `libp2p-stream` is not used, for three reasons. The driver must know the connection of each
+//! stream, so that it can close a silent one. That crate drops incoming streams that are not polled
+//! in time. It also never frees its entry for a connection.
 
 use std::{
     collections::VecDeque,
@@ -30,17 +30,19 @@ use libp2p::{
 
 use crate::lane::Lane;
 
-/// Streams a connection may have negotiated before the driver took them: each purpose twice.
+/// Maximum number of negotiated streams of one connection that wait for the driver: two for each
+/// purpose.
 const MAX_WAITING_STREAMS: usize = 2 * (Lane::COUNT + 2);
 
-/// What a stream is for.
+/// The purpose of a stream.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Purpose {
-    /// To carry a lane; the first frame is a hello.
+    /// Carries a lane. The first frame is a hello.
     Lane(Lane),
-    /// To show that the connection carries anything; see [`crate::pulse`].
+    /// Carries keep-alives; see [`crate::pulse`].
     Pulse,
-    /// To request the introduction of an unknown peer; see [`crate::guests`]. The opener reads.
+    /// Requests the introduction of an unknown peer; see [`crate::guests`]. Unlike on other
+    /// streams, the side that opens it reads.
     Introduction,
 }
 
@@ -58,18 +60,18 @@ impl Purpose {
     }
 }
 
-/// A stream was negotiated, or could not be.
+/// The result of a stream negotiation.
 #[derive(Debug)]
 pub(crate) enum Negotiated {
-    /// The peer opened it, to write.
+    /// The peer opened the stream.
     Inbound(Purpose, Stream),
-    /// We opened it, to write.
+    /// This node opened the stream.
     Outbound(Purpose, Stream),
-    /// The peer did not take it.
+    /// This node tried to open a stream, but the negotiation failed.
     Failed(Purpose),
 }
 
-/// [`Negotiated`], and where.
+/// A [`Negotiated`] result, with its peer and connection.
 pub(crate) struct StreamEvent {
     pub(crate) peer: PeerId,
     pub(crate) connection: ConnectionId,
@@ -82,16 +84,16 @@ impl From<Infallible> for StreamEvent {
     }
 }
 
-/// The behaviour: hands what the driver orders to the connection, and what the connection
-/// negotiated to the driver.
+/// Passes the driver's stream requests to the connections, and their negotiated streams back to the
+/// driver.
 #[derive(Default)]
 pub(crate) struct Behaviour {
     actions: VecDeque<ToSwarm<StreamEvent, Purpose>>,
 }
 
 impl Behaviour {
-    /// Orders a stream; a [`StreamEvent`] follows unless the connection ends. The caller polls
-    /// the swarm afterwards, so no waker is kept.
+    /// Requests a stream. A [`StreamEvent`] follows unless the connection ends. The caller polls
+    /// the swarm afterwards, so no waker is stored.
     pub(crate) fn open(&mut self, peer: PeerId, connection: ConnectionId, purpose: Purpose) {
         self.actions.push_back(ToSwarm::NotifyHandler {
             peer_id: peer,
@@ -143,7 +145,7 @@ impl NetworkBehaviour for Behaviour {
     }
 }
 
-/// The part of the behaviour that lives with one connection. Opens the pulse by itself.
+/// The per-connection part of the behaviour. It opens the keep-alive stream automatically.
 pub(crate) struct Handler {
     orders: VecDeque<Purpose>,
     negotiated: VecDeque<Negotiated>,
@@ -176,8 +178,8 @@ impl ConnectionHandler for Handler {
         true
     }
 
-    // Every order and every negotiated stream reaches the handler from within the connection's
-    // own poll, which polls the handler again: no waker is needed.
+    // No waker is needed: stream requests and negotiated streams reach the handler during the
+    // connection's own poll, which then polls the handler again.
     fn poll(
         &mut self,
         _: &mut Context<'_>,
@@ -204,7 +206,7 @@ impl ConnectionHandler for Handler {
             }) if self.negotiated.len() < MAX_WAITING_STREAMS => {
                 self.negotiated.push_back(Negotiated::Inbound(purpose, stream));
             }
-            // Beyond the bound the stream is dropped; an honest peer opens it again.
+            // Drop streams beyond the limit. An honest peer opens the stream again.
             ConnectionEvent::FullyNegotiatedInbound(_) => {}
             ConnectionEvent::FullyNegotiatedOutbound(FullyNegotiatedOutbound {
                 protocol: (purpose, stream),
@@ -218,11 +220,11 @@ impl ConnectionHandler for Handler {
     }
 }
 
-/// Negotiates one of some purposes by its protocol name; the stream itself is used as it is.
+/// Negotiates one of several purposes by its protocol name, and leaves the stream unchanged.
 #[derive(Debug)]
 pub(crate) struct Upgrade(Vec<Purpose>);
 
-/// A purpose as multistream-select knows it.
+/// A purpose as a multistream-select protocol name.
 #[derive(Clone, Debug)]
 pub(crate) struct Protocol(Purpose);
 

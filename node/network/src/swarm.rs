@@ -21,18 +21,20 @@ use crate::{
     streams::{self, StreamEvent},
 };
 
-/// Connections with one peer. Two arise when both dial at once; two more leave room for a peer
-/// that is back before its old ones are known to be lost.
+/// Maximum number of connections with one peer. There are two if both sides dial at the same time.
+/// Two more allow a peer to reconnect before its old connections are detected as lost.
 const MAX_CONNECTIONS_PER_PEER: u32 = 4;
 
-/// Incoming connections not yet authenticated: what an unknown sender can make us hold.
+/// Maximum number of incoming connections that are not yet authenticated. This bounds the resources
+/// that an unknown peer can occupy.
 const MAX_PENDING_INCOMING: u32 = 64;
 
-/// TCP and handshakes together; a slow link needs some round trips.
+/// Timeout for the TCP connection and all handshakes, which take several round trips on a slow
+/// link.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Streams on one connection: each lane and the pulse in both directions, with room for streams
-/// that are being replaced.
+/// Maximum number of streams on one connection: each lane and the keep-alive in both directions,
+/// plus spare capacity for streams that are being replaced.
 const MAX_STREAMS: usize = 8 * (Lane::COUNT + 1);
 
 /// The behaviours, in the order in which they may deny a connection.

@@ -8,21 +8,22 @@ use futures::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, io::BufReader}
 
 use crate::queue::Outgoing;
 
-/// Buffer of a reader: several small frames per read from the connection.
+/// Size of a reader's buffer, so that one read from the connection can fetch several small frames.
 const READ_BUFFER_BYTES: usize = 16 * 1024;
 
-/// What a frame on a request lane is.
+/// The type of a frame on a request lane.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Kind {
-    /// A question.
+    /// A request.
     Request,
-    /// Its answer.
+    /// The reply to a request.
     Response,
-    /// Its refusal; the body is empty.
+    /// The refusal of a request. The body is empty.
     Refused,
 }
 
-/// Starts every frame on a request lane: kind (one byte), correlation id (u64, big-endian).
+/// The header of every frame on a request lane: the kind (one byte) and the correlation id (`u64`,
+/// big-endian).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Envelope {
     pub(crate) kind: Kind,
@@ -30,7 +31,7 @@ pub(crate) struct Envelope {
 }
 
 impl Envelope {
-    /// Its length, in bytes.
+    /// The encoded length, in bytes.
     pub(crate) const BYTES: usize = 9;
 
     fn encode(self) -> [u8; Self::BYTES] {
@@ -59,12 +60,12 @@ impl Envelope {
     }
 }
 
-/// Why reading a frame ended.
+/// The reason why a frame could not be read.
 #[derive(Debug)]
 pub(crate) enum ReadError {
     /// The stream was closed or broke.
     Closed,
-    /// A frame announced this many bytes, more than allowed.
+    /// The frame's declared length, in bytes, exceeds the limit.
     Oversized(u32),
 }
 
@@ -82,7 +83,7 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
         FrameReader(BufReader::with_capacity(READ_BUFFER_BYTES, stream))
     }
 
-    /// The length of the next frame, at most `max`.
+    /// Reads the length of the next frame, and fails if it exceeds `max`.
     pub(crate) async fn length(&mut self, max: usize) -> Result<usize, ReadError> {
         let mut bytes = [0; 4];
         self.0.read_exact(&mut bytes).await?;
@@ -92,7 +93,7 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
         }
     }
 
-    /// The frame's `length` bytes.
+    /// Reads the `length` bytes of the frame.
     pub(crate) async fn body(&mut self, length: usize) -> Result<Bytes, ReadError> {
         let mut body = BytesMut::zeroed(length);
         self.0.read_exact(&mut body).await?;

@@ -20,7 +20,7 @@ use crate::{
     wire,
 };
 
-/// Buffer of a writer: small frames that wait together leave together.
+/// Size of a writer's buffer, so that small queued frames are sent together.
 const WRITE_BUFFER_BYTES: usize = 16 * 1024;
 
 /// Writes one lane to one peer.
@@ -34,7 +34,7 @@ pub(crate) struct Writer {
 }
 
 enum End {
-    /// The queue was finished and everything in it was read by the peer.
+    /// The queue was finished, and the peer has read all its frames.
     Finished,
     Broken,
 }
@@ -56,7 +56,7 @@ impl Writer {
             }
             tokio::select! {
                 () = sleep(backoff.next()) => {}
-                // The next connection deserves an attempt at once.
+                // Try the next connection without a delay.
                 () = none_left(&mut self.connections) => backoff.reset(),
             }
         }
@@ -80,7 +80,7 @@ impl Writer {
             () = self.closed_by_peer(&mut back) => return End::Broken,
             () = lost(&mut connections, connection) => return End::Broken,
         }
-        // The peer closes its half when it has read all of ours. The driver bounds the wait.
+        // The peer closes its half after it has read all frames. The driver bounds the wait.
         self.closed_by_peer(&mut back).await;
         End::Finished
     }
@@ -123,7 +123,8 @@ impl Writer {
         }
     }
 
-    /// What was queued for the stream that broke is stale: who sent it is told and decides.
+    /// Drops the frames that were queued for the broken stream, because they are stale. Notifies
+    /// pending requests and Raft, which decide whether to send again.
     fn broken(&self) {
         let lane = self.peer.lane(self.lane);
         lane.stats.lost.add(lane.queue.clear());
@@ -136,12 +137,12 @@ impl Writer {
 
 /// Returns when the peer has no connection, or the driver is gone.
 async fn none_left(connections: &mut watch::Receiver<Vec<ConnectionId>>) {
-    // An error says that the driver is gone, and with it every connection.
+    // An error means that the driver has stopped, which closes every connection.
     let _ = connections.wait_for(Vec::is_empty).await;
 }
 
 /// Returns when the connection is lost, or the driver is gone.
 async fn lost(connections: &mut watch::Receiver<Vec<ConnectionId>>, connection: ConnectionId) {
-    // As above.
+    // An error means that the driver has stopped, which closes every connection.
     let _ = connections.wait_for(|live| !live.contains(&connection)).await;
 }

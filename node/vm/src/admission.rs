@@ -26,9 +26,9 @@ use crate::{
     stack::{Frame, STACK_EXPORT, frame_bytes, meter},
 };
 
-/// What a module may use: the first WASM without floats, and sign extension. Everything later
-/// (bulk memory, several values, references, vectors, threads, exceptions) is refused, so that
-/// there is less to meter and to get wrong.
+/// The features that a module may use: WebAssembly 1.0 without floats, plus sign extension. Other
+/// later features (bulk memory, multi-value, reference types, SIMD, threads, exceptions) are
+/// refused, so that there is less to meter and less risk of error.
 pub(crate) const FEATURES: WasmFeatures =
     WasmFeatures::MUTABLE_GLOBAL.union(WasmFeatures::SIGN_EXTENSION);
 
@@ -45,7 +45,8 @@ pub(crate) mod export {
 const I32: ValType = ValType::I32;
 const I64: ValType = ValType::I64;
 
-/// Functions a module must export (`migrate`: may), with their parameters and results.
+/// The functions that a module exports, with their parameters and results. Only `migrate` is
+/// optional.
 const EXPORTS: [(&str, &[ValType], &[ValType]); 5] = [
     (export::MARKER, &[], &[]),
     (export::ALLOC, &[I32], &[I32]),
@@ -58,34 +59,34 @@ const EXPORTS: [(&str, &[ValType], &[ValType]); 5] = [
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Admitted {
     pub(crate) code_hash: Hash,
-    /// The module with the meter of the stack and without custom sections.
+    /// The module with stack metering added and custom sections removed.
     pub(crate) metered: Vec<u8>,
 }
 
 impl Admitted {
-    /// SHA-256 of the module as it was submitted: its name on the ledger.
+    /// SHA-256 of the module as it was submitted, which identifies it on the ledger.
     pub fn code_hash(&self) -> Hash {
         self.code_hash
     }
 }
 
-/// Why a module cannot be a contract.
+/// The reason why a module is refused as a contract.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AdmissionError {
-    /// Not a valid module of the allowed features.
+    /// The module is invalid, or uses a feature that is not allowed.
     #[error("the module is invalid, or uses floats or unsupported WebAssembly features: {0}")]
     Invalid(String),
-    /// More of something than is allowed.
+    /// The module exceeds a limit.
     #[error("the module has {found} {what}; at most {limit} are allowed")]
     TooMany {
-        /// What is counted.
+        /// The kind of item that is counted.
         what: &'static str,
-        /// How many there are.
+        /// The number found in the module.
         found: u64,
-        /// How many may be.
+        /// The maximum allowed.
         limit: u64,
     },
-    /// An import that the interface does not have.
+    /// The module imports something that the host interface does not provide.
     #[error("the host interface has no function {module:?} {name:?} of the imported type")]
     Import {
         /// The imported module.
@@ -93,13 +94,13 @@ pub enum AdmissionError {
         /// The imported name.
         name: String,
     },
-    /// An export the interface needs is missing or of another type.
+    /// An export that the host interface requires is missing, or has the wrong type.
     #[error("the module must export {0:?} with the type that the host interface requires")]
     Export(&'static str),
-    /// An export's name is the meter's.
+    /// An export uses the name that is reserved for stack metering.
     #[error("the export {STACK_EXPORT:?} is reserved")]
     ReservedExport,
-    /// A start function would run outside every call.
+    /// The module has a start function, which would run outside any call.
     #[error("the module has a start function")]
     StartFunction,
     /// A data or element segment lies outside the initial memory or table.
@@ -115,11 +116,11 @@ impl From<BinaryReaderError> for AdmissionError {
 
 type Result<T> = core::result::Result<T, AdmissionError>;
 
-/// Checks a module and adds the meter of the stack to it.
+/// Validates a module and adds stack metering to it.
 ///
 /// # Errors
-/// [`AdmissionError`]: the first rule the module breaks. Which one is the same on every node; the
-/// text of [`AdmissionError::Invalid`] is for people.
+/// [`AdmissionError`] for the first rule that the module breaks, which is the same on every node.
+/// The text of [`AdmissionError::Invalid`] is only for display.
 pub fn admit(wasm: &[u8]) -> Result<Admitted> {
     at_most("bytes", wasm.len() as u64, MAX_MODULE_BYTES as u64)?;
     let mut validator = Validator::new_with_features(FEATURES);
@@ -143,11 +144,11 @@ fn at_most(what: &'static str, found: u64, limit: u64) -> Result<()> {
     Ok(())
 }
 
-/// One pass over a module: checks on the way in, the metered module on the way out.
+/// A single pass that validates a module and builds its metered form.
 struct Admission<'a> {
     wasm: &'a [u8],
     types: Vec<FuncType>,
-    /// Type of every function, imported ones first.
+    /// The type index of every function, imported functions first.
     functions: Vec<u32>,
     globals: u32,
     globals_written: bool,
@@ -156,7 +157,7 @@ struct Admission<'a> {
     table_elements: u64,
     exported: [bool; EXPORTS.len()],
     exports_memory: bool,
-    /// Blocks, each counted for every parameter and local of its function.
+    /// The number of blocks, each counted once for every parameter and local of its function.
     merges: u64,
     allocations: FuncValidatorAllocations,
     code: CodeSection,
@@ -183,8 +184,8 @@ impl<'a> Admission<'a> {
         }
     }
 
-    /// Checks one section; all but those the meter changes are copied. Custom sections (names,
-    /// debugging) are left out.
+    /// Validates one section, and copies it unless metering changes it. Custom sections (names,
+    /// debug information) are dropped.
     fn section(&mut self, payload: Payload<'a>) -> Result<()> {
         let raw = payload.as_section();
         match payload {
@@ -203,7 +204,8 @@ impl<'a> Admission<'a> {
             Payload::StartSection { .. } => return Err(AdmissionError::StartFunction),
             Payload::ElementSection(section) => self.elements(section)?,
             Payload::DataSection(section) => self.data(section)?,
-            // Function bodies come one by one; everything else is a custom section or a frame.
+            // Function bodies are handled separately. The other payloads are custom sections, or
+            // only mark the start or end of the module or its code.
             _ => return Ok(()),
         }
         if let Some((id, range)) = raw {
@@ -291,7 +293,7 @@ impl<'a> Admission<'a> {
         Ok(())
     }
 
-    /// Adds the stack's height as the last global.
+    /// Writes the global section, with the stack height added as the last global.
     fn write_globals(&mut self, mut globals: GlobalSection) {
         let height = GlobalType { val_type: EncodedType::I32, mutable: true, shared: false };
         globals.global(height, &ConstExpr::i32_const(0));
@@ -393,7 +395,7 @@ impl<'a> Admission<'a> {
                 operator,
                 Operator::Block { .. } | Operator::Loop { .. } | Operator::If { .. }
             ) {
-                // The function itself is the first.
+                // The control stack includes the function's own frame, which does not count.
                 nesting = nesting.max(validator.control_stack_height() - 1);
                 self.merges += u64::from(validator.len_locals());
             }
@@ -413,7 +415,8 @@ impl<'a> Admission<'a> {
         Ok(())
     }
 
-    /// The code section follows the elements and comes before the data.
+    /// Writes the code section, which must come after the element section and before the data
+    /// section.
     fn write_code(&mut self) {
         if !self.code.is_empty() {
             self.metered.section(&core::mem::take(&mut self.code));
@@ -442,7 +445,8 @@ fn encoded(value: ValType) -> Result<EncodedType> {
     }
 }
 
-/// Whether `len` items at a constant offset lie within `size`, so that instantiation cannot trap.
+/// Checks that `len` items at a constant offset fit within `size`, so that instantiation cannot
+/// trap.
 fn in_bounds(offset: &ParsedConstExpr<'_>, len: u64, size: u64) -> Result<()> {
     let Operator::I32Const { value } = offset.get_operators_reader().read()? else {
         return Err(AdmissionError::Invalid("a segment's offset must be a constant".into()));

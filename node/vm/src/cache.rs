@@ -11,23 +11,24 @@ use precinto_protocol::hash::{Hash, sha256};
 
 use crate::{AdmissionError, CompileError, Engine, Module, admit, limits::MAX_CACHED_MODULES};
 
-/// Why a module cannot be called.
+/// The reason why a module cannot be loaded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LoadError {
-    /// It breaks a rule of admission.
+    /// The module breaks an admission rule.
     #[error(transparent)]
     Admission(#[from] AdmissionError),
-    /// It exceeds a limit of the compiler.
+    /// The module exceeds a limit of the compiler.
     #[error(transparent)]
     Compile(#[from] CompileError),
 }
 
-/// Compiled modules by code hash. A module is looked for in memory, then in a file, then compiled.
+/// A cache of compiled modules, by code hash. A lookup tries memory, then a file, and then compiles
+/// the module.
 ///
-/// A file holds SHA-256 of the compiled code, then the code; its name is the code hash, its folder
-/// the engine's fingerprint. Anything else than exactly that is compiled anew and overwritten. The
-/// folder is disposable, and as trusted as the program itself: whoever can write to it can run code
-/// in the node.
+/// A file holds the SHA-256 of the compiled code, followed by the code. The file is named after the
+/// code hash, and its directory after the engine's fingerprint. If a file is invalid, the module is
+/// compiled again and the file is overwritten. The directory can safely be deleted, but must be
+/// protected like the binary: anyone who can write to it can run code in the node.
 pub struct ModuleCache {
     engine: Arc<Engine>,
     folder: PathBuf,
@@ -37,10 +38,10 @@ pub struct ModuleCache {
 }
 
 impl ModuleCache {
-    /// A cache with its files under `folder`, which is created.
+    /// Opens a cache that stores its files under `folder`, and creates the directory if needed.
     ///
     /// # Errors
-    /// What the file system says.
+    /// If the directory cannot be created.
     pub fn open(engine: Arc<Engine>, folder: &Path) -> io::Result<ModuleCache> {
         let folder = folder.join(engine.fingerprint().to_hex());
         fs::create_dir_all(&folder)?;
@@ -57,11 +58,11 @@ impl ModuleCache {
         self.modules.lock().unwrap_or_else(PoisonError::into_inner).get(code_hash).cloned()
     }
 
-    /// The compiled form of `wasm`, from where it is found first.
+    /// Returns the compiled form of `wasm` from memory or from a file, or else compiles it.
     ///
     /// # Errors
-    /// [`LoadError`] if it is no contract. A file that cannot be written is no error: the next
-    /// start compiles again.
+    /// [`LoadError`] if the module is not a valid contract. A failure to write the cache file is
+    /// not an error: the module is compiled again after the next start.
     pub fn load(&self, wasm: &[u8]) -> Result<Arc<Module>, LoadError> {
         let code_hash = sha256(&[wasm]);
         if let Some(module) = self.get(&code_hash) {
@@ -75,7 +76,7 @@ impl ModuleCache {
             Some(module) => module,
             None => {
                 let module = self.engine.compile(&admit(wasm)?)?;
-                // Best effort: see above.
+                // Best effort: without the file, the module is compiled again later.
                 let _ = self.write(&module);
                 module
             }
@@ -83,7 +84,8 @@ impl ModuleCache {
         let module = Arc::new(module);
         let mut modules = self.modules.lock().unwrap_or_else(PoisonError::into_inner);
         if modules.len() >= MAX_CACHED_MODULES {
-            // More versions than are active at a time: start over, the files remain.
+            // The cache holds more versions than can be active at a time. Clear it; the files
+            // remain.
             modules.clear();
         }
         modules.insert(code_hash, Arc::clone(&module));
@@ -100,12 +102,12 @@ impl ModuleCache {
         if *digest != sha256(&[compiled]).0 {
             return None;
         }
-        // SAFETY: the digest says that the bytes are those `write` was given, and the folder that
-        // an engine with this fingerprint gave them.
+        // SAFETY: the digest shows that these are the bytes that `write` stored, and the
+        // directory's name shows that an engine with this fingerprint produced them.
         unsafe { self.engine.deserialize(code_hash, compiled) }.ok()
     }
 
-    /// Writes beside the final name and renames: a reader sees a whole file or none.
+    /// Writes a temporary file and renames it, so that a reader never sees a partial file.
     fn write(&self, module: &Module) -> io::Result<()> {
         let compiled = module.serialize().map_err(io::Error::other)?;
         let path = self.path(module.code_hash());

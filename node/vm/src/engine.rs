@@ -32,22 +32,22 @@ use crate::{
 pub enum Entry {
     /// A method that may write.
     Call,
-    /// A method that only reads: what the host would have to change is refused.
+    /// A read-only method. The host refuses writes and events.
     Query,
-    /// The change of state when a version takes effect.
+    /// The state migration that runs when a contract version takes effect.
     Migrate,
 }
 
-/// A call that came to an end.
+/// The result of a completed call, whether it succeeded or failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CallResult {
     /// Fuel used, at most the limit.
     pub fuel_used: u64,
-    /// The encoded result, or why there is none.
+    /// The encoded result, or the reason for the failure.
     pub output: Result<Vec<u8>, Failure>,
 }
 
-/// This node cannot tell what the outcome is, and must stop.
+/// An error that prevents this node from determining a call's outcome. The node must stop.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("a contract call failed because of a problem on this machine, not in the call: {0}")]
 pub struct Fatal(pub String);
@@ -80,13 +80,13 @@ impl Module {
         self.code_hash
     }
 
-    /// Compiled code, to be kept in a file.
+    /// Returns the compiled code, for storage in a file.
     pub(crate) fn serialize(&self) -> Result<Vec<u8>, CompileError> {
         self.compiled.serialize().map_err(compile_error)
     }
 }
 
-/// Compiles and runs modules. One serves a whole node; it is shared by reference.
+/// Compiles and runs modules. A node has one engine, which is shared by reference.
 pub struct Engine {
     engine: wasmtime::Engine,
     linker: Linker<CallState>,
@@ -95,7 +95,7 @@ pub struct Engine {
 }
 
 impl Engine {
-    /// An engine with the settings of the protocol version.
+    /// Creates an engine with the settings that the protocol version requires.
     ///
     /// # Errors
     /// [`Fatal`] if the machine cannot run it (no address space for the instances).
@@ -111,8 +111,8 @@ impl Engine {
         Ok(Engine { engine, linker, gate: Gate::new(MAX_INSTANCES), fingerprint })
     }
 
-    /// What compiled code depends on: version of the engine, its settings, processor. Nodes with
-    /// the same fingerprint run the same machine code.
+    /// Returns a hash of everything that compiled code depends on: the engine's version, its
+    /// settings and the processor. Nodes with the same fingerprint run the same machine code.
     pub fn fingerprint(&self) -> Hash {
         self.fingerprint
     }
@@ -136,7 +136,7 @@ impl Engine {
         code_hash: Hash,
         bytes: &[u8],
     ) -> Result<Module, CompileError> {
-        // SAFETY: the caller's contract.
+        // SAFETY: the caller guarantees that `bytes` come from a compatible engine.
         let compiled = unsafe { wasmtime::Module::deserialize(&self.engine, bytes) };
         self.module(code_hash, compiled.map_err(compile_error)?)
     }
@@ -160,7 +160,7 @@ impl Engine {
 
     /// Runs one entry point in a fresh instance with at most `fuel`.
     ///
-    /// The host's writes and events are the caller's to drop if the output is a failure.
+    /// If the output is a failure, the caller must discard the host's writes and events.
     ///
     /// # Errors
     /// [`Fatal`]: the outcome depends on this machine, or the host failed; the node must stop.
@@ -178,10 +178,11 @@ impl Engine {
         let mut store = Store::new(&self.engine, state);
         store.limiter(|state| &mut state.memory_limit);
         store.set_fuel(fuel::INSTANTIATION).map_err(fatal)?;
-        // Segments were checked at admission: an error here is the machine's.
+        // Admission has checked the segments, so an error here is caused by the machine.
         let instance = module.pre.instantiate(&mut store).map_err(fatal)?;
-        // The engine checks fuel at functions and loops, not at every operator, and shows no debt.
-        // With one unit more than the limit, an empty tank means that the limit was exceeded.
+        // The engine checks fuel at function entries and loops, not at every operator, and reports
+        // an overdraft as zero. Grant one unit more than the limit, so that zero remaining fuel
+        // means that the limit was exceeded.
         let granted = fuel.saturating_add(1);
         store.set_fuel(granted).map_err(fatal)?;
         let mut run = Run { store, instance, exports: &module.exports };
@@ -240,7 +241,7 @@ impl Run<'_> {
         Ok(decoded(bytes.filter(|bytes| bytes.len() <= limit)).map_err(Stop::Failed)?)
     }
 
-    /// What an error of the engine means for the outcome.
+    /// Converts an engine error into a deterministic failure or a fatal error.
     fn failure(&mut self, error: wasmtime::Error) -> Result<Failure, Fatal> {
         let error = match error.downcast::<Stop>() {
             Ok(Stop::Failed(failure)) => return Ok(failure),
@@ -257,7 +258,7 @@ impl Run<'_> {
         }
     }
 
-    /// Whether the meter of the stack trapped.
+    /// Returns whether the metered stack exceeded its limit.
     fn too_deep(&mut self) -> bool {
         let stack = self.export(&self.exports.stack).into_global().expect("added at admission");
         let height = stack.get(&mut self.store).i32().expect("added at admission");
@@ -265,7 +266,7 @@ impl Run<'_> {
     }
 }
 
-/// The result in a contract's output.
+/// Decodes a contract's output into its result or its rejection.
 fn decoded(output: Option<&[u8]>) -> Result<Vec<u8>, Failure> {
     match output.map(cbor::decode::<ContractOutput>) {
         Some(Ok(ContractOutput::Ok(result))) => Ok(result),
@@ -276,13 +277,13 @@ fn decoded(output: Option<&[u8]>) -> Result<Vec<u8>, Failure> {
     }
 }
 
-/// Grants memory up to the limit. A growth that was granted and yet fails is the machine's failure,
-/// which must not be visible to the contract.
+/// Allows memory to grow up to the limit. If an allowed growth still fails, the machine is the
+/// cause, and the contract must not observe the failure.
 #[derive(Default)]
 pub(crate) struct MemoryLimit;
 
-/// The engine's words when a memory of 64 KiB pages would exceed 4 GiB: the one failure it reports
-/// that depends on the request alone.
+/// The engine's error message when a memory of 64 KiB pages would exceed 4 GiB. It is the only
+/// growth failure that depends on the request alone.
 const BEYOND_ADDRESSES: &str = "memory growth exceeds memory type's limits";
 
 impl wasmtime::ResourceLimiter for MemoryLimit {
@@ -303,7 +304,7 @@ impl wasmtime::ResourceLimiter for MemoryLimit {
     }
 
     fn table_growing(&mut self, _: usize, _: usize, _: Option<usize>) -> wasmtime::Result<bool> {
-        // A table has its initial size: the instruction to grow it is no part of the features.
+        // A table keeps its initial size, because `table.grow` is not among the enabled features.
         Ok(true)
     }
 }
@@ -316,8 +317,8 @@ fn compile_error(error: wasmtime::Error) -> CompileError {
     CompileError(format!("{error:?}"))
 }
 
-/// Memory that stays resident in a free instance and is zeroed instead of returned, in bytes: more
-/// than an ordinary call touches.
+/// Bytes of a free instance's memory that stay resident, and are zeroed instead of returned to the
+/// operating system. An ordinary call touches less than this.
 const KEEP_RESIDENT_BYTES: usize = 1024 * 1024;
 
 fn config(native_stack_bytes: usize) -> Config {
@@ -341,14 +342,14 @@ fn config(native_stack_bytes: usize) -> Config {
         .memory_init_cow(false)
         .max_wasm_stack(native_stack_bytes)
         .cranelift_opt_level(OptLevel::Speed)
-        // Nothing looks at them, and collecting one costs more than most calls.
+        // Backtraces are never read, and collecting one costs more than most calls.
         .wasm_backtrace_max_frames(None)
         .wasm_backtrace_details(WasmBacktraceDetails::Disable)
         .allocation_strategy(InstanceAllocationStrategy::Pooling(pool));
     config
 }
 
-/// Version of this crate's part of compiled code (the meter of the stack).
+/// Version of the code that this crate adds to a module (stack metering).
 const METER_VERSION: u32 = 1;
 
 fn fingerprint(engine: &wasmtime::Engine) -> Hash {
@@ -360,7 +361,7 @@ fn fingerprint(engine: &wasmtime::Engine) -> Hash {
     )
 }
 
-/// A hasher that keeps what it is given, to be hashed by SHA-256.
+/// A hasher that only collects its input, so that SHA-256 can hash it afterwards.
 struct Collected(Vec<u8>);
 
 impl Hasher for Collected {

@@ -4,7 +4,7 @@ use precinto_protocol::{host::Refusal, outcome::code};
 
 use crate::TrapCode;
 
-/// Why a call left nothing behind.
+/// The reason why a call failed. A failed call has no effect on the state.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Failure {
     /// The contract refused the call.
@@ -12,10 +12,10 @@ pub enum Failure {
     Rejected {
         /// The contract's own code, 1 to 64 characters of `a-z`, `0-9` and `-`.
         code: String,
-        /// For people; never hashed.
+        /// A human-readable message, which is never hashed.
         message: String,
     },
-    /// The host refused something the contract asked for.
+    /// The host refused an operation that the contract requested.
     #[error("{0}")]
     Refused(#[from] Refusal),
     /// The contract trapped.
@@ -27,10 +27,10 @@ pub enum Failure {
     /// Calls within the contract are nested too deeply.
     #[error("calls within the contract are nested too deeply")]
     DepthExceeded,
-    /// What the contract returned is not the encoding of an output, or is too large.
+    /// The contract's output is not correctly encoded, or is too large.
     #[error("the contract's output is malformed or too large")]
     BadOutput,
-    /// The contract took the bytes of a host call when there were none.
+    /// The contract called `take` when no result of a host call was buffered.
     #[error("the contract tried to read a host call's result, but none was available")]
     NothingToTake,
     /// The contract has no export `migrate`.

@@ -1,42 +1,45 @@
-//! Fuel costs. One unit of fuel is one simple WASM operator: about half a nanosecond on the reference machine.
+//! Fuel costs. One unit of fuel is one simple WASM operator: about half a nanosecond on the
+//! reference machine.
 //!
 //! The tables are part of the protocol version: changing a number changes outcomes.
 
 use wasmtime::{OperatorCost, VariableOperatorCost};
 
-/// Fuel of instantiation, which is not the caller's: a module's data segments are bounded at
-/// admission.
+/// Fuel for instantiation. It is not charged to the caller, because admission bounds a module's
+/// data segments.
 pub(crate) const INSTANTIATION: u64 = u64::MAX / 2;
 
-/// Per byte that is copied into or out of a module's memory.
+/// Cost per byte that is copied into or out of a module's memory.
 pub const COPY_PER_BYTE: u64 = 1;
 
-/// Entry into a host function, whatever it does.
+/// Base cost of a host function that has no cost of its own in this table: `context`, `sha256`,
+/// `abort` and `take`.
 pub const HOST_CALL: u64 = 200;
 
-/// Reading a plain key or the entry of a record log: a look-up in the database.
+/// Cost of reading a plain key or an entry of a record log: one database lookup.
 pub const READ: u64 = 8_000;
 
-/// Every item of a scan's page that was asked for.
+/// Cost per item that a scan requests, whether or not the page contains that many.
 pub const SCAN_ITEM: u64 = 1_000;
 
-/// Writing or removing a plain key, or appending to a record log: hashing a path of the state tree,
-/// and a write to the database.
+/// Cost of writing or removing a plain key, or of appending to a record log: hashing a path of the
+/// state tree, and one database write.
 pub const WRITE: u64 = 20_000;
 
-/// Per byte that is written: hashing, write-ahead log, compaction.
+/// Cost per byte that is written, for hashing, the write-ahead log and compaction.
 pub const WRITE_PER_BYTE: u64 = 20;
 
-/// Emitting an event, which is hashed, stored and delivered.
+/// Cost of emitting an event, which is hashed, stored and delivered.
 pub const EVENT: u64 = 4_000;
 
-/// Per byte that SHA-256 hashes, on a machine without instructions for it.
+/// Cost per byte that is hashed, based on a processor without SHA-256 instructions.
 pub const HASH_PER_BYTE: u64 = 8;
 
-/// Verifying an Ed25519 signature: some 60 microseconds, key parsed anew.
+/// Cost of verifying an Ed25519 signature: about 60 microseconds, including parsing the key.
 pub const VERIFY: u64 = 120_000;
 
-/// The engine's cost of each operator: one, unless it is named here.
+/// Returns the cost of each operator. Operators that are not listed here have the engine's default
+/// cost.
 pub(crate) fn operators() -> OperatorCost {
     OperatorCost {
         Call: 4,
@@ -50,8 +53,8 @@ pub(crate) fn operators() -> OperatorCost {
         I64RemS: 16,
         I64RemU: 16,
         MemoryGrow: 200,
-        // A page is 16 faults of the machine; the table's largest number falls short of that, and
-        // the limit of an instance's memory bounds the difference.
+        // A WASM page causes 16 native page faults, which cost more than the largest value that
+        // this field can hold. The memory limit of an instance bounds the undercharge.
         variable: VariableOperatorCost {
             memory_grow_per_page: u8::MAX,
             ..VariableOperatorCost::new()

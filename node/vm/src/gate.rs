@@ -13,7 +13,7 @@ impl Gate {
         Gate { free: Mutex::new(places), freed: Condvar::new() }
     }
 
-    /// Waits for a place, which is free again when the pass is dropped.
+    /// Waits for a permit, which is released when the returned `Pass` is dropped.
     pub(crate) fn enter(&self) -> Pass<'_> {
         let free = self.free.lock().unwrap_or_else(PoisonError::into_inner);
         let mut free =

@@ -1,33 +1,34 @@
-//! [`Host`], a contract's access to its state, context and events. Execution implements it over an overlay of the
-//! state.
+//! [`Host`], a contract's access to its state, context and events. Execution implements it over an
+//! overlay of the state.
 
 use precinto_protocol::{
     call::CallContext,
     host::{Refusal, StateItem},
 };
 
-/// Why a host function does not return to the contract.
+/// The reason why a host function ends the call instead of returning to the contract.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum HostError {
-    /// The call fails, on every node alike.
+    /// The call fails in the same way on every node.
     #[error(transparent)]
     Refused(#[from] Refusal),
-    /// This node cannot go on (its storage failed): no outcome.
+    /// This node cannot continue, because its storage failed. The call has no outcome.
     #[error("{0}")]
     Fatal(String),
 }
 
 /// The state of the called contract, its context and events.
 ///
-/// Keys are encoded components without the contract's id, as the contract passed them: the
-/// implementation checks them and refuses with [`Refusal::KeyInvalid`], and a plain key used as a
-/// record log or the other way round with [`Refusal::KindMismatch`]. All other limits (sizes,
-/// number and form of events, no writes in queries) are checked before it is called.
+/// Keys are encoded components, as the contract passed them, without the contract's id. The
+/// implementation must refuse an invalid key with [`Refusal::KeyInvalid`]. It must refuse a plain
+/// key that is used as a record log, or the reverse, with [`Refusal::KindMismatch`]. The engine
+/// checks all other limits before it calls the host: sizes, the number and format of events, and
+/// that queries do not write.
 pub trait Host {
-    /// Who calls, when, on which channel.
+    /// Returns the call's context: the caller, the time and the channel.
     fn context(&self) -> &CallContext;
 
-    /// The value of a plain key.
+    /// Returns the value of a plain key.
     fn state_get(&mut self, key: &[u8]) -> Result<Option<Vec<u8>>, HostError>;
 
     /// Sets a plain key.
@@ -36,9 +37,10 @@ pub trait Host {
     /// Removes a plain key; no effect if it is absent.
     fn state_remove(&mut self, key: &[u8]) -> Result<(), HostError>;
 
-    /// At most `limit` plain keys with this prefix (which may be empty), in order, strictly after
-    /// `after` if it is not empty. The page also ends, after at least one item, before the one with
-    /// which its keys and values would exceed `MAX_SCAN_BYTES`.
+    /// Returns at most `limit` plain keys with this prefix (which may be empty), in order. If
+    /// `after` is not empty, the page starts strictly after it. The page ends early if the next
+    /// item would make its keys and values exceed `MAX_SCAN_BYTES`, but the first item is always
+    /// included.
     fn state_scan(
         &mut self,
         prefix: &[u8],

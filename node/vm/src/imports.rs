@@ -1,7 +1,7 @@
 //! The host interface: the fixed list of functions that a module can import.
 //!
-//! Each function charges fuel for its arguments before it does the work, and for its result before it returns. The host
-//! buffers the bytes of a result until the module fetches them.
+//! Each function charges fuel for its arguments before it does the work, and for its result before
+//! it returns. The host buffers the bytes of a result until the module fetches them.
 
 use core::ptr::NonNull;
 
@@ -25,7 +25,8 @@ const I64: ValType = ValType::I64;
 
 type Signature = (&'static str, &'static [ValType], &'static [ValType]);
 
-/// The interface, version 1: name, parameters, results. Pointers and lengths are i32.
+/// Version 1 of the host interface: each function's name, parameters and results. Pointers and
+/// lengths are `i32`.
 pub(crate) const IMPORTS: [Signature; 13] = [
     ("state_get", &[I32, I32], &[I32]),
     ("state_set", &[I32, I32, I32, I32], &[]),
@@ -42,10 +43,10 @@ pub(crate) const IMPORTS: [Signature; 13] = [
     ("take", &[I32], &[]),
 ];
 
-/// What a host function that yields nothing returns instead of a length.
+/// The value that a host function returns instead of a length if it has no result.
 const ABSENT: i32 = -1;
 
-/// Why a call ended inside the host.
+/// The reason why a call ended inside the host.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Stop {
     #[error(transparent)]
@@ -69,14 +70,14 @@ impl From<Refusal> for Stop {
     }
 }
 
-/// What the host holds during one call.
+/// The host's state during one call.
 pub(crate) struct CallState {
     host: NonNull<dyn Host>,
     entry: Entry,
-    /// The instance's memory, once there is an instance.
+    /// The instance's memory, or `None` before instantiation.
     pub(crate) memory: Option<Memory>,
     pub(crate) memory_limit: MemoryLimit,
-    /// Bytes the last host call yielded, for the module to take.
+    /// The buffered result of the last host call, which the module fetches with `take`.
     kept: Option<Vec<u8>>,
     events: usize,
 }
@@ -85,8 +86,8 @@ impl CallState {
     /// # Safety
     /// The state must not outlive `host`, which nothing else may use while it exists.
     pub(crate) unsafe fn new(entry: Entry, host: &mut (dyn Host + '_)) -> CallState {
-        // SAFETY: only the lifetime changes, which the engine's store cannot carry; the caller
-        // upholds it.
+        // SAFETY: only the lifetime changes, because the engine's store cannot hold a borrow. The
+        // caller guarantees that `host` outlives the state.
         let host =
             unsafe { core::mem::transmute::<&mut dyn Host, &mut (dyn Host + 'static)>(host) };
         CallState {
@@ -100,7 +101,8 @@ impl CallState {
     }
 
     fn host(&mut self) -> &mut dyn Host {
-        // SAFETY: the contract of `new`; the exclusive borrow of `self` makes this the only one.
+        // SAFETY: the caller of `new` guarantees that the host is alive and not used elsewhere. The
+        // exclusive borrow of `self` makes this the only reference.
         unsafe { self.host.as_mut() }
     }
 
@@ -115,7 +117,7 @@ impl CallState {
 
 type Guest<'c> = Caller<'c, CallState>;
 
-/// Takes fuel for work that is about to be done.
+/// Charges fuel for work that is about to be done.
 pub(crate) fn charge(
     mut store: impl AsContextMut<Data = CallState>,
     amount: u64,
@@ -130,18 +132,18 @@ pub(crate) fn charge(
     }
 }
 
-/// Fuel for `bytes` bytes, given as the lengths the module passed.
+/// Returns the fuel for the sum of `lengths`, at `price` per byte.
 fn per_byte(price: u64, lengths: &[u32]) -> u64 {
     lengths.iter().map(|len| price * u64::from(*len)).sum()
 }
 
-/// The module's memory beside the host's state.
+/// Borrows the module's memory and the host's state together.
 fn guest<'c>(caller: &'c mut Guest<'_>) -> (&'c mut [u8], &'c mut CallState) {
     let memory = caller.data().memory.expect("set before any function of the module runs");
     memory.data_and_store_mut(caller)
 }
 
-/// The bytes a pointer and a length name.
+/// Returns `len` bytes of the module's memory from `start`, or traps if they are out of bounds.
 fn region(memory: &[u8], start: u32, len: u32) -> Result<&[u8], Stop> {
     let start = start as usize;
     memory
@@ -159,7 +161,7 @@ fn fill(memory: &mut [u8], start: u32, bytes: &[u8]) -> Result<(), Stop> {
     Ok(())
 }
 
-/// Keeps what a host call yields and returns its length.
+/// Buffers the result of a host call, charges for it, and returns its length or `ABSENT`.
 fn keep(caller: &mut Guest<'_>, bytes: Option<Vec<u8>>) -> wasmtime::Result<i32> {
     let len = bytes.as_ref().map_or(0, Vec::len);
     charge(&mut *caller, fuel::COPY_PER_BYTE * len as u64)?;
@@ -229,7 +231,8 @@ fn log_append(
     Ok(state.host().log_append(key, payload).map_err(Stop::from)?)
 }
 
-/// The key and value of a write, if it is allowed: each is given as pointer and length.
+/// Checks that a write is allowed, and returns its key and value. `key` and `value` are each a
+/// pointer and a length.
 fn written<'m>(
     memory: &'m [u8],
     state: &CallState,
@@ -311,7 +314,8 @@ fn hash(mut caller: Guest<'_>, data: u32, data_len: u32, digest: u32) -> wasmtim
     Ok(fill(memory, digest, hash.as_bytes())?)
 }
 
-/// 1 if the 64 bytes at `signature` are a valid one of the message by the key of 32 bytes at `key`.
+/// Returns 1 if the 64 bytes at `signature` are a valid signature of the message by the 32-byte
+/// public key at `key`, and 0 otherwise.
 fn verify_signature(
     mut caller: Guest<'_>,
     key: u32,
@@ -348,7 +352,8 @@ fn abort(
     Err(Stop::Failed(rejected(code, message.into_owned())).into())
 }
 
-/// A rejection by the contract, if its code is one.
+/// Builds the contract's rejection, with its message truncated to the limit. Returns `BadOutput` if
+/// `code` is not a valid rejection code.
 pub(crate) fn rejected(code: &[u8], mut message: String) -> Failure {
     if !is_code(code) {
         return Failure::BadOutput;

@@ -6,24 +6,27 @@
 //!             (checks,  (metered    (or ModuleCache:   (shared)  (fresh instance,
 //!              depth)    module)     memory, file)                fuel, Host)
 //! ```
-//! [`admit`] checks a module against a fixed list of features, imports, exports and limits, and adds stack metering to
-//! the module. [`Engine::call`] runs one entry point in a fresh instance. The contract can access only the [`Host`]
-//! that the caller passes.
+//! [`admit`] checks a module against a fixed list of features, imports, exports and limits, and
+//! adds stack metering to the module. [`Engine::call`] runs one entry point in a fresh instance.
+//! The contract can access only the [`Host`] that the caller passes.
 //!
 //! # Invariants
-//! * **An outcome depends only on the module's bytes, the input, the fuel limit and the host's results.** Anything that
-//!   could differ between machines is either disabled (floats, threads, copy-on-write initialisation) or causes
-//!   [`Fatal`] (an exhausted native stack, a lack of memory on the machine, an unknown trap). [`Fatal`] stops the node
-//!   and is never an outcome.
-//! * **Fuel is charged before the work is done**: by the engine for every operator, and according to the table in
-//!   [`fuel`] for every host call.
-//! * **The native stack cannot be exhausted.** The metered stack (at most [`limits::STACK_BYTES`]) is charged more than
-//!   the native frames use, and the native limit ([`limits::NATIVE_STACK_BYTES`]) is twice as large. Threads that call
-//!   contracts need a stack of [`limits::THREAD_STACK_BYTES`].
-//! * **The host never calls back into a module.** The result of a host call is buffered until the module fetches it.
+//! * **An outcome depends only on the module's bytes, the input, the fuel limit and the host's
+//!   results.** Anything that could differ between machines is either disabled (floats, threads,
+//!   copy-on-write initialisation) or causes [`Fatal`] (an exhausted native stack, a lack of memory
+//!   on the machine, an unknown trap). [`Fatal`] stops the node and is never an outcome.
+//! * **Fuel is charged before the work is done**: by the engine for every operator, and according
+//!   to the table in [`fuel`] for every host call.
+//! * **The native stack cannot be exhausted.** The metered stack (at most [`limits::STACK_BYTES`])
+//!   is charged more than the native frames use, and the native limit
+//!   ([`limits::NATIVE_STACK_BYTES`]) is twice as large. Threads that call contracts need a stack
+//!   of [`limits::THREAD_STACK_BYTES`].
+//! * **The host never calls back into a module.** The result of a host call is buffered until the
+//!   module fetches it.
 //!
 //! # What this crate must never depend on
-//! Clocks, randomness, async, and any workspace crate except `precinto-protocol`. Only [`ModuleCache`] accesses files.
+//! Clocks, randomness, async, and any workspace crate except `precinto-protocol`. Only
+//! [`ModuleCache`] accesses files.
 #![deny(clippy::float_arithmetic)]
 
 mod admission;

@@ -1,7 +1,7 @@
 //! The metered stack: a machine-independent limit on the depth of calls within a contract.
 //!
-//! A function's use of the native stack differs between machines and compiler versions, so the native limit must never
-//! decide an outcome. Admission therefore rewrites every function to:
+//! A function's use of the native stack differs between machines and compiler versions, so the
+//! native limit must never decide an outcome. Admission therefore rewrites every function to:
 //!
 //! ```text
 //! stack += frame          ;; a global of the module, exported as `precinto_stack`
@@ -10,9 +10,10 @@
 //! stack -= frame
 //! ```
 //!
-//! `frame` is [`frame_bytes`] of the function's parameters, locals and maximum number of operands. A trap that leaves
-//! the global above the limit means that the depth was exceeded. The body needs no other change: the block has the
-//! function's result type and replaces the function's own label, so every branch keeps its target.
+//! `frame` is [`frame_bytes`] of the function's parameters, locals and maximum number of operands.
+//! A trap that leaves the global above the limit means that the depth was exceeded. The body needs
+//! no other change: the block has the function's result type and replaces the function's own label,
+//! so every branch keeps its target.
 
 use wasm_encoder::{BlockType, InstructionSink};
 use wasmparser::{BinaryReaderError, FunctionBody, Operator};
@@ -22,12 +23,12 @@ use crate::limits::{FRAME_BASE_BYTES, SLOT_BYTES, STACK_BYTES};
 /// Name of the exported global that holds the metered stack's height.
 pub(crate) const STACK_EXPORT: &str = "precinto_stack";
 
-/// Metered bytes of a frame with this many slots.
+/// Returns the metered size, in bytes, of a frame with `slots` slots.
 pub(crate) fn frame_bytes(slots: u32) -> u32 {
     FRAME_BASE_BYTES + SLOT_BYTES * slots
 }
 
-/// What the rewriting of a body needs to know.
+/// The parameters for metering one function body.
 pub(crate) struct Frame {
     /// Index of the global that holds the stack's height.
     pub(crate) global: u32,
@@ -37,8 +38,8 @@ pub(crate) struct Frame {
     pub(crate) result: BlockType,
 }
 
-/// The rewritten body (locals and instructions, without the length in front). `wasm` is the whole
-/// module, of which `body` is a part; it is valid.
+/// Returns the metered body: its locals and instructions, without the length prefix. `wasm` is the
+/// whole module that contains `body`, and `body` must be valid.
 pub(crate) fn meter(
     wasm: &[u8],
     body: &FunctionBody<'_>,
@@ -50,13 +51,13 @@ pub(crate) fn meter(
     let mut metered = wasm[range.start..start].to_vec();
     enter(&mut metered, frame);
     let mut copied = start;
-    // Blocks that are open around the current operator, the function's own not counted.
+    // Number of open blocks around the current operator, not counting the function's own.
     let mut depth = 0;
     while !operators.eof() {
         let (operator, at) = operators.read_with_offset()?;
         match operator {
             Operator::Block { .. } | Operator::Loop { .. } | Operator::If { .. } => depth += 1,
-            // The last `end` closes the function, and now the block.
+            // The last `end` used to close the function, and now closes the added block.
             Operator::End => depth = u32::saturating_sub(depth, 1),
             Operator::Return => {
                 metered.extend_from_slice(&wasm[copied..at]);

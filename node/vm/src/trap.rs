@@ -1,4 +1,5 @@
-//! Classifies the engine's traps: a trap is either the outcome of a call, or a fatal error that stops the node.
+//! Classifies the engine's traps: a trap is either the outcome of a call, or a fatal error that
+//! stops the node.
 
 use wasmtime::Trap;
 
@@ -28,18 +29,18 @@ pub enum TrapCode {
     Unreachable,
 }
 
-/// What a trap of the engine means.
+/// The classification of an engine trap.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Class {
-    /// An outcome.
+    /// A deterministic trap, which is the call's outcome.
     Outcome(TrapCode),
-    /// The fuel is used up: an outcome.
+    /// The call ran out of fuel, which is also an outcome.
     OutOfFuel,
-    /// Depends on the machine, or belongs to a feature that is switched off: stop the node.
+    /// The trap depends on the machine, or belongs to a disabled feature. The node must stop.
     Fatal,
 }
 
-/// Classifies a trap. One that is not known here is fatal.
+/// Classifies a trap. Any trap that is not listed here is fatal.
 pub(crate) fn classify(trap: Trap) -> Class {
     match trap {
         Trap::MemoryOutOfBounds => Class::Outcome(TrapCode::MemoryOutOfBounds),
@@ -58,8 +59,8 @@ pub(crate) fn classify(trap: Trap) -> Class {
 mod tests {
     use super::*;
 
-    /// Every trap of the engine in order of its discriminant, with its class. A version of the
-    /// engine with another list fails here, and its new traps are to be thought about.
+    /// Every trap of the engine with its class, in discriminant order. If an engine upgrade changes
+    /// the list, the test fails, so that the new traps are reviewed.
     #[rustfmt::skip]
     const TABLE: &[(&str, Class)] = &[
         ("StackOverflow", Class::Fatal),

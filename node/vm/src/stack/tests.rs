@@ -1,4 +1,5 @@
-//! Tests that the meter stops every recursion with half of the native stack unused, and changes no other behaviour.
+//! Tests that the meter stops every recursion with half of the native stack unused, and changes no
+//! other behaviour.
 
 use std::fmt::Write as _;
 
@@ -59,7 +60,7 @@ fn the_smallest_frames_end_in_depth_exceeded() {
 #[test]
 fn frames_full_of_locals_end_in_depth_exceeded() {
     for locals in [1, 10, 100, 1_000, MAX_FRAME_SLOTS - 8] {
-        // Every local lives across the call: loaded before, added after.
+        // Every local is live across the call: it is loaded before the call and added after it.
         let mut function =
             format!("(func $f (result i64) {}", "(local i64) ".repeat(locals as usize));
         for local in 0..locals {
@@ -102,7 +103,8 @@ fn frames_full_of_arguments_end_in_depth_exceeded() {
 
 #[test]
 fn frames_full_of_merges_end_in_depth_exceeded() {
-    // Each block writes every local on one of two ways, so that the compiler merges all of them.
+    // Each block writes every local in only one of its two branches, so that the compiler must
+    // merge all locals.
     let locals = 100;
     let mut function = format!("(func $f (result i64) {}", "(local i64) ".repeat(locals));
     for block in 0..40 {
@@ -130,7 +132,7 @@ fn frames_full_of_merges_end_in_depth_exceeded() {
 
 #[test]
 fn returning_gives_the_stack_back() {
-    // Many times deeper in sum than the limit, but never deep.
+    // The frames add up to many times the limit, but the stack is never deep.
     let function = "(func $leaf (param i64) (result i64)
             local.get 0 i64.eqz if i64.const 1 return end
             block loop local.get 0 br_if_zero br 1 end end
@@ -145,7 +147,7 @@ fn returning_gives_the_stack_back() {
     assert_eq!(run(&contract(&function, body)), Ok(Vec::new()));
 }
 
-/// A body's result for an argument, as the text says it is.
+/// Asserts that a function with this body returns `expected` for `argument`.
 #[track_caller]
 fn assert_result(body: &str, argument: i64, expected: i64) {
     let function = format!("(func $f (param $x i64) (result i64) {body})");
@@ -168,7 +170,7 @@ fn every_way_out_of_a_function_keeps_its_meaning() {
         i64.const 1 i64.add";
     assert_result(nested, 10, 50);
     assert_result(nested, 3, 8);
-    // Branches to the function's own label, with a value, from within and without a block.
+    // Branches to the function's own label, with a value, from inside and outside a block.
     let branch = "block i64.const 1 local.get $x i32.wrap_i64 br_if 1 drop end i64.const 2 br 0";
     assert_result(branch, 1, 1);
     assert_result(branch, 0, 2);
@@ -183,7 +185,7 @@ fn every_way_out_of_a_function_keeps_its_meaning() {
     assert_result(arms, 1, 6);
 }
 
-/// Statements of a random function that calls itself. Locals are i64, numbered below `LOCALS`.
+/// Number of `i64` locals in the random recursive function that `statements` generates.
 const LOCALS: usize = 60;
 
 fn statements() -> impl Strategy<Value = String> {
@@ -221,12 +223,12 @@ proptest! {
         let sum: String = (0..LOCALS).map(|at| format!("local.get {at} i64.add ")).collect();
         let locals = "(local i64) ".repeat(LOCALS);
         let function = format!("(func $f (result i64) {locals} {body} call $f {sum})");
-        // What matters is that `run` does not panic: a fatal error would be the native stack's.
+        // The real check is that `run` does not panic, as it would if the native stack overflowed.
         prop_assert_ne!(run(&contract(&function, "call $f")), Ok(Vec::new()));
     }
 }
 
-/// The modules of these tests import nothing.
+/// A host that is never called, because the modules of these tests import nothing.
 struct NoHost;
 
 const UNUSED: &str = "no import, no call of the host";
