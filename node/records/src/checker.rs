@@ -11,7 +11,8 @@ use crate::{
     rules, tables::InForce, terms::HAPPENED, time, violation,
 };
 
-/// A record that is valid under its schema and keeps the rules, or what was [shown](Record::shown) of one.
+/// A record that satisfies its schema and the rules, or the [disclosed](Record::shown) part of such
+/// a record.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Record {
     schema: &'static Schema,
@@ -19,12 +20,12 @@ pub struct Record {
 }
 
 impl Record {
-    /// The schema under which it is valid.
+    /// Returns the record's schema.
     pub fn schema(&self) -> &'static Schema {
         self.schema
     }
 
-    /// Its fields.
+    /// Returns the record's fields.
     pub fn value(&self) -> &Value {
         &self.value
     }
@@ -38,7 +39,7 @@ impl Record {
     }
 }
 
-/// Checks records against their schemas, the rules and the codes of tables.
+/// Validates records against their schemas, the rules and the code tables.
 pub struct Checker {
     tables: Tables,
 }
@@ -63,9 +64,9 @@ impl Compiled {
     }
 
     fn check(&self, value: &Value, tables: &InForce<'_>, problems: &mut Problems) {
-        // Most records are good, which is seen sooner than what would be wrong.
+        // Most records are valid, and `is_valid` is faster than collecting errors.
         if !self.validator.is_valid(value) {
-            // One place may violate several rules of which only one is reported.
+            // One value may violate several rules, but only one violation is reported.
             for error in self.validator.iter_errors(value).take(10 * MAX_PROBLEMS) {
                 violation::explain(&self.schema, &error, problems);
             }
@@ -78,7 +79,7 @@ impl Compiled {
 /// published tables are not checked: a declaration with an unknown code still needs a score.
 ///
 /// # Errors
-/// Every validation error, by place, up to [`MAX_PROBLEMS`].
+/// All validation errors, sorted by JSON pointer, up to [`MAX_PROBLEMS`].
 pub fn read_declaration(text: &[u8]) -> Result<Value, Vec<Problem>> {
     static DECLARATION: LazyLock<(Compiled, Tables)> =
         LazyLock::new(|| (Compiled::new(crate::DECLARATION_SCHEMA), Tables::default()));
@@ -93,7 +94,7 @@ pub fn read_declaration(text: &[u8]) -> Result<Value, Vec<Problem>> {
 }
 
 impl Checker {
-    /// A checker that knows the codes of these tables.
+    /// Creates a checker that validates codes against these tables.
     pub fn new(tables: Tables) -> Self {
         Checker { tables }
     }
@@ -103,11 +104,11 @@ impl Checker {
         &self.tables
     }
 
-    /// Reads a record that is to be valid under `schema`. `now_ms` is the present time, milliseconds
-    /// since 1970: a record that tells of the future is refused.
+    /// Parses a record and validates it under `schema`. `now_ms` is the current Unix time in
+    /// milliseconds: a record that describes a future event is refused.
     ///
     /// # Errors
-    /// Everything that is wrong with it, by place, up to [`MAX_PROBLEMS`].
+    /// All validation errors, sorted by JSON pointer, up to [`MAX_PROBLEMS`].
     pub fn check(
         &self,
         schema: &'static Schema,
@@ -117,8 +118,8 @@ impl Checker {
         self.validate(schema, text, now_ms, Scheme::normalize_lenient)
     }
 
-    /// Like [`Checker::check`], for a record that is already notarized: also accepts the spellings of
-    /// identifiers that only earlier releases file.
+    /// Like [`Checker::check`], for a record that is already notarized: also accepts the spellings
+    /// of identifiers that only earlier releases allow in new records.
     ///
     /// # Errors
     /// See [`Checker::check`].
@@ -150,14 +151,14 @@ impl Checker {
     }
 }
 
-/// The day of what a record tells of, as its place has it; `None` if it has none.
+/// Returns the local date of the event that a record describes, or `None` if it states no date.
 fn day(record: &Place<'_>) -> Option<Date> {
     HAPPENED.into_iter().find_map(|name| Date::parse(record.text(name)?.get(..10)?))
 }
 
 fn compile(schema: &Value) -> Validator {
     jsonschema::draft202012::options()
-        // Expressions that take time in proportion to the text, whatever is in it.
+        // This regex engine runs in linear time for any input.
         .with_pattern_options(PatternOptions::regex())
         .should_validate_formats(true)
         .with_format("date", |text: &str| Date::parse(text).is_some())

@@ -8,18 +8,18 @@ use crate::{
     tables::InForce,
 };
 
-/// Places of one schema that have codes.
+/// The coded fields of one schema: the path of each field, and the name of its code list.
 pub(crate) struct Coded(Vec<(Vec<String>, String)>);
 
 impl Coded {
-    /// Of a schema, whose definitions do not contain themselves.
+    /// Collects the coded fields of a schema. The schema's definitions must not be recursive.
     pub(crate) fn of(schema: &Value) -> Coded {
         let mut found = Vec::new();
         collect(schema, schema, &mut Vec::new(), &mut found);
         Coded(found)
     }
 
-    /// Adds the codes of a record that are not in their lists.
+    /// Reports each code of a record that is not in its list, or whose table file is missing.
     pub(crate) fn check(&self, record: &Value, tables: &InForce<'_>, problems: &mut Problems) {
         for (names, list) in &self.0 {
             visit(record, &Way::Root, names, &mut |value, way| {
@@ -35,10 +35,11 @@ impl Coded {
     }
 }
 
-/// What stands for all entries of a list.
+/// Path segment that matches all entries of an array.
 const ENTRIES: &str = "*";
 
-/// Adds the places at and below a node of a schema: their names, and the list.
+/// Adds the coded fields at and below a schema node to `found`, each with its path and its code
+/// list.
 fn collect(
     root: &Value,
     node: &Value,
@@ -61,7 +62,7 @@ fn collect(
     }
 }
 
-/// Calls for every value at a place.
+/// Calls `call` for every value that matches the path `names`.
 fn visit(value: &Value, way: &Way<'_>, names: &[String], call: &mut impl FnMut(&Value, &Way<'_>)) {
     let Some((name, rest)) = names.split_first() else { return call(value, way) };
     if name == ENTRIES {

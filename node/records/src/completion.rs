@@ -1,7 +1,8 @@
-//! Changes to a document before validation: omitted fields of a control result, and the spelling of an
-//! authorization number.
+//! Changes to a document before validation: omitted fields of a control result, and the spelling of
+//! an authorization number.
 //!
-//! The changes are made in the text, so that validation sees everything else as the author wrote it.
+//! The changes are made in the text, so that validation sees everything else as the author wrote
+//! it.
 
 use std::collections::BTreeMap;
 
@@ -28,8 +29,8 @@ struct Author {
     _pseudonym: IgnoredAny,
 }
 
-/// Adds `/entered` and `/author/pseudonym` where a control result omits them, and `/hs_edition` if the
-/// result has no HS code. `entered` and `pseudonym` must not need escaping in JSON.
+/// Adds `/entered` and `/author/pseudonym` where a control result omits them, and `/hs_edition` if
+/// the result has no HS code. `entered` and `pseudonym` must not need escaping in JSON.
 pub fn complete(document: &str, entered: &str, pseudonym: &str) -> String {
     if serde_json::from_str::<Complete>(document).is_ok() {
         return document.to_owned();
@@ -50,13 +51,14 @@ pub fn with_normal_number(document: &str) -> String {
     })
 }
 
-/// Returns the HS edition in force at the time of the control, unless the result has an HS code: only
-/// the author knows the edition of a code.
+/// Returns the HS edition in force at the time of the control, unless the result has an HS code:
+/// only the author knows the edition of a code.
 fn default_edition(document: &str) -> Option<&'static str> {
     let result = serde_json::from_str::<Value>(document).ok().filter(|it| !has_hs(it))?;
     match result["controlled"].as_str().filter(|it| time::parse(it).is_some()) {
         Some(controlled) => HS_EDITIONS.into_iter().rfind(|edition| *edition <= &controlled[..4]),
-        // Validation refuses the time. Any edition keeps it from also asking for a field that may be omitted.
+        // Validation will refuse the time. Any edition prevents a second error about `hs_edition`,
+        // which the author may omit.
         None => Some(HS_EDITIONS[0]),
     }
 }

@@ -1,10 +1,11 @@
 //! Decimal numbers as records write them.
 
-/// Digits behind the point at most.
+/// Maximum number of digits after the decimal point.
 pub(crate) const PLACES: usize = 9;
 
-/// A decimal number in billionths: exact, so that all nodes come to the same result. `None` if the
-/// text is none, or has more than 18 digits before the point or [`PLACES`] behind it.
+/// Parses a decimal number into billionths. The result is exact, so all nodes agree on it. Returns
+/// `None` if the text is not a decimal number, or has more than 18 digits before the point or more
+/// than [`PLACES`] after it.
 pub(crate) fn parse(text: &str) -> Option<u128> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, "0"));
     let plain = |digits: &str| digits.bytes().all(|byte| byte.is_ascii_digit());
@@ -13,7 +14,7 @@ pub(crate) fn parse(text: &str) -> Option<u128> {
     digits.parse().ok().filter(|_| sized && plain(whole) && plain(fraction))
 }
 
-/// An integer in the same unit.
+/// Converts an integer to billionths.
 pub(crate) fn whole(number: u64) -> u128 {
     u128::from(number) * 10_u128.pow(PLACES as u32)
 }

@@ -1,4 +1,5 @@
-//! A record's public facts, which identify nobody, and the identifiers from which the owner's node derives lookup tags.
+//! A record's public facts, which identify nobody, and the identifiers from which the owner's node
+//! derives lookup tags.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +16,7 @@ use serde_json::Value;
 
 use crate::{Record, RecordType, place::Place, tables::CATEGORIES};
 
-/// What a control result code of the EU means to those who learn from it; `None` if it is no such
+/// Maps an EU control result code to the finding that training uses. Returns `None` for an unknown
 /// code.
 pub(crate) fn finding(result: &str) -> Option<Finding> {
     Some(match result {
@@ -29,12 +30,12 @@ pub(crate) fn finding(result: &str) -> Option<Finding> {
 }
 
 impl Record {
-    /// Facts of a control result; `None` of other records.
+    /// Returns the public facts of a control result, or `None` for other record types.
     pub fn control_facts(&self) -> Option<ControlFacts> {
         let record = self.root_of(RecordType::ControlResult)?;
         let types = record.entries("irregularities").filter_map(|it| it.text("type"));
         Some(ControlFacts {
-            // As its place has it, whatever month it was elsewhere.
+            // The local month of the control, which may differ from the month in UTC.
             month: record.text("controlled")?.get(..7)?.parse().ok()?,
             finding: finding(record.text("result")?)?,
             chapter: chapter(&record),
@@ -42,7 +43,8 @@ impl Record {
         })
     }
 
-    /// Facts of reference data as the method `notarize` takes them; `None` of other records.
+    /// Returns the public facts of reference data, as the contract method `notarize` takes them, or
+    /// `None` for other record types.
     pub fn reference_facts(&self) -> Option<ReferenceFacts> {
         let record = self.root_of(RecordType::ReferenceData)?;
         let images = record.entries("images").count();
@@ -58,21 +60,21 @@ impl Record {
         })
     }
 
-    /// Facts of what a document says; `None` of other records.
+    /// Returns the public facts of a `document` record, or `None` for other record types.
     pub fn document_facts(&self) -> Option<DocumentFacts> {
         let record = self.root_of(RecordType::Document)?;
         Some(DocumentFacts { kind: record.text("kind")?.parse().ok()? })
     }
 
-    /// Facts of what a reference table is; `None` of other records.
+    /// Returns the public facts of a reference table, or `None` for other record types.
     pub fn table_facts(&self) -> Option<TableFacts> {
         let record = self.root_of(RecordType::ReferenceTable)?;
         Some(TableFacts { kind: record.text("kind")?.parse().ok()? })
     }
 
-    /// Normalized identifiers of the consignment, for lookup tags: sorted, unique, at most
-    /// [`precinto_protocol::records::MAX_TAGS`]. Those of operators are not among them: a tag would
-    /// tell all members what was found with whom.
+    /// Returns the normalized identifiers of the consignment, for lookup tags: sorted, unique, at
+    /// most [`precinto_protocol::records::MAX_TAGS`]. Operators' identifiers are excluded, because
+    /// a tag would reveal to all members which operator a finding concerns.
     pub fn identifiers(&self) -> Vec<(ConsignmentScheme, String)> {
         let identifier = |place: Place<'_>| {
             let scheme: ConsignmentScheme = place.text("scheme")?.parse().ok()?;
@@ -83,7 +85,8 @@ impl Record {
         found.into_iter().collect()
     }
 
-    /// SHA-256 of the files with its images, spectra or photos, or of the one that it describes, each once.
+    /// Returns the SHA-256 of each file that the record refers to, without duplicates: images,
+    /// spectra, photos, the described file and the manifest.
     pub fn files(&self) -> Vec<Hash> {
         let record = self.root();
         let files = record.entries("images").chain(record.entries("spectra"));
@@ -93,8 +96,8 @@ impl Record {
         files.filter_map(digest).collect::<BTreeSet<Hash>>().into_iter().collect()
     }
 
-    /// Normalized identifiers of the operator whose details it is, at most
-    /// [`precinto_protocol::records::MAX_TAGS`]: the first ones. None of other records.
+    /// Returns the first normalized identifiers of the operator in an `aeo` record, at most
+    /// [`precinto_protocol::records::MAX_TAGS`]. The list is empty for other record types.
     pub fn operator(&self) -> Vec<(Scheme, String)> {
         self.operator_identifiers().into_iter().take(MAX_TAGS).collect()
     }
@@ -104,7 +107,8 @@ impl Record {
         self.operators_in(RecordType::Aeo, "identifiers")
     }
 
-    /// Returns the normalized identifiers of the operators in a control result. They never become lookup tags.
+    /// Returns the normalized identifiers of the operators in a control result. They never become
+    /// lookup tags.
     pub(crate) fn participants(&self) -> Vec<(Scheme, String)> {
         self.operators_in(RecordType::ControlResult, "operators")
     }
@@ -129,7 +133,7 @@ pub fn prompted_by(document: &Value) -> Option<(MemberId, RecordId)> {
     Some((link["member"].as_str()?.into(), link["id"].as_str()?.parse().ok()?))
 }
 
-/// HS chapter of all lines, or 0.
+/// Returns the HS chapter that all lines share, or 0 if there is no single chapter.
 fn chapter(record: &Place<'_>) -> u8 {
     let chapters: BTreeSet<&str> =
         record.entries("lines").filter_map(|line| line.text("hs")?.get(..2)).collect();
@@ -142,7 +146,8 @@ fn categories<'r>(types: impl Iterator<Item = &'r str>) -> Vec<Category> {
     found.into_iter().collect()
 }
 
-/// A consensus is none before another member agreed to it on the ledger.
+/// Returns the annotation level of a record. It is never a consensus, because a consensus needs
+/// another member's agreement on the ledger.
 fn annotation(record: &Place<'_>) -> Annotation {
     let mut reviews = record.entries("annotations").filter_map(|it| it.text("review")).peekable();
     if reviews.peek().is_none() {

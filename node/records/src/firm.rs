@@ -1,10 +1,12 @@
-//! The identifiers that name one firm by their form alone. Declared aliases are on the ledger, and the register adds them.
+//! Identifiers whose format alone shows that they name the same firm. Declared aliases are on the
+//! ledger, and the register adds them.
 
 use precinto_protocol::aeo::{Scheme, establishment::head_office};
 
 use crate::terms::equivalent;
 
-/// Returns a normalized identifier, its equivalent, and those of its head office if it names a branch.
+/// Returns a normalized identifier, its equivalent, and those of its head office if it names a
+/// branch.
 pub fn spellings(scheme: Scheme, identifier: &str) -> Vec<(Scheme, String)> {
     let mut all = vec![(scheme, identifier.to_owned())];
     all.extend(equivalent(scheme, identifier));
@@ -14,7 +16,8 @@ pub fn spellings(scheme: Scheme, identifier: &str) -> Vec<(Scheme, String)> {
     all
 }
 
-/// Returns the one identifier that stands for all [`spellings`]: the national number of the head office.
+/// Returns the one identifier that represents all [`spellings`]: the national number of the head
+/// office.
 pub fn canonical(scheme: Scheme, identifier: &str) -> (Scheme, String) {
     let national = spellings(scheme, identifier).into_iter().rfind(|it| it.0 != Scheme::Tin);
     national.unwrap_or_else(|| (scheme, identifier.to_owned()))

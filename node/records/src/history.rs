@@ -1,4 +1,5 @@
-//! Data derived from a record's versions: the delay of its filing, and the changes that a correction made.
+//! Data derived from a record's versions: the delay of its filing, and the changes that a
+//! correction made.
 
 use std::{collections::BTreeSet, fmt};
 
@@ -7,17 +8,19 @@ use serde_json::Value;
 
 use crate::{place::below, time};
 
-/// How late a version of a record is. The clocks behind these times may be some minutes apart: what seems to be before
-/// its cause took no time.
+/// The filing delay of a record version. The times come from clocks that may differ by some
+/// minutes, so a negative delay counts as zero.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Delay {
-    /// From what it tells of until somebody entered it, in milliseconds.
+    /// Time from the event (the control or the capture) to the entry of the record, in
+    /// milliseconds.
     pub entry_ms: u64,
-    /// From then until it was on the ledger, and others could know of it.
+    /// Time from the entry until the ledger recorded the version and other members could see it, in
+    /// milliseconds.
     pub recording_ms: u64,
 }
 
-/// The two times of a document. The visitor stops as soon as it has both.
+/// The event time and the entry time of a document. The visitor stops as soon as it has both.
 #[derive(Default)]
 struct Times {
     happened: Option<String>,
@@ -47,8 +50,8 @@ impl<'de> Visitor<'de> for &mut Times {
 }
 
 impl Delay {
-    /// Of a document that was recorded at this time, milliseconds since 1970; `None` if it does not have both other
-    /// times.
+    /// Returns the delay of a document that the ledger recorded at `recorded_ms` (Unix time in
+    /// milliseconds). Returns `None` if the document lacks its event time or its entry time.
     pub fn of(document: &str, recorded_ms: u64) -> Option<Delay> {
         let (mut times, mut source) =
             (Times::default(), serde_json::Deserializer::from_str(document));
@@ -62,18 +65,18 @@ impl Delay {
     }
 }
 
-/// What stands at a place of one document and not of another one.
+/// One difference between two documents.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Change {
-    /// The place: a JSON pointer (RFC 6901).
+    /// Location of the difference, as a JSON pointer (RFC 6901).
     pub pointer: String,
-    /// What the earlier document has there, if anything.
+    /// Value in the earlier document, if any.
     pub before: Option<Value>,
-    /// What the later one has there, if anything.
+    /// Value in the later document, if any.
     pub after: Option<Value>,
 }
 
-/// All places at which two documents differ. Lists are compared entry by entry, as they stand.
+/// Returns all differences between two documents. Arrays are compared index by index.
 pub fn changes(before: &Value, after: &Value) -> Vec<Change> {
     let mut changes = Vec::new();
     compare("", Some(before), Some(after), &mut changes);

@@ -2,24 +2,28 @@
 //!
 //! # Mental model
 //! A record is a JSON document of a [`RecordType`], whose fields a [`Schema`] defines. The files
-//! `schemas/records/<type>/<version>.json` are compiled in, and the ledger names a schema by the SHA-256 of its file. A
-//! [`Checker`] returns either a [`Record`] or all validation errors ([`Problem`]), each with a JSON pointer and a plain
-//! explanation. Validation has three stages:
+//! `schemas/records/<type>/<version>.json` are compiled in, and the ledger names a schema by the
+//! SHA-256 of its file. A [`Checker`] returns either a [`Record`] or all validation errors
+//! ([`Problem`]), each with a JSON pointer and a plain explanation. Validation has three stages:
 //!
-//! 1. *reading*: JSON that all parsers read alike, without duplicate names, imprecise numbers or invisible characters;
+//! 1. *reading*: JSON that all parsers read alike, without duplicate names, imprecise numbers or
+//!    invisible characters;
 //! 2. *schema*: structure, lengths, and codes from the known lists ([`Tables`]);
-//! 3. *rules*: constraints that involve several fields or arithmetic, which a schema cannot express.
+//! 3. *rules*: constraints that involve several fields or arithmetic, which a schema cannot
+//!    express.
 //!
-//! A valid record yields its public facts for the ledger ([`Record::facts`]), the identifiers for its lookup tags
-//! ([`Record::identifiers`]), and the search [`Terms`] for the vault's index (`terms.rs` lists the steps to add one).
-//! `precinto-server` (`node/services/records`) then stores and notarizes it. A record's versions yield its [`Delay`]
-//! and its [`changes`]. A copy of a partner's record may have only some fields ([`Record::shown`]).
+//! A valid record yields its public facts for the ledger ([`Record::facts`]), the identifiers for
+//! its lookup tags ([`Record::identifiers`]), and the search [`Terms`] for the vault's index
+//! (`terms.rs` lists the steps to add one). `precinto-server` (`node/services/records`) then stores
+//! and notarizes it. A record's versions yield its [`Delay`] and its [`changes`]. A copy of a
+//! partner's record may have only some fields ([`Record::shown`]).
 //!
 //! # Invariants
 //! * The same text, tables and time give the same result on every node.
 //! * [`MAX_RECORD_BYTES`] bounds the work for any input, and no input causes a panic.
-//! * Members publish the large code tables. Codes are not checked if no table was in force on the record's day, and
-//!   annotation labels are not checked without the taxonomy that the record names.
+//! * Members publish the large code tables. Codes are not checked if no table was in force on the
+//!   record's day, and annotation labels are not checked without the taxonomy that the record
+//!   names.
 //!
 //! # What this crate must never depend on
 //! Storage, network, contracts, clocks: the caller passes the time.
@@ -69,8 +73,10 @@ pub use time::parse as parse_time;
 /// The schema of the documents that [`read_declaration`] accepts.
 pub const DECLARATION_SCHEMA: &str = include_str!("../../../schemas/declaration/1.json");
 
-/// The text of a record, in bytes: room for thousands of annotations. Files are not in records.
+/// Maximum size of a record's text, in bytes. It is enough for thousands of annotations. Attached
+/// files are stored outside the record.
 pub const MAX_RECORD_BYTES: usize = 1024 * 1024;
 
-/// Problems reported of one record: who has more of them has one cause for many.
+/// Maximum number of validation errors reported for one record. If there are more, many of them
+/// have the same cause.
 pub const MAX_PROBLEMS: usize = 200;

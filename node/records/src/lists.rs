@@ -5,20 +5,20 @@ use serde::{Deserialize, Serialize};
 /// A list of codes.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct CodeList {
-    /// What the codes are.
+    /// Title that describes the codes.
     pub title: String,
-    /// In the order of the list.
+    /// The codes, in list order.
     pub codes: Vec<Code>,
 }
 
 /// A code of a list.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Code {
-    /// As records have it.
+    /// The code as it appears in records.
     pub code: String,
-    /// What it means.
+    /// Meaning of the code.
     pub text: String,
-    /// What the ledger shows in its place.
+    /// Category that the ledger shows instead of the code.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub category: Option<String>,
 }
@@ -48,10 +48,10 @@ lists![
 ];
 
 impl CodeList {
-    /// The list with one of the [`NAMES`](Self::NAMES).
+    /// Returns the list with this name.
     ///
     /// # Panics
-    /// If the name is another one.
+    /// If the name is not one of the [`NAMES`](Self::NAMES).
     pub fn named(name: &str) -> CodeList {
         let at = CodeList::NAMES.iter().position(|known| *known == name);
         let text = TEXTS[at.expect("callers name a list that there is")];

@@ -1,10 +1,11 @@
-//! "Did you mean": the known names that come closest to what was written.
+//! "Did you mean" suggestions: the known names that are closest to an input.
 
-/// Names offered at most.
+/// Maximum number of suggestions.
 const MAX_OFFERED: usize = 3;
 
-/// The known names that `text` is a part of (`rut` of `uy-rut`, `pistol` of `weapon.pistol`), or else those
-/// that a typing error or two made into it; best first.
+/// Returns the known names that have `text` as a component (`rut` in `uy-rut`, `pistol` in
+/// `weapon.pistol`). If there are none, returns the names within a small edit distance of `text`,
+/// closest first.
 pub fn nearest<'a>(text: &str, known: &[&'a str]) -> Vec<&'a str> {
     let text = text.to_lowercase();
     let has_part =
@@ -16,7 +17,8 @@ pub fn nearest<'a>(text: &str, known: &[&'a str]) -> Vec<&'a str> {
     let mut close: Vec<_> = known
         .iter()
         .map(|name| (strsim::levenshtein(&text, &name.to_lowercase()), *name))
-        // A third of the letters: more would offer what only happens to be short.
+        // At most a third of the letters may differ. A higher limit would suggest names only
+        // because they are short.
         .filter(|(distance, name)| *distance <= (name.len() / 3).max(1))
         .collect();
     close.sort_by_key(|(distance, _)| *distance);

@@ -13,20 +13,20 @@ use precinto_protocol::{
 
 use crate::{Record, RecordType};
 
-/// Facts of a record of any of these kinds.
+/// The public facts of a record of any type.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Facts {
-    /// Of a control result.
+    /// Facts of a control result.
     Control(ControlFacts),
-    /// Of reference data.
+    /// Facts of reference data.
     Reference(ReferenceFacts),
-    /// Of an operator's details.
+    /// Facts of an operator's details.
     Details(DetailFacts),
-    /// Of what a document says.
+    /// Facts of a trade document.
     Document(DocumentFacts),
-    /// Of what a reference table is.
+    /// Facts of a reference table.
     Table(TableFacts),
-    /// Of a risk model.
+    /// Facts of a risk model.
     Model(ModelFacts),
 }
 
@@ -39,7 +39,8 @@ pub const FILED: [RecordType; 5] = [
     RecordType::Document,
 ];
 
-/// All types of notarized records: those that are [`FILED`], and models, which stay with their member.
+/// All types of notarized records: those that are [`FILED`], and models, which stay with their
+/// member.
 pub const NOTARIZED: [RecordType; 6] = [
     RecordType::Aeo,
     RecordType::ControlResult,
@@ -49,24 +50,25 @@ pub const NOTARIZED: [RecordType; 6] = [
     RecordType::Model,
 ];
 
-/// What a new version of a record is on the ledger, but for its facts.
+/// The data that the ledger stores for a new record version, apart from its facts.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Stated {
     /// The record's id.
     pub id: RecordId,
     /// Commitment of the private record.
     pub commitment: Hash,
-    /// Hash of its schema.
+    /// Hash of the record's schema.
     pub schema: Hash,
     /// Lookup tags, sorted, unique.
     pub tags: Vec<Hash>,
-    /// Number of the version that it supersedes.
+    /// Number of the version that this version supersedes.
     pub supersedes: Option<u32>,
-    /// Pseudonym of the second person, if one had to approve it.
+    /// Pseudonym of the approver, if the version needed four-eyes approval.
     pub approved_by: Option<[u8; 16]>,
 }
 
-/// The contract that keeps track of records of this type; `None` unless it is [`NOTARIZED`].
+/// Returns the contract that tracks records of this type, or `None` if the type is not
+/// [`NOTARIZED`].
 pub fn contract(record_type: RecordType) -> Option<&'static str> {
     match record_type {
         RecordType::ControlResult => Some(control::CONTRACT),
@@ -78,10 +80,10 @@ pub fn contract(record_type: RecordType) -> Option<&'static str> {
     }
 }
 
-/// A version as the contract of its record type keeps it.
+/// Decodes a version as the contract of its record type stores it.
 ///
 /// # Errors
-/// If it is none of that contract.
+/// If the bytes are not a valid version of that contract.
 pub fn decode_version(record_type: RecordType, bytes: &[u8]) -> Result<Version<Facts>, CborError> {
     match record_type {
         RecordType::ControlResult => Ok(cbor::decode::<Version<_>>(bytes)?.map(Facts::Control)),
@@ -93,7 +95,7 @@ pub fn decode_version(record_type: RecordType, bytes: &[u8]) -> Result<Version<F
     }
 }
 
-/// The bytes of a version, as [`decode_version`] reads them.
+/// Encodes a version in the format that [`decode_version`] reads.
 pub fn encode_version(version: Version<Facts>) -> Vec<u8> {
     match version.facts.clone() {
         Facts::Control(facts) => cbor::encode(&version.map(|_| facts)),
@@ -106,7 +108,8 @@ pub fn encode_version(version: Version<Facts>) -> Vec<u8> {
 }
 
 impl Record {
-    /// What the ledger may know of it; `None` of types without a [`contract`].
+    /// Returns the public facts that the record's [`contract`] stores. Returns `None` if a field
+    /// that they need is missing, as in a partial record.
     pub fn facts(&self) -> Option<Facts> {
         match self.schema().record_type {
             RecordType::ControlResult => self.control_facts().map(Facts::Control),
@@ -123,8 +126,9 @@ impl Record {
 }
 
 impl Facts {
-    /// What agreements on sharing go by, of a record that was recorded at this time: all that the record says itself. What
-    /// details of an operator belong to is for the ledger to say.
+    /// Returns the facts that sharing agreements match on, for a record that was recorded at
+    /// `recorded_ms`. They include only what the record itself states. For an operator's details,
+    /// the facts about the authorization must come from the ledger.
     pub fn scope(&self, recorded_ms: u64) -> ScopeFacts<'_> {
         let (chapter, categories) = match self {
             Facts::Control(facts) => (facts.chapter, &facts.categories[..]),
@@ -136,7 +140,8 @@ impl Facts {
         ScopeFacts { chapter, categories, recorded_ms, ..ScopeFacts::default() }
     }
 
-    /// The method that puts a version with these facts on the ledger, and its arguments.
+    /// Returns the contract method that records a version with these facts, and its encoded
+    /// arguments.
     pub fn call(self, stated: Stated) -> (&'static str, Vec<u8>) {
         match self {
             Facts::Control(facts) => call(stated, facts),
@@ -144,7 +149,8 @@ impl Facts {
             Facts::Details(facts) => call(stated, facts),
             Facts::Document(facts) => call(stated, facts),
             Facts::Table(facts) => call(stated, facts),
-            // A card cannot be corrected; the contract refuses a second card of the same name.
+            // A model card cannot be corrected; the contract refuses a second card of the same
+            // name.
             Facts::Model(facts) => call(Stated { supersedes: None, ..stated }, facts),
         }
     }

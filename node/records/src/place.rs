@@ -16,54 +16,55 @@ impl<'r> Place<'r> {
         Place { value, pointer: String::new() }
     }
 
-    /// A field of an object.
+    /// Returns a field of this object.
     pub(crate) fn field(&self, name: &str) -> Option<Place<'r>> {
         let value = self.value.get(name)?;
         Some(Place { value, pointer: below(&self.pointer, name) })
     }
 
-    /// The entries of a list that is a field of an object; none if there is no such list.
+    /// Returns the entries of an array field. Yields nothing if there is no such array.
     pub(crate) fn entries(&self, name: &str) -> impl Iterator<Item = Place<'r>> + use<'r> {
         self.field(name).into_iter().flat_map(Place::all)
     }
 
-    /// The entries of a list; none if it is something else.
+    /// Returns the entries of this array. Yields nothing if the value is not an array.
     pub(crate) fn all(self) -> impl Iterator<Item = Place<'r>> + use<'r> {
         let Place { value, pointer } = self;
         let entry = move |(index, value)| Place { value, pointer: nth(&pointer, index) };
         value.as_array().into_iter().flatten().enumerate().map(entry)
     }
 
-    /// A field that is a text.
+    /// Returns a field's value if it is a string.
     pub(crate) fn text(&self, name: &str) -> Option<&'r str> {
         self.value.get(name)?.as_str()
     }
 
-    /// A field that is a number.
+    /// Returns a field's value if it is an unsigned integer.
     pub(crate) fn number(&self, name: &str) -> Option<u64> {
         self.value.get(name)?.as_u64()
     }
 
-    /// Where a field is, or would be.
+    /// Returns the JSON pointer to a field, whether or not the field exists.
     pub(crate) fn at(&self, name: &str) -> String {
         below(&self.pointer, name)
     }
 }
 
-/// The way to a value while a record is gone through. Only of what is wrong it becomes a [pointer](Way::pointer): a
-/// record has a hundred values and nearly always nothing wrong.
+/// The path to a value during a traversal of a record. A path is converted to a
+/// [pointer](Way::pointer) only when needed, because a typical record has a hundred values and no
+/// errors.
 #[derive(Clone, Copy)]
 pub(crate) enum Way<'w> {
-    /// To the record itself.
+    /// The record itself.
     Root,
-    /// To a field of an object.
+    /// A field of an object.
     Field(&'w Way<'w>, &'w str),
-    /// To an entry of a list.
+    /// An entry of an array.
     Entry(&'w Way<'w>, usize),
 }
 
 impl Way<'_> {
-    /// The JSON pointer (RFC 6901).
+    /// Returns the path as a JSON pointer (RFC 6901).
     pub(crate) fn pointer(&self) -> String {
         match self {
             Way::Root => String::new(),
@@ -73,7 +74,7 @@ impl Way<'_> {
     }
 }
 
-/// The pointer to a field of what `pointer` leads to (RFC 6901).
+/// Returns the pointer to a field of the object at `pointer` (RFC 6901).
 pub(crate) fn below(pointer: &str, name: &str) -> String {
     if name.bytes().any(|it| it == b'~' || it == b'/') {
         return format!("{pointer}/{}", name.replace('~', "~0").replace('/', "~1"));

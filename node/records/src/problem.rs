@@ -7,14 +7,15 @@ use serde_json::Value;
 
 use crate::MAX_PROBLEMS;
 
-/// Something wrong at one place of a record.
+/// A validation error at one location in a record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Problem {
-    /// Where: a JSON pointer (RFC 6901); of a missing field, where it should be.
+    /// Location of the error, as a JSON pointer (RFC 6901). For a missing field, it points to where
+    /// the field belongs.
     pub pointer: String,
-    /// What, for programs.
+    /// Machine-readable kind of the error.
     pub code: Fault,
-    /// What, and what to do about it, for people.
+    /// Human-readable explanation of the error and of how to fix it.
     pub hint: String,
 }
 
@@ -26,8 +27,8 @@ impl fmt::Display for Problem {
 
 macro_rules! faults {
     ($($(#[$doc:meta])* $variant:ident = $code:literal;)+) => {
-        /// Kinds of problems. Of several at one place only the first in this order is reported: the
-        /// others follow from it.
+        /// Kinds of validation errors. If one location has several errors, only the first in this
+        /// order is reported, because the others follow from it.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
         #[serde(rename_all = "kebab-case")]
         pub enum Fault {
@@ -35,10 +36,10 @@ macro_rules! faults {
         }
 
         impl Fault {
-            /// Every one.
+            /// All kinds.
             pub const ALL: &[Fault] = &[$(Fault::$variant),+];
 
-            /// Its code, which never changes.
+            /// Returns the stable code of this kind.
             pub fn code(self) -> &'static str {
                 match self { $(Fault::$variant => $code,)+ }
             }
@@ -47,55 +48,55 @@ macro_rules! faults {
 }
 
 faults! {
-    /// The text is longer than any record ([`crate::MAX_RECORD_BYTES`]).
+    /// The text exceeds [`crate::MAX_RECORD_BYTES`], or has too many values.
     TooLarge = "too-large";
-    /// The text is no JSON.
+    /// The text is not valid JSON.
     NotJson = "not-json";
-    /// The name of a field is too long to be one, or has invisible characters.
+    /// A field name is too long, or contains invisible characters.
     BadName = "bad-name";
-    /// A field is there twice: programs would disagree on which one counts.
+    /// A field appears twice. Parsers would disagree on which value counts.
     FieldTwice = "field-twice";
-    /// Characters that one cannot see, or that change the order in which others are read.
+    /// A string contains invisible characters, or characters that change the display order.
     Invisible = "invisible";
-    /// A number that is no integer within 2^53-1: programs would round it differently.
+    /// A number is not an integer within ±(2^53-1). Parsers would round it differently.
     NotInteger = "not-integer";
-    /// A field is not there.
+    /// A required field is missing.
     Missing = "missing";
-    /// There is no such field.
+    /// The schema has no such field.
     UnknownField = "unknown-field";
-    /// A text where a number belongs, or the like.
+    /// A value has the wrong JSON type, such as a string instead of a number.
     WrongType = "wrong-type";
     /// Too many characters, entries, or fields.
     TooLong = "too-long";
     /// Too few characters, entries, or fields.
     TooShort = "too-short";
-    /// Not written as it must be.
+    /// A value does not have the required format.
     WrongForm = "wrong-form";
-    /// None of the few values that are possible.
+    /// A value is not one of the few that the schema allows.
     UnknownValue = "unknown-value";
-    /// Not in the code list, or not in this edition of it.
+    /// A code is not in its code list, or not in this edition of the list.
     UnknownCode = "unknown-code";
     /// A number that is too small or too large.
     OutOfRange = "out-of-range";
-    /// The check digit does not fit the rest: a typing error.
+    /// The check digit does not match, which indicates a typing error.
     CheckDigit = "check-digit";
-    /// An entry of a list is there twice.
+    /// A list contains a duplicate entry.
     EntryTwice = "entry-twice";
-    /// It refers to something that is not in this record.
+    /// A value refers to an entry that is not in this record.
     Dangling = "dangling";
-    /// It lies outside its image.
+    /// An annotation is outside its image.
     OutsideImage = "outside-image";
-    /// It has not happened yet.
+    /// A time or a date is in the future.
     InFuture = "in-future";
-    /// It happened before what it follows from.
+    /// A time or a date is before one that must precede it.
     TooEarly = "too-early";
-    /// It does not go together with another field.
+    /// A value contradicts another field.
     Contradiction = "contradiction";
     /// The node lacks the file of the published table that validates this code.
     TableMissing = "table-missing";
 }
 
-/// Problems by place, while they are being found.
+/// The errors found so far, by JSON pointer.
 #[derive(Default)]
 pub(crate) struct Problems(BTreeMap<String, Problem>);
 
@@ -109,18 +110,18 @@ impl Problems {
         }
     }
 
-    /// The value, if nothing is wrong with it.
+    /// Returns `good` if there are no errors, and the errors otherwise.
     pub(crate) fn or<T>(self, good: T) -> Result<T, Vec<Problem>> {
         if self.0.is_empty() { Ok(good) } else { Err(self.0.into_values().collect()) }
     }
 }
 
-/// A text as it may stand in a hint: short, with nothing invisible.
+/// Formats a string for a hint: shortened and quoted, with invisible characters escaped.
 pub(crate) fn quoted(text: &str) -> String {
     format!("{:?}", shortened(text))
 }
 
-/// Any value as it may stand in a hint.
+/// Formats any value for a hint.
 pub(crate) fn shown(value: &Value) -> String {
     value.as_str().map_or_else(|| shortened(&value.to_string()), quoted)
 }

@@ -11,18 +11,18 @@ use crate::{
     problem::{Fault, Problems, quoted},
 };
 
-/// The largest integer that programs which know only doubles read exactly.
+/// The largest integer that a parser reads exactly if it stores all numbers as doubles.
 const MAX_INTEGER: u64 = (1 << 53) - 1;
 
-/// The longest name of a field, in bytes: ours are shorter.
+/// Maximum length of a field name, in bytes. All names in our schemas are shorter.
 const MAX_NAME_BYTES: usize = 64;
 
-/// Values in one record: as many as there are in its text if each takes sixteen characters. Without
-/// it, a text of empty objects would have a million mistakes.
+/// Maximum number of JSON values in one record: the largest text at 16 bytes per value. Without
+/// this limit, a text of empty objects would produce a million validation errors.
 const MAX_VALUES: usize = MAX_RECORD_BYTES / 16;
 
-/// Reads a text. What is wrong with it is added to the problems; the result is then only good for
-/// finding more of them. `None` if it is no JSON at all.
+/// Parses a text and adds its errors to `problems`. After an error, the returned value is useful
+/// only for finding more errors. Returns `None` if the text is not JSON or is too large.
 pub(crate) fn read(text: &[u8], problems: &mut Problems) -> Option<Value> {
     if text.len() > MAX_RECORD_BYTES {
         let hint =
@@ -30,7 +30,7 @@ pub(crate) fn read(text: &[u8], problems: &mut Problems) -> Option<Value> {
         problems.add("", Fault::TooLarge, hint);
         return None;
     }
-    // Editors of one system put a mark in front.
+    // Some Windows editors start a file with a byte order mark.
     let text = text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text);
     let mut source = serde_json::Deserializer::from_slice(text);
     let mut values = 0;
@@ -50,11 +50,11 @@ pub(crate) fn read(text: &[u8], problems: &mut Problems) -> Option<Value> {
     None
 }
 
-/// Reads the value at a place.
+/// Parser for the value at one path.
 struct Reader<'p> {
     way: &'p Way<'p>,
     problems: &'p mut Problems,
-    /// How many have been begun.
+    /// Number of values started so far in the whole document.
     values: &'p mut usize,
 }
 
@@ -164,14 +164,15 @@ impl<'de> Visitor<'de> for Reader<'_> {
     }
 }
 
-/// Returns the first character that no record may have, because readers cannot see it.
+/// Returns the first character that records must not contain, because readers cannot see it.
 pub fn first_invisible(text: &str) -> Option<char> {
     let is_printable_ascii = text.bytes().all(|it| (b' '..=b'~').contains(&it));
     if is_printable_ascii { None } else { text.chars().find(|it| is_invisible(*it)) }
 }
 
-/// Control characters other than ends of lines and tabs, and those that make a text read in another
-/// order than it is written (Unicode bidirectional embeddings, overrides and isolates).
+/// Returns true for control characters other than line breaks and tabs, for the byte order mark,
+/// and for characters that change the display order of text (Unicode bidirectional embeddings,
+/// overrides and isolates).
 fn is_invisible(character: char) -> bool {
     let control = character.is_control() && !matches!(character, '\n' | '\r' | '\t');
     control || matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' | '\u{feff}')

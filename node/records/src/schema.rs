@@ -8,17 +8,17 @@ use precinto_protocol::{
 };
 use serde_json::Value;
 
-/// A version of a record type's schema. It never changes: what changes is a new version.
+/// A version of a record type's schema. It is immutable: any change needs a new version.
 #[derive(Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Schema {
-    /// The records it describes.
+    /// Type of the records that the schema describes.
     pub record_type: RecordType,
-    /// Counted from 1.
+    /// Version number, starting at 1.
     pub version: u32,
-    /// JSON Schema 2020-12, as its file has it.
+    /// Exact text of the schema's file (JSON Schema 2020-12).
     pub text: &'static str,
-    /// A record that is valid under it, to start from.
+    /// A valid record that authors can use as a template.
     pub example: &'static str,
 }
 
@@ -46,7 +46,7 @@ macro_rules! schema {
 }
 
 impl Schema {
-    /// Every schema that is known here, the versions of one type in order.
+    /// All schemas that this release knows. The versions of each type are in ascending order.
     pub const ALL: &[Schema] = &[
         schema!(Aeo, "aeo", 1, "exporter"),
         schema!(Aeo, "aeo", 2, "exporter"),
@@ -64,7 +64,7 @@ impl Schema {
         schema!(Model, "model", 5, "pooled"),
     ];
 
-    /// The version that new records of a type are written under.
+    /// Returns the schema version for new records of a type.
     ///
     /// # Panics
     /// If the type has no schema.
@@ -73,24 +73,26 @@ impl Schema {
         newest.expect("callers ask for types that have one")
     }
 
-    /// Whether a control result under the schema with this hash can have photos. Only the first version has none.
+    /// Returns whether a control result under the schema with this hash can have photos. Only the
+    /// first version has none.
     pub fn has_photos(hash: Hash) -> bool {
         let first = Schema::ALL.iter().find(|it| it.record_type == RecordType::ControlResult);
         first.is_some_and(|it| it.hash() != hash)
     }
 
-    /// Its name in manifests of contracts: `control-result/1`.
+    /// Returns the schema's name in contract manifests, such as `control-result/1`.
     pub fn name(&self) -> String {
         format!("{}/{}", self.record_type, self.version)
     }
 
-    /// The schema with a hash, which the ledger states; `None` if it is not known here: newer than
-    /// this program.
+    /// Returns the schema with this hash, by which the ledger names it. Returns `None` for an
+    /// unknown schema, such as one from a newer release.
     pub fn with_hash(hash: Hash) -> Option<&'static Schema> {
         Schema::ALL.iter().find(|schema| schema.hash() == hash)
     }
 
-    /// Whether its records can have a field at this place: a JSON pointer in which `*` stands for the entries of a list.
+    /// Returns whether the schema has a field at `pointer`, a JSON pointer in which `*` matches the
+    /// entries of an array.
     pub fn has(&self, pointer: &str) -> bool {
         let root: Value = serde_json::from_str(self.text).expect("schemas are tested");
         let mut place = &root;
@@ -100,7 +102,7 @@ impl Schema {
                 name => place.get("properties").and_then(|it| it.get(name)),
             };
             let Some(below) = below else { return false };
-            // References lead to definitions of the same file.
+            // Every `$ref` points to a definition in the same file.
             let definition =
                 below.get("$ref").and_then(|it| root.pointer(it.as_str()?.strip_prefix('#')?));
             place = definition.unwrap_or(below);
@@ -108,9 +110,9 @@ impl Schema {
         !pointer.is_empty()
     }
 
-    /// SHA-256 of its file.
+    /// Returns the SHA-256 of the schema's file.
     pub fn hash(&self) -> Hash {
-        // Asked for with every record.
+        // Cached, because every record needs the hash.
         static HASHES: LazyLock<Vec<Hash>> = LazyLock::new(|| {
             Schema::ALL.iter().map(|schema| sha256(&[schema.text.as_bytes()])).collect()
         });

@@ -37,8 +37,8 @@ pub struct Seized<'a> {
 }
 
 impl<'a> Seized<'a> {
-    /// Returns the seized quantities of a result. Returns `None` if the result has quantities, but does not say whether the
-    /// goods were seized: its measures are absent or withheld.
+    /// Returns the seized quantities of a result. Returns `None` if the result has quantities, but
+    /// does not say whether the goods were seized: its measures are absent or withheld.
     pub fn all(document: &'a Value) -> Option<Vec<Seized<'a>>> {
         let irregularities = document["irregularities"].as_array().into_iter().flatten();
         let found: Vec<_> = irregularities.filter_map(Seized::read).collect();

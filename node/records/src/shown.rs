@@ -14,8 +14,9 @@ impl Record {
         Some(Record::unchecked(Schema::with_hash(schema)?, serde_json::from_str(text).ok()?))
     }
 
-    /// What a disclosure shows, as a document without the other fields; of lists, entries of which nothing is
-    /// shown are left out. It is valid under no schema. `None` if the schema is not known here.
+    /// Builds a partial record from the disclosed fields. Array entries without a disclosed field
+    /// are omitted. The result is not validated and may violate its schema. Returns `None` if the
+    /// schema is unknown.
     pub fn shown(disclosure: &Disclosure) -> Option<Record> {
         let schema = Schema::with_hash(disclosure.schema)?;
         let mut root = Value::Object(Map::new());
@@ -28,7 +29,8 @@ impl Record {
     }
 }
 
-/// The place of this name, made if need be. Fields never stand within each other.
+/// Returns the object member with this escaped name, and creates it if necessary. A disclosed field
+/// is never nested in another one, so no value is overwritten.
 fn member<'v>(place: &'v mut Value, name: &str) -> &'v mut Value {
     if !place.is_object() {
         *place = Value::Object(Map::new());
@@ -48,7 +50,7 @@ fn value(value: &commitment::Value) -> Value {
     }
 }
 
-/// Objects whose names are numbers are lists: no schema has fields of such names.
+/// Converts objects whose keys are all numbers into arrays. No schema has numeric field names.
 fn lists(value: Value) -> Value {
     let Value::Object(members) = value else { return value };
     let numbers: Option<Vec<u64>> = members.keys().map(|name| name.parse().ok()).collect();

@@ -9,11 +9,13 @@ use precinto_protocol::{aeo::Date, records::Category};
 
 use crate::{Code, CodeList};
 
-/// Code lists by name, each in versions that count from a day on, and taxonomies, whose version a record names.
+/// Code lists and taxonomies, by name. Each version of a code list is in force from a given day.
+/// For a taxonomy, the record names the version.
 ///
-/// The small lists are always there. Reference tables are added: those of [`Tables::PUBLISHED`], of which `hs` is a list
-/// for each edition, such as `hs-2022`, with headings and chapters. Codes of a table that was not there on a record's
-/// day are not checked.
+/// The small built-in lists are always present. The caller adds the reference tables of
+/// [`Tables::PUBLISHED`]. The table `hs` becomes one list per edition, such as `hs-2022`, which
+/// includes headings and chapters. Codes are not checked if their table was not in force on the
+/// record's day.
 #[derive(Debug, Clone)]
 pub struct Tables {
     /// `None` for a version whose file is missing.
@@ -25,7 +27,7 @@ pub struct Tables {
 
 type Codes = Arc<BTreeSet<String>>;
 
-/// Labels of annotations by version; `None` where only the version is known.
+/// Annotation labels by version; `None` if the version is known but its labels are not.
 pub(crate) type Taxonomy = BTreeMap<String, Option<Codes>>;
 
 /// The lists as they are in force on one day.
@@ -49,16 +51,16 @@ impl Default for Tables {
     }
 }
 
-/// The first day of what was never otherwise.
+/// The start date of a table version that has always been in force.
 pub const ALWAYS: Date = Date(0);
 
 impl Tables {
-    /// Reference tables that records refer to by these names. The versions of `hs` are editions of the Harmonized
-    /// System, each labelled with its year.
+    /// Names by which records refer to reference tables. The versions of `hs` are editions of the
+    /// Harmonized System, each labelled with its year.
     pub const PUBLISHED: [&str; 6] =
         ["countries", "currencies", "hs", "packagings", "places", "units"];
 
-    /// With a version more of a table, which counts from a day until that of a later one.
+    /// Adds a version of a table. It is in force from the day `from` until a later version starts.
     #[must_use]
     pub fn with(mut self, name: &str, from: Date, codes: impl IntoIterator<Item = String>) -> Self {
         let codes = Arc::new(codes.into_iter().collect());
@@ -66,7 +68,8 @@ impl Tables {
         self
     }
 
-    /// Adds a version of a table whose file is missing. No code passes while that version is in force.
+    /// Adds a version of a table whose file is missing. No code passes while that version is in
+    /// force.
     #[must_use]
     pub fn with_missing(mut self, name: &str, from: Date) -> Self {
         self.lists.entry(name.into()).or_default().insert(from, None);
@@ -80,8 +83,8 @@ impl Tables {
         self.with_taxonomy(name, version, None::<Vec<String>>)
     }
 
-    /// With a version more of a taxonomy. Records that name another one are refused, and so are other labels, if they
-    /// are known.
+    /// Adds a version of a taxonomy. Records that name an unknown version of this taxonomy are
+    /// refused. If `labels` is specified, other labels are refused too.
     #[must_use]
     pub fn with_taxonomy(
         mut self,
@@ -114,7 +117,8 @@ fn missing_hint(table: &str) -> String {
 impl InForce<'_> {
     fn version(&self, list: &str) -> Option<&Option<Codes>> {
         let versions = self.tables.lists.get(list)?;
-        // A record names its HS edition, so the edition's first version also applies to earlier days.
+        // A record names its HS edition, so the edition's first version also applies to earlier
+        // days.
         let first = || versions.first_key_value().filter(|_| list.starts_with("hs-"));
         Some(versions.range(..=self.day).next_back().or_else(first)?.1)
     }
@@ -130,9 +134,10 @@ impl InForce<'_> {
         is_missing.then(|| missing_hint(name))
     }
 
-    /// Why a code is not in a list; `None` if it is, or if there is no such table.
+    /// Returns a hint if a code is not in a list. Returns `None` if the code is in the list, or if
+    /// the list is not available.
     pub(crate) fn refusal(&self, list: &str, code: &str) -> Option<String> {
-        /// A list that is longer is no help in a hint.
+        /// Maximum number of codes in a hint. A longer list would not help the reader.
         const MAX_SHOWN: usize = 20;
         let known = self.version(list)?.as_ref()?;
         if known.contains(code) {
@@ -149,13 +154,13 @@ impl InForce<'_> {
         Some(format!("is not in the list {list}{shown}{meaning}"))
     }
 
-    /// The versions of a taxonomy; `None` if nobody has published it.
+    /// Returns the versions of a taxonomy, or `None` if no member has published it.
     pub(crate) fn taxonomy(&self, name: &str) -> Option<&Taxonomy> {
         self.tables.taxonomies.get(name)
     }
 }
 
-/// Categories of the types of irregularities, by code.
+/// The category of each irregularity type, by code.
 pub(crate) static CATEGORIES: LazyLock<BTreeMap<String, Category>> = LazyLock::new(|| {
     let category = |code: Code| Some((code.code, code.category?.parse().ok()?));
     CodeList::named("irregularity-types").codes.into_iter().filter_map(category).collect()

@@ -1,16 +1,22 @@
 //! Search terms, under which the vault indexes a record.
 //!
-//! A term is a kind and a value, such as `container:CSQU3054383`, `hs:0803` or `word:banana`. Records and queries build
-//! their terms with the same methods, so both are normalized alike. To add a kind of term:
+//! A term is a kind and a value, such as `container:CSQU3054383`, `hs:0803` or `word:banana`.
+//! Records and queries build their terms with the same methods, so both are normalized alike. To
+//! add a kind of term:
 //!
 //! 1. Add a method to [`Terms`], and call it from [`Record::terms`].
-//! 2. Add a vault format with a reindex pass for the stored records (`node/exchange/src/vault/{format,reindex}.rs`).
-//! 3. Return that format from [`Terms::index_format`], so that a node refuses such queries until the pass is complete.
-//!    Name the term in that refusal (`node/server/src/node/services/records/finding.rs`).
-//! 4. Add the parameter in `node/api/src/routes/records/filter.rs`, and regenerate the OpenAPI document.
-//! 5. Add the option to `Filter` in `node/cli/src/commands/record/find.rs`. The Rust client's `RecordFilter` is frozen
-//!    and cannot gain a field, so the CLI sends the search with `Client::call`.
-//! 6. In Python, extend `RecordQuestion` (`records/types.py`), and `FILTERS` and the parser (`records/options.py`).
+//! 2. Add a vault format with a reindex pass for the stored records
+//!    (`node/exchange/src/vault/{format,reindex}.rs`).
+//! 3. Return that format from [`Terms::index_format`], so that a node refuses such queries until
+//!    the pass is complete. Name the term in that refusal
+//!    (`node/server/src/node/services/records/finding.rs`).
+//! 4. Add the parameter in `node/api/src/routes/records/filter.rs`, and regenerate the OpenAPI
+//!    document.
+//! 5. Add the option to `Filter` in `node/cli/src/commands/record/find.rs`. The Rust client's
+//!    `RecordFilter` is frozen and cannot gain a field, so the CLI sends the search with
+//!    `Client::call`.
+//! 6. In Python, extend `RecordQuestion` (`records/types.py`), and `FILTERS` and the parser
+//!    (`records/options.py`).
 
 use std::collections::BTreeSet;
 
@@ -22,7 +28,7 @@ use serde_json::Value;
 
 use crate::{Record, RecordType, facts::finding, place::Place, tables::CATEGORIES};
 
-/// Fields whose text is looked into word by word.
+/// Fields whose text is indexed word by word.
 const TEXTS: [&str; 15] = [
     "arrangement",
     "caption",
@@ -41,20 +47,24 @@ const TEXTS: [&str; 15] = [
     "treatment",
 ];
 
-/// Fields with the time, or the day, of what a record tells of: the first one that it has.
+/// Fields that hold the time or the date of a record's event. The first one that is present
+/// applies.
 pub(crate) const HAPPENED: [&str; 6] =
     ["controlled", "captured", "issued", "effective", "trained", "entered"];
 
-/// Length of an indexed word, in characters. Shorter words are in most texts, and longer ones are rarely words.
+/// Length of an indexed word, in characters. Shorter words are in most texts, and longer ones are
+/// rarely words.
 const WORD_CHARS: std::ops::RangeInclusive<usize> = 3..=40;
 
-/// Indexed terms of one record: most have some thirty. Words beyond are left out, then commodity codes.
+/// Maximum number of indexed terms per record; most records have about 30. Above the limit, words
+/// are dropped first, then origins, then commodity codes.
 pub const MAX_TERMS: usize = 256;
 
 /// The term of a record that has more words and commodity codes than the index holds.
 const OVERFLOW: &str = "overflow";
 
-/// Lookups to which the alternatives of a query may multiply. Further alternatives are checked on each record.
+/// Maximum number of lookups into which a query's alternatives may expand. Further alternatives are
+/// checked on each record.
 const MAX_LOOKUPS: usize = 64;
 
 /// A field of a control result that a search matches by its code.
@@ -81,7 +91,7 @@ impl Coded {
     const KINDS: [&str; 7] = ["via", "origin", "place", "mode", "drug", "concealment", "prompt"];
 }
 
-/// Terms of a record or of a question, each once.
+/// The set of terms of a record or of a query.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Terms {
     indexed: BTreeSet<String>,
@@ -92,55 +102,55 @@ pub struct Terms {
 }
 
 impl Terms {
-    /// The member that owns it.
+    /// Adds the member that owns the record.
     pub fn member(&mut self, member: &str) {
         self.add("member", member);
     }
 
-    /// The administration's own reference.
+    /// Adds the administration's own reference.
     pub fn reference(&mut self, reference: &str) {
         self.add("reference", reference);
     }
 
-    /// A normalized identifier of the consignment.
+    /// Adds a normalized identifier of the consignment.
     pub fn identifier(&mut self, scheme: ConsignmentScheme, identifier: &str) {
         self.add(scheme.name(), identifier);
     }
 
-    /// A normalized identifier of an operator. All spellings of a firm have one term. A query with several
-    /// operators matches a record that names any of them.
+    /// Adds a normalized identifier of an operator. All spellings of a firm have one term. A query
+    /// with several operators matches a record that names any of them.
     pub fn operator(&mut self, scheme: Scheme, identifier: &str) {
         let (scheme, identifier) = crate::firm::canonical(scheme, identifier);
         self.operators.insert([scheme.name(), ":", &identifier].concat());
     }
 
-    /// A commodity code of 2, 4 or 6 digits.
+    /// Adds a commodity code of 2, 4 or 6 digits.
     pub fn hs(&mut self, code: &str) {
         self.add("hs", code);
     }
 
-    /// What the control found.
+    /// Adds the finding of a control.
     pub fn finding(&mut self, finding: Finding) {
         self.add("finding", finding.name());
     }
 
-    /// A type of irregularity.
+    /// Adds an irregularity type.
     pub fn irregularity(&mut self, code: &str) {
         self.add("irregularity", code);
     }
 
-    /// A category of irregularities.
+    /// Adds an irregularity category.
     pub fn category(&mut self, category: Category) {
         self.add("category", category.name());
     }
 
-    /// A code of a control result.
+    /// Adds the value of a coded field of a control result.
     pub fn coded(&mut self, field: Coded, code: &str) {
         self.add(Coded::KINDS[field as usize], code);
     }
 
-    /// The country of dispatch, the country of destination, or both. A pair is one term, so that a search for a rare route
-    /// between two busy countries reads only its matches.
+    /// Adds the country of dispatch, the country of destination, or both. A pair is one term, so
+    /// that a search for a rare route between two busy countries reads only its matches.
     pub fn route(&mut self, departure: Option<&str>, destination: Option<&str>) {
         if departure.or(destination).is_some() {
             let ends = [departure, destination].map(Option::unwrap_or_default);
@@ -162,7 +172,7 @@ impl Terms {
         self.alternatives.push(queries);
     }
 
-    /// Whether a query names a reference, and nothing else of a document.
+    /// Returns whether a query has exactly one reference and no other term except the member.
     pub fn is_by_reference(&self) -> bool {
         let mut kinds = self.indexed.iter().map(|it| kind(it)).filter(|it| *it != "member");
         let has_others = !self.operators.is_empty()
@@ -171,7 +181,7 @@ impl Terms {
         (kinds.next(), kinds.next(), has_others) == (Some("reference"), None, false)
     }
 
-    /// The words of a text, without regard to case and to the accents of Spanish and Portuguese.
+    /// Adds the words of a text, ignoring case and the accents of Spanish and Portuguese.
     pub fn words(&mut self, text: &str) {
         for word in text.split(|c: char| !c.is_alphanumeric()) {
             let word: String = word.chars().flat_map(char::to_lowercase).map(plain).collect();
@@ -183,9 +193,11 @@ impl Terms {
         }
     }
 
-    /// In one order, the most telling kinds first; at most [`MAX_TERMS`].
+    /// Returns the terms to index, sorted, at most [`MAX_TERMS`]. If there are too many, the terms
+    /// about goods are dropped first, and an `overflow` term is added.
     pub fn into_sorted(self) -> Vec<String> {
-        // Of these a record has as many as it has goods; its few other terms must not be lost among them.
+        // Terms about goods grow with the number of goods, and must not displace the few other
+        // terms.
         let all = self.indexed.into_iter().chain(self.operators);
         let (goods, mut terms): (Vec<_>, Vec<_>) = all.partition(|it| is_of_goods(it));
         terms.extend(goods);
@@ -197,7 +209,8 @@ impl Terms {
         terms
     }
 
-    /// Returns the index lookups of a query. A matching record is stored with all terms of at least one lookup.
+    /// Returns the index lookups of a query. A matching record is stored with all terms of at least
+    /// one lookup.
     pub fn lookups(&self) -> Vec<Vec<String>> {
         let mut lookups = vec![Vec::from_iter(self.indexed.iter().cloned())];
         if self.indexed.iter().any(|it| is_of_goods(it)) {
@@ -214,7 +227,7 @@ impl Terms {
                 lookups = combined(&lookups, &any);
             }
         }
-        // The vault walks through the records of the first term.
+        // The vault scans the records of the first term, so the least selective kinds go last.
         for terms in &mut lookups {
             terms.sort_by_key(|it| matches!(kind(it), "member" | "mode" | "place"));
         }
@@ -224,7 +237,7 @@ impl Terms {
     /// Returns the first format of the vault whose index has all terms on which this query depends.
     pub fn index_format(&self) -> u32 {
         let is_of_route = |it: &String| kind(it) == "route" || Coded::KINDS.contains(&kind(it));
-        // Format 2 has a branch only under its own number.
+        // Format 2 indexes a branch only under its own number.
         if self.indexed.iter().any(is_of_route) || !self.alternatives.is_empty() {
             4
         } else if self.operators.iter().any(|it| it.starts_with(Scheme::BrCnpj.name())) {
@@ -289,7 +302,7 @@ pub fn equivalent(scheme: Scheme, identifier: &str) -> Option<(Scheme, String)> 
     Some((other, other.normalize_stored(&text).ok()?))
 }
 
-/// A letter without its accent.
+/// Removes a Spanish or Portuguese accent from a lowercase letter.
 pub fn plain(letter: char) -> char {
     match letter {
         'á' | 'à' | 'â' | 'ã' => 'a',
@@ -304,13 +317,14 @@ pub fn plain(letter: char) -> char {
 }
 
 impl Record {
-    /// What its administration knows it by: its own reference, the number of the authorization whose details it is, or the
-    /// SHA-256 of the file that it describes. The same again is another version of the same record.
+    /// Returns the key by which the administration knows the record: its own reference, the
+    /// authorization number of an `aeo` record, or the SHA-256 of the described file. A document
+    /// with the same key is another version of the same record.
     pub fn reference(&self) -> Option<&str> {
         let record = self.root();
         match self.schema().record_type {
             RecordType::Aeo => record.text("number"),
-            // Several bodies give their documents the same numbers.
+            // Different issuers may use the same document number.
             RecordType::Document | RecordType::ReferenceTable => {
                 record.field("file")?.text("sha256")
             }
@@ -318,14 +332,14 @@ impl Record {
         }
     }
 
-    /// When what it tells of happened, milliseconds since 1970.
+    /// Returns the time of the record's event as Unix time in milliseconds, or 0 if it has none.
     pub fn time_ms(&self) -> u64 {
         let time = HAPPENED.into_iter().find_map(|name| self.root().text(name));
         let day = time.and_then(|time| Some(Date::parse(time)?.start_ms()));
         day.or_else(|| crate::time::parse(time?)).unwrap_or(0)
     }
 
-    /// All under which it is found.
+    /// Returns all search terms of the record.
     pub fn terms(&self) -> Terms {
         let (record, mut terms) = (self.root(), Terms::default());
         let number = match self.schema().record_type {
@@ -375,13 +389,13 @@ fn add_codes(result: &Place<'_>, terms: &mut Terms) {
     }
 }
 
-/// Codes and texts, wherever they stand.
+/// Adds the terms for codes and texts at any depth.
 fn walk(place: Place<'_>, terms: &mut Terms) {
     let Some(fields) = place.value.as_object() else { return };
     for (name, value) in fields {
         match (name.as_str(), value) {
             ("hs", Value::String(code)) => {
-                // Codes are digits: every length is a boundary.
+                // Codes are ASCII digits, so every length is a character boundary.
                 [2, 4, 6].into_iter().filter_map(|end| code.get(..end)).for_each(|it| terms.hs(it));
             }
             ("irregularities", Value::Array(list)) => {

@@ -2,8 +2,8 @@
 
 use precinto_protocol::aeo::Date;
 
-/// Milliseconds since 1970 of a time to the second with its zone (RFC 3339): `2026-03-14T09:30:00Z`,
-/// `2026-03-14T09:30:00-03:00`. `None` if the text is no such time.
+/// Parses an RFC 3339 time with whole seconds and a zone, such as `2026-03-14T09:30:00Z` or
+/// `2026-03-14T09:30:00-03:00`, into Unix time in milliseconds. Returns `None` for any other text.
 pub fn parse(text: &str) -> Option<u64> {
     if !text.is_ascii() || text.len() < 20 {
         return None;
@@ -20,13 +20,13 @@ pub fn parse(text: &str) -> Option<u64> {
     day.start_ms().checked_add_signed((seconds - zone_seconds) * 1000)
 }
 
-/// Seconds of `HH:MM`.
+/// Parses `HH:MM` into seconds.
 fn clock_seconds(text: &str) -> Option<i64> {
     let (hours, minutes) = text.split_once(':')?;
     Some(digits(hours, 23)? * 3600 + digits(minutes, 59)? * 60)
 }
 
-/// Two digits, at most `last`.
+/// Parses exactly two digits whose value is at most `last`.
 fn digits(text: &str, last: i64) -> Option<i64> {
     let two = text.len() == 2 && text.bytes().all(|byte| byte.is_ascii_digit());
     text.parse().ok().filter(|number| two && *number <= last)

@@ -1,4 +1,5 @@
-//! Explains schema violations in plain words, using the titles, descriptions and examples in the schema itself.
+//! Explains schema violations in plain words, using the titles, descriptions and examples in the
+//! schema itself.
 
 use jsonschema::{ValidationError, error::ValidationErrorKind as Kind};
 use serde_json::Value;
@@ -8,7 +9,7 @@ use crate::{
     problem::{Fault, Problems, shown},
 };
 
-/// Adds what a violation of `schema` means.
+/// Adds the validation errors that explain a violation of `schema`.
 pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems: &mut Problems) {
     let pointer = violation.instance_path().as_str();
     let rule = violation.schema_path().as_str();
@@ -66,24 +67,25 @@ pub(crate) fn explain(schema: &Value, violation: &ValidationError<'_>, problems:
         Kind::UniqueItems => {
             (Fault::EntryTwice, "contains a duplicate entry: remove the duplicate".into())
         }
-        // `not`, which only says that a field has no place beside another.
+        // The `not` keyword, which our schemas use only to forbid one field together with another.
         _ => (Fault::Contradiction, expected()),
     };
     problems.add(pointer, code, hint);
 }
 
-/// Whether a text starts like a date that the ledger cannot represent. Older systems write 1900-01-01 for "unknown".
+/// Returns whether a string starts like a date that the ledger cannot represent. Older systems
+/// write 1900-01-01 for "unknown".
 fn is_before_1970(value: &Value) -> bool {
     let year = value.as_str().and_then(|it| it.split_once('-')).map(|(year, _)| year);
     year.is_some_and(|it| it.len() == 4 && it.parse().is_ok_and(|year: u16| year < 1970))
 }
 
-/// What the length of a value counts.
+/// Returns the unit in which the length of a value is counted.
 fn unit(value: &Value) -> &'static str {
     if value.is_string() { "characters" } else { "entries" }
 }
 
-/// What a node of a schema asks for, with an example.
+/// Describes the value that a schema node expects, with an example if the node has one.
 fn expected(node: &Value) -> String {
     let words = node["description"].as_str().or(node["title"].as_str()).unwrap_or("see the schema");
     match node["examples"][0].as_str() {
@@ -92,7 +94,8 @@ fn expected(node: &Value) -> String {
     }
 }
 
-/// The title of a field, which stands beside the rule that asks for it or further up.
+/// Returns the title of a required field. Searches from the schema node that requires the field up
+/// to the root, and falls back to the field's name.
 fn title<'s>(schema: &'s Value, rule: &str, name: &'s str) -> &'s str {
     let nodes = rule.match_indices('/').map(|(end, _)| &rule[..end]).rev();
     let titles =

@@ -8,7 +8,7 @@ const MINUTE: u64 = 60;
 const HOUR: u64 = 60 * MINUTE;
 const DAY: u64 = 24 * HOUR;
 
-/// The time of a sample. Moments are seconds since 1970.
+/// The period of a sample. All moments are Unix times in seconds.
 #[derive(Debug)]
 pub(crate) struct Calendar {
     /// The first day, and the one after the last.
@@ -19,8 +19,8 @@ pub(crate) struct Calendar {
 }
 
 impl Calendar {
-    /// When the event with this number of so many took place. Each day has as many, in the order of their
-    /// numbers.
+    /// Returns the time of event `number` out of `count`. The events are spread evenly over the
+    /// days in the order of their numbers, each at a random time during local working hours.
     pub(crate) fn event(&self, number: u64, count: u64, dice: &mut Dice) -> u64 {
         let days = u128::from(self.until.0 - self.from.0);
         let passed = (days * u128::from(number) / u128::from(count)) as u32;
@@ -29,7 +29,8 @@ impl Calendar {
         worked.saturating_add_signed(-self.hours * HOUR as i64)
     }
 
-    /// When goods were looked at that were declared at a moment: the same day, or some days later.
+    /// Returns the time of the control of goods declared at `declared`: within hours, or some days
+    /// later.
     pub(crate) fn controlled(&self, declared: u64, dice: &mut Dice) -> u64 {
         let waited = if dice.chance(700) {
             dice.between(20 * MINUTE, 5 * HOUR)
@@ -39,7 +40,8 @@ impl Calendar {
         self.until_end(declared + waited)
     }
 
-    /// When it was entered what happened at a moment: mostly at once, some the same day, a little after weeks.
+    /// Returns the time at which an event is entered: mostly within an hour, sometimes within 10
+    /// hours, and rarely after up to 30 days.
     pub(crate) fn entered(&self, moment: u64, dice: &mut Dice) -> u64 {
         let delay = match dice.below(100) {
             0..75 => dice.between(2 * MINUTE, HOUR),
@@ -49,22 +51,22 @@ impl Calendar {
         self.until_end(moment + delay)
     }
 
-    /// A moment some weeks later.
+    /// Returns a time 3 to 60 days after `moment`, but within the period.
     pub(crate) fn weeks_after(&self, moment: u64, dice: &mut Dice) -> u64 {
         self.until_end(moment + dice.between(3 * DAY, 60 * DAY))
     }
 
-    /// The first day of the second half.
+    /// Returns the first day of the second half of the period.
     pub(crate) fn middle(&self) -> Date {
         Date(self.from.0 + (self.until.0 - self.from.0).div_ceil(2))
     }
 
-    /// Whether a moment is in the second half.
+    /// Returns whether a moment is in the second half of the period.
     pub(crate) fn is_late(&self, moment: u64) -> bool {
         moment * 1_000 >= self.middle().start_ms()
     }
 
-    /// RFC 3339, with the zone.
+    /// Formats a moment as RFC 3339, in the administration's time zone.
     pub(crate) fn text(&self, moment: u64) -> String {
         let local = moment.saturating_add_signed(self.hours * HOUR as i64);
         let date = Date::of_ms(local * 1_000);
@@ -72,7 +74,7 @@ impl Calendar {
         format!("{date}T{hour:02}:{minute:02}:{second:02}{:+03}:00", self.hours)
     }
 
-    /// Nothing is entered after the end.
+    /// Limits a moment to the last second of the period, so that nothing is entered later.
     fn until_end(&self, moment: u64) -> u64 {
         moment.min(self.until.start_ms() / 1_000 - 1)
     }

@@ -5,7 +5,7 @@ use serde_json::json;
 
 use crate::{sample::Sample, world::identifier::invent};
 
-/// An invented company that holds an authorization.
+/// A synthetic company that holds an authorization.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Company {
     /// Scheme of the identifier.
@@ -131,7 +131,7 @@ fn company(
     let (country, scheme) = (sample.country.code, sample.country.register.0.name());
     let (words, legal_forms, cities) = locale(country);
     let mut dice = sample.dice("company", index as u64);
-    // A brand that comes up again gets the next trade, so that names are unique.
+    // A repeated brand gets the next trade, so that names are unique.
     let (round, position) = (index / words.brands.len(), index % words.brands.len());
     let first_brand = sample.dice("first-brand", 0).below(words.brands.len() as u64) as usize;
     let brand = words.brands[(first_brand + position) % words.brands.len()];

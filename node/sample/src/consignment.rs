@@ -12,7 +12,7 @@ use crate::{
     },
 };
 
-/// A consignment as it comes to the border, with the truth about it.
+/// A consignment at the border, with its ground truth.
 #[derive(Debug, Clone)]
 pub(crate) struct Consignment<'w> {
     pub(crate) direction: &'static str,
@@ -22,22 +22,24 @@ pub(crate) struct Consignment<'w> {
     pub(crate) office: &'static Office,
     pub(crate) exporter: &'w Operator,
     pub(crate) importer: &'w Operator,
-    /// Who declares it to the member's administration.
+    /// The broker who declares the consignment to the member's administration.
     pub(crate) declarant: &'w Operator,
     pub(crate) container: &'w str,
     pub(crate) goods: &'static Goods,
     pub(crate) kilograms: u64,
     /// Declared value in cents of a US dollar.
     pub(crate) cents: u64,
-    /// What is wrong, whether or not anybody finds it.
+    /// The actual irregularity, whether or not a control detects it.
     pub(crate) irregularity: Option<&'static Irregularity>,
-    /// What the risk system thinks might be wrong, and how much it thinks so, of a thousand.
+    /// The irregularity that the risk system suspects. `suspicion` is its risk score, in
+    /// thousandths.
     pub(crate) suspected: &'static Irregularity,
     pub(crate) suspicion: u64,
 }
 
 impl<'w> Consignment<'w> {
-    /// A consignment that the administration of `member` meets; `late`: in the second half of the time.
+    /// Generates a consignment at the border of `member`. `late` is true in the second half of the
+    /// period.
     pub(crate) fn draw(
         world: &'w World,
         member: &'static Country,
@@ -72,7 +74,7 @@ impl<'w> Consignment<'w> {
             (Some(pattern), _) => pattern.price,
         };
         let kilograms = goods.kilograms * dice.between(40, 120) / 100;
-        // Officers see a little of what no field of a declaration says.
+        // Officers notice some signs of an irregularity that no declared field shows.
         let seen = if irregular { 80 } else { 0 };
         Consignment {
             direction: direction(member, from, to),
@@ -94,7 +96,7 @@ impl<'w> Consignment<'w> {
     }
 }
 
-/// A country that is none of these.
+/// Draws a country that is not in `than`, weighted by trade.
 fn another(than: &[&Country], dice: &mut Dice) -> &'static Country {
     let other = |it: &Country| than.iter().all(|than| than.code != it.code);
     dice.weigh(COUNTRIES, |it| if other(it) { it.weight } else { 0 })
@@ -108,7 +110,8 @@ fn direction(member: &Country, from: &Country, to: &Country) -> &'static str {
     }
 }
 
-/// Some of what crosses an ocean changes ships in Panama.
+/// Draws the country of transit, if any. Some consignments are transshipped in Panama, more often
+/// if they cross an ocean.
 fn route(from: &Country, to: &Country, dice: &mut Dice) -> Option<&'static str> {
     let far = from.offices.is_empty() != to.offices.is_empty();
     dice.chance(if far { 300 } else { 60 }).then_some("PA")

@@ -1,4 +1,5 @@
-//! Simulates controls: selects declarations, inspects the goods, and detects some of the irregularities.
+//! Simulates controls: selects declarations, inspects the goods, and detects some of the
+//! irregularities.
 
 use crate::{
     consignment::Consignment,
@@ -9,26 +10,26 @@ use crate::{
     shape::Targeting,
 };
 
-/// What an officer enters.
+/// A control, as an officer enters it.
 #[derive(Debug, Clone)]
 pub(crate) struct Control<'w> {
-    /// From 0.
+    /// Index of the control, starting at 0.
     pub(crate) number: u64,
-    /// Seconds since 1970.
+    /// Unix time in seconds.
     pub(crate) ended: u64,
     pub(crate) entered: u64,
     pub(crate) declaration: Declaration<'w>,
     pub(crate) reason: Reason,
     pub(crate) look: Look,
-    /// What was found.
+    /// The irregularity that the control detected, if any.
     pub(crate) found: Option<&'static Irregularity>,
-    /// Whether laboratory, prosecutor and trader have had their say.
+    /// Whether the outcome is final: the laboratory, the prosecutor and the trader have responded.
     pub(crate) settled: bool,
-    /// For all that has yet to be drawn, alike in all versions.
+    /// RNG for the remaining details, so that they are the same in all versions of the result.
     pub(crate) details: Dice,
 }
 
-/// Why a declaration was selected.
+/// The reason for selecting a declaration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Reason {
     RiskRule,
@@ -40,19 +41,19 @@ pub(crate) enum Reason {
     Random,
 }
 
-/// What was looked at.
+/// The kind of check that a control performs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Look {
     Goods,
     Images,
     Documents,
-    /// Papers and books, after release.
+    /// An audit of documents and accounts after release.
     Audit,
     /// An officer dismissed the suspicion.
     Nothing,
 }
 
-/// Reasons, and how many of a hundred controls have them.
+/// Selection reasons, each with its percentage of all controls.
 const REASONS: [(Reason, u64); 7] = [
     (Reason::RiskRule, 45),
     (Reason::Model, 22),
@@ -63,7 +64,7 @@ const REASONS: [(Reason, u64); 7] = [
     (Reason::Random, 15),
 ];
 
-/// What is looked at, likewise.
+/// Kinds of check, each with its percentage of all controls.
 const LOOKS: [(Look, u64); 5] = [
     (Look::Goods, 62),
     (Look::Images, 12),
@@ -72,20 +73,20 @@ const LOOKS: [(Look, u64); 5] = [
     (Look::Nothing, 3),
 ];
 
-/// Of so many declarations, the one that looks worst is selected.
+/// Number of candidate declarations from which a targeted control selects the most suspicious.
 const CANDIDATES: u64 = 3;
 
-/// Declarations that a tip covers, at most.
+/// Maximum number of declarations that a tip covers.
 const TIPPED: usize = 10;
 
 impl<'w> Control<'w> {
-    /// The control with this number.
+    /// Generates the control with this number.
     pub(crate) fn draw(sample: &'w Sample, number: u64) -> Control<'w> {
         let mut dice = sample.dice("control", number);
         let (reason, _) = *dice.weigh(&REASONS, |(_, weight)| *weight);
         let declaration = select(sample, number, reason, &mut dice);
         let look = match dice.weigh(&LOOKS, |(_, weight)| *weight).0 {
-            // Nothing was suspected that could be dismissed.
+            // Without a suspicion, there is nothing to dismiss.
             Look::Nothing if !reason.suspects() => Look::Documents,
             look => sample.look(&declaration, look),
         };
@@ -106,7 +107,8 @@ impl<'w> Control<'w> {
         }
     }
 
-    /// Returns the inspection that follows a scan. Its number and its declaration come after the sample's others.
+    /// Returns the inspection that follows a scan. Its number and the number of its declaration
+    /// come after all others in the sample.
     pub(crate) fn after_scan(
         sample: &Sample,
         scan: u64,
@@ -129,7 +131,8 @@ impl<'w> Control<'w> {
         }
     }
 
-    /// What is entered later, once more is known: of some serious findings, that they did not hold.
+    /// Returns a later correction, for 40 % of the findings that are not minor. A fifth of the
+    /// corrections withdraw the finding, and the others confirm it.
     pub(crate) fn corrected(mut self, sample: &Sample) -> Option<Control<'w>> {
         let mut dice = sample.dice("correction", self.number);
         self.found.filter(|it| it.severity != Severity::Minor && dice.chance(400))?;
@@ -143,14 +146,14 @@ impl<'w> Control<'w> {
 }
 
 impl Reason {
-    /// Whether something certain is suspected.
+    /// Returns whether the reason implies a specific suspicion.
     pub(crate) fn suspects(self) -> bool {
         !matches!(self, Reason::Random | Reason::Campaign)
     }
 }
 
 impl Look {
-    /// Whether it would find this.
+    /// Returns whether this kind of check detects the irregularity.
     pub(crate) fn finds(self, irregularity: &Irregularity) -> bool {
         match self {
             Look::Goods => true,
@@ -160,7 +163,7 @@ impl Look {
         }
     }
 
-    /// Fields of the declaration that it confirms, unless one is wrong.
+    /// Returns the declared fields that this kind of check verifies.
     pub(crate) fn fields(self) -> &'static [Field] {
         match self {
             Look::Goods => &[Field::Description, Field::Hs, Field::NetMass],
@@ -172,8 +175,9 @@ impl Look {
     }
 }
 
-/// Each control has as many declarations to select from, and no other control sees these. A random one takes any of
-/// them.
+/// Selects the declaration for a control. The declarations are split evenly into one range per
+/// control, so no two controls select the same one. A random control takes any declaration in its
+/// range.
 fn select<'w>(sample: &'w Sample, number: u64, reason: Reason, dice: &mut Dice) -> Declaration<'w> {
     let Options { declarations, control_results, .. } = sample.options;
     let first = |control: u64| {

@@ -7,15 +7,15 @@ use crate::{
     world::{countries::AIR, goods::Goods},
 };
 
-/// Declarations per thousand that draw 2 to 4 lines.
+/// Declarations per thousand that get 2 to 4 lines.
 const SEVERAL_LINES: u64 = 200;
 
-/// A consignment in the books of the administration.
+/// A consignment as it is declared to the administration.
 #[derive(Debug, Clone)]
 pub(crate) struct Declaration<'w> {
-    /// From 0.
+    /// Index of the declaration, starting at 0.
     pub(crate) number: u64,
-    /// Seconds since 1970.
+    /// Unix time in seconds.
     pub(crate) accepted: u64,
     pub(crate) consignment: Consignment<'w>,
     /// The declared lines, numbered from 1.
@@ -34,7 +34,8 @@ pub(crate) struct Item {
 }
 
 impl<'w> Declaration<'w> {
-    /// The declaration with this number, which is the same whether or not anybody controls it.
+    /// Generates the declaration with this number. It is the same whether or not a control selects
+    /// it.
     pub(crate) fn draw(sample: &'w Sample, number: u64) -> Declaration<'w> {
         let mut dice = sample.dice("declaration", number);
         let accepted = sample.calendar.event(number, sample.options.declarations, &mut dice);
@@ -67,8 +68,9 @@ impl<'w> Declaration<'w> {
 
 /// Draws the lines of a consignment, and returns them with the number of the main line.
 ///
-/// Additional lines hold other exports of the country of departure that suit the mode of transport; there are fewer lines
-/// if the country has too few such exports. Neither the position nor the mass of a line reveals the main line.
+/// Additional lines hold other exports of the country of departure that suit the mode of transport;
+/// there are fewer lines if the country has too few such exports. Neither the position nor the mass
+/// of a line reveals the main line.
 fn items(consignment: &Consignment<'_>, dice: &mut Dice) -> (Vec<Item>, u32) {
     let Consignment { goods, kilograms, cents, from, office, .. } = *consignment;
     let wanted = if dice.chance(SEVERAL_LINES) { dice.between(1, 3) } else { 0 };

@@ -1,43 +1,46 @@
-//! [`Dice`], the seeded random number generator (SplitMix64) and this crate's only source of randomness.
+//! [`Dice`], the seeded random number generator (SplitMix64) and this crate's only source of
+//! randomness.
 
-/// SplitMix64, which will draw the same for ever: it is these lines and no library's choice.
+/// A SplitMix64 generator. It is implemented here, so that no library update can change its output.
 #[derive(Debug, Clone)]
 pub(crate) struct Dice(u64);
 
 impl Dice {
-    /// Of one thing of a sample: each has its own, so that it can be drawn without those before it.
+    /// Creates the generator for one item of a sample. Each item has its own, so that it can be
+    /// generated without the items before it.
     pub(crate) fn of(seed: u64, what: &str, number: u64) -> Dice {
         let parts = what.bytes().map(u64::from).chain([number]);
         Dice(parts.fold(seed, |state, part| mix(state ^ part)))
     }
 
-    /// The next 64 bits.
+    /// Returns the next 64 random bits.
     pub(crate) fn bits(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         mix(self.0)
     }
 
-    /// A number below `end`; 0 if that is 0.
+    /// Returns a number below `end`, or 0 if `end` is 0.
     pub(crate) fn below(&mut self, end: u64) -> u64 {
         ((u128::from(self.bits()) * u128::from(end)) >> 64) as u64
     }
 
-    /// A number from `low` to `high`, both included.
+    /// Returns a number from `low` to `high`, both included.
     pub(crate) fn between(&mut self, low: u64, high: u64) -> u64 {
         low + self.below(high - low + 1)
     }
 
-    /// True this many times in a thousand.
+    /// Returns true with a probability of `per_mille` in 1,000.
     pub(crate) fn chance(&mut self, per_mille: u64) -> bool {
         self.below(1_000) < per_mille
     }
 
-    /// One of `items`, which are not empty.
+    /// Picks one of `items`, which must not be empty.
     pub(crate) fn pick<'a, T>(&mut self, items: &'a [T]) -> &'a T {
         &items[self.below(items.len() as u64) as usize]
     }
 
-    /// One of `items`, each as often as its weight says. Not all weights are 0.
+    /// Picks one of `items`, with a probability proportional to its weight. At least one weight
+    /// must be positive.
     pub(crate) fn weigh<'a, T>(&mut self, items: &'a [T], weight: impl Fn(&T) -> u64) -> &'a T {
         let mut left = self.below(items.iter().map(&weight).sum());
         let chosen = items.iter().find(|item| match left.checked_sub(weight(item)) {

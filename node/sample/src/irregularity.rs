@@ -2,15 +2,15 @@
 
 use crate::{dice::Dice, world::goods::Class};
 
-/// Something irregular, with all that a control result says of it.
+/// A type of irregularity, with the details that a control result states about it.
 #[derive(Debug, PartialEq)]
 pub(crate) struct Irregularity {
-    /// Code of the list of irregularity types.
+    /// Code in the list of irregularity types.
     pub(crate) code: &'static str,
     pub(crate) severity: Severity,
-    /// How often it is met, beside the others.
+    /// Frequency relative to the other irregularities.
     weight: u64,
-    /// Goods with which it occurs.
+    /// Classes of goods with which the irregularity occurs.
     classes: &'static [Class],
     pub(crate) trace: Trace,
 }
@@ -22,12 +22,12 @@ pub(crate) enum Severity {
     Serious,
 }
 
-/// Where it shows.
+/// The evidence by which a control can detect an irregularity.
 #[derive(Debug, PartialEq)]
 pub(crate) enum Trace {
-    /// In a field of the declaration: papers are enough to find it.
+    /// A wrong field of the declaration. A check of documents is enough to find it.
     Declared(Field),
-    /// Among the goods: who reads papers only does not find it.
+    /// Hidden goods. A check of documents does not find them.
     Hidden(Hidden),
 }
 
@@ -47,11 +47,11 @@ pub(crate) enum Field {
 pub(crate) struct Hidden {
     pub(crate) goods: &'static str,
     pub(crate) hs: &'static str,
-    /// Least and most, in kilograms.
+    /// Minimum and maximum mass, in kilograms.
     pub(crate) kilograms: (u64, u64),
-    /// Codes of concealment methods.
+    /// Code of the concealment method.
     pub(crate) concealment: &'static str,
-    /// Codes of its type and form, and how it is packed.
+    /// For a drug: the code of its type, the code of its form, and its packaging.
     pub(crate) drug: Option<(&'static str, &'static str, &'static str)>,
 }
 
@@ -170,7 +170,7 @@ const CANNABIS: &Irregularity = &hidden(
     },
 );
 
-/// All of them.
+/// All irregularities.
 pub(crate) const IRREGULARITIES: &[&Irregularity] = &[
     UNDERVALUATION,
     WRONG_ORIGIN,
@@ -188,13 +188,13 @@ pub(crate) const IRREGULARITIES: &[&Irregularity] = &[
 ];
 
 impl Irregularity {
-    /// One that occurs with such goods.
+    /// Draws, by weight, an irregularity that occurs with this class of goods.
     pub(crate) fn any(class: Class, dice: &mut Dice) -> &'static Irregularity {
         let weight = |it: &&Irregularity| if it.classes.contains(&class) { it.weight } else { 0 };
         dice.weigh::<&Irregularity>(IRREGULARITIES, weight)
     }
 
-    /// The declared field that it makes wrong.
+    /// Returns the misdeclared field, if any.
     pub(crate) fn field(&self) -> Option<Field> {
         match self.trace {
             Trace::Declared(field) => Some(field),
@@ -202,7 +202,7 @@ impl Irregularity {
         }
     }
 
-    /// The goods that nobody declared.
+    /// Returns the undeclared goods, if any.
     pub(crate) fn hidden(&self) -> Option<&Hidden> {
         match &self.trace {
             Trace::Hidden(hidden) => Some(hidden),

@@ -1,22 +1,24 @@
-//! Synthetic data for demonstrations, tests and benchmarks: realistic AEOs, declarations, control results and X-ray
-//! images. The data describes no real operator, container or person.
+//! Synthetic data for demonstrations, tests and benchmarks: realistic AEOs, declarations, control
+//! results and X-ray images. The data describes no real operator, container or person.
 //!
 //! # Mental model
-//! A seed determines a *world*: countries, goods, operators and containers. [`Options`] select a member and a period,
-//! and a [`Sample`] generates the data that this member enters in that period. Each consignment has a ground truth and
-//! a declaration. Some declarations are selected for control: mostly the most suspicious of several, and some at
-//! random. A control examines goods, images or documents, and finds only what that kind of check can reveal. The
-//! control result has the identifiers and the lines of its declaration. A sample thus has the properties that make real
-//! control results hard to learn from: few findings (2 to 5 %), selection bias, false suspicions, undetected
-//! irregularities, late entries, and findings that are corrected later.
+//! A seed determines a *world*: countries, goods, operators and containers. [`Options`] select a
+//! member and a period, and a [`Sample`] generates the data that this member enters in that period.
+//! Each consignment has a ground truth and a declaration. Some declarations are selected for
+//! control: mostly the most suspicious of several, and some at random. A control examines goods,
+//! images or documents, and finds only what that kind of check can reveal. The control result has
+//! the identifiers and the lines of its declaration. A sample thus has the properties that make
+//! real control results hard to learn from: few findings (2 to 5 %), selection bias, false
+//! suspicions, undetected irregularities, late entries, and findings that are corrected later.
 //!
-//! About a fifth of the declarations have 2 to 4 lines, each with other goods of the same exporter. At most one line is
-//! misdeclared, at any position, and the finding and the truth name that line. Hidden goods concern the whole
-//! consignment and name no line.
+//! About a fifth of the declarations have 2 to 4 lines, each with other goods of the same exporter.
+//! At most one line is misdeclared, at any position, and the finding and the truth name that line.
+//! Hidden goods concern the whole consignment and name no line.
 //!
 //! # Planted patterns
-//! Of 1,000 ordinary consignments, 12 are irregular, or 4 if an AEO is involved. A sample also contains the patterns
-//! below. [`Sample::planted`] returns their details, such as the identifiers of the exporters.
+//! Of 1,000 ordinary consignments, 12 are irregular, or 4 if an AEO is involved. A sample also
+//! contains the patterns below. [`Sample::planted`] returns their details, such as the identifiers
+//! of the exporters.
 //!
 //! | pattern | affected members | irregular |
 //! |---|---|---|
@@ -29,12 +31,13 @@
 //! | `wine-without-certificate`: from Spain | Peru | 35 % |
 //! | `cigarettes-with-boards`: an exporter of Paraguay | Uruguay | 35 % |
 //!
-//! Each pattern covers 8 of 1,000 consignments at an affected member's border. Controls detect three quarters of a
-//! pattern's irregularities. The exporters also trade other goods, which have the ordinary rate.
+//! Each pattern covers 8 of 1,000 consignments at an affected member's border. Controls detect
+//! three quarters of a pattern's irregularities. The exporters also trade other goods, which have
+//! the ordinary rate.
 //!
-//! Each member also has repeat offenders in its own country, which [`Sample::repeat_offenders`] lists. Their rate
-//! applies to any goods and any type of irregularity, unless the consignment belongs to a pattern. The selection of
-//! controls does not know the offenders.
+//! Each member also has repeat offenders in its own country, which [`Sample::repeat_offenders`]
+//! lists. Their rate applies to any goods and any type of irregularity, unless the consignment
+//! belongs to a pattern. The selection of controls does not know the offenders.
 //!
 //! | repeat offenders | share of the member's consignments | irregular |
 //! |---|---|---|
@@ -42,9 +45,9 @@
 //! | one declarant | about 6 % | 5 % |
 //!
 //! # Shapes
-//! Plain samples are complete and uniform, but real data is not. [`Sample::with_shapes`] adds the distortions
-//! (*shapes*) below. Their magnitudes are plausible assumptions, not measurements, and must never be adjusted to suit a
-//! model. No shape changes which declarations are irregular.
+//! Plain samples are complete and uniform, but real data is not. [`Sample::with_shapes`] adds the
+//! distortions (*shapes*) below. Their magnitudes are plausible assumptions, not measurements, and
+//! must never be adjusted to suit a model. No shape changes which declarations are irregular.
 //!
 //! | shape | what changes |
 //! |---|---|
@@ -56,8 +59,8 @@
 //! | `details-with-findings` | Uruguay's results without a finding have no lines. Other members are not affected |
 //!
 //! # Invariants
-//! * Within a release, the same options generate the same bytes on every machine. The crate uses no clock, no floats,
-//!   and no library behaviour that may change.
+//! * Within a release, the same options generate the same bytes on every machine. The crate uses no
+//!   clock, no floats, and no library behaviour that may change.
 //! * Every record is valid under its newest schema, check digits included.
 //! * Memory does not grow with the sample.
 //!
@@ -95,13 +98,13 @@ pub use trade_document::TradeDocument;
 pub use write::{Manifest, write, write_demo, write_sample};
 pub use xray::Scan;
 
-/// Why no sample is drawn.
+/// An error in generating or writing a sample.
 #[derive(Debug, thiserror::Error)]
 pub enum SampleError {
-    /// The id begins with no country whose trade is known here.
+    /// The member id does not start with the code of a supported country.
     #[error("no trade is known of the country of {0:?}: ids of members begin with it, as uy-dna")]
     UnknownMember(String),
-    /// No day lies in the time.
+    /// The period contains no day.
     #[error("no day is from {from} on and before {until}")]
     EmptyTime {
         /// The first day.
@@ -109,18 +112,18 @@ pub enum SampleError {
         /// The day after the last.
         until: Date,
     },
-    /// Each control is of another declaration.
+    /// There are fewer declarations than controls. Each control needs its own declaration.
     #[error("there are fewer declarations than control results")]
     TooFewDeclarations,
-    /// A sample has a folder of its own.
+    /// The output directory is not empty.
     #[error("{} is not empty", .0.display())]
     NotEmpty(PathBuf),
-    /// The system refused.
+    /// A file operation failed.
     #[error("{}: {error}", .folder.display())]
     Files {
-        /// Where the sample was to be.
+        /// The output directory.
         folder: PathBuf,
-        /// What the system says.
+        /// The I/O error.
         error: io::Error,
     },
 }

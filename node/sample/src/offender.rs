@@ -1,4 +1,5 @@
-//! Repeat offenders: operators of a member's country whose consignments are irregular more often, whatever the goods.
+//! Repeat offenders: operators of a member's country whose consignments are irregular more often,
+//! whatever the goods.
 
 use serde::Serialize;
 
@@ -35,7 +36,8 @@ fn all<'w>(
     importers.into_iter().chain([("declarant", world.operator(member, DECLARANT), DECLARANT_RATE)])
 }
 
-/// Returns the irregular consignments per thousand if the importer or the declarant is a repeat offender.
+/// Returns the irregular consignments per thousand if the importer or the declarant is a repeat
+/// offender.
 pub(crate) fn rate(
     world: &World,
     member: &Country,

@@ -11,31 +11,31 @@ use crate::{
     world::{World, countries::Country},
 };
 
-/// Consignments that are alike, and what is wrong with some of them.
+/// A group of similar consignments, and the irregularity that some of them have.
 #[derive(Debug)]
 pub(crate) struct Pattern {
     name: &'static str,
-    /// The country whose administration alone meets them; all do, if there is none.
+    /// The only country whose administration sees the pattern; `None` if all members see it.
     only: Option<&'static str>,
-    /// Only in the second half of the time.
+    /// Whether the pattern occurs only in the second half of the period.
     new: bool,
     pub(crate) from: &'static str,
     pub(crate) via: Option<&'static str>,
     pub(crate) hs: &'static str,
     /// Number of the exporter, if it is always the same.
     pub(crate) exporter: Option<u64>,
-    /// Declared price in percent of the usual one.
+    /// Declared price as a percentage of the usual price.
     pub(crate) price: u64,
     pub(crate) irregularity: &'static Irregularity,
-    /// How many of a thousand consignments are such ones.
+    /// Consignments per thousand that belong to the pattern.
     share: u64,
-    /// How many of a thousand such ones are irregular.
+    /// Irregular consignments per thousand of the pattern.
     pub(crate) rate: u64,
-    /// How many of a thousand the risk system takes for irregular.
+    /// Amount that the pattern adds to a consignment's risk score, in thousandths.
     pub(crate) suspicion: u64,
 }
 
-/// What most patterns have in common; its own fields are never used.
+/// Default values for patterns. Every pattern overrides the empty strings.
 const PLAIN: Pattern = Pattern {
     name: "",
     only: None,
@@ -51,7 +51,7 @@ const PLAIN: Pattern = Pattern {
     suspicion: 100,
 };
 
-/// All of them; the crate's overview explains them.
+/// All patterns. The crate's overview explains them.
 const PATTERNS: &[Pattern] = &[
     Pattern {
         name: "cocaine-with-bananas",
@@ -126,11 +126,11 @@ const PATTERNS: &[Pattern] = &[
     },
 ];
 
-/// How many of a thousand consignments without a pattern are irregular.
+/// Irregular consignments per thousand of those without a pattern.
 pub(crate) const ORDINARY_RATE: u64 = 12;
 
-/// The pattern for a ticket from 0 to 999 that the administration of `member` draws; mostly none.
-/// `late`: in the second half of the time.
+/// Returns the pattern that a random `ticket` from 0 to 999 selects for `member`. Most tickets
+/// select none. `late` is true in the second half of the period.
 pub(crate) fn drawn(mut ticket: u64, member: &Country, late: bool) -> Option<&'static Pattern> {
     let pattern = PATTERNS.iter().filter(|it| it.concerns(member)).find(|it| {
         let mine = ticket < it.share;
@@ -146,18 +146,18 @@ impl Pattern {
     }
 }
 
-/// A planted pattern, as the manifest of a sample tells it.
+/// A planted pattern, as the manifest of a sample lists it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Planted {
-    /// Its name in the overview of this crate.
+    /// Name of the pattern in this crate's overview.
     pub name: &'static str,
-    /// Whether other members meet it, too.
+    /// Whether other members also see the pattern.
     pub shared: bool,
-    /// The first day on which it occurs.
+    /// The first day on which the pattern occurs.
     pub since: String,
     /// Country of departure (ISO 3166-1).
     pub departure: &'static str,
-    /// Country between, if it is always the same.
+    /// Country of transit, if it is always the same.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub via: Option<&'static str>,
     /// Subheading of the Harmonized System of 2022.
@@ -165,15 +165,15 @@ pub struct Planted {
     /// Identifier of the exporter, if it is always the same.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub exporter: Option<String>,
-    /// Declared price in percent of the usual one.
+    /// Declared price as a percentage of the usual price.
     pub price_percent: u64,
     /// Type of irregularity.
     pub irregularity: &'static str,
-    /// How many of a thousand of these consignments are irregular.
+    /// Irregular consignments per thousand of the pattern.
     pub irregular_per_mille: u64,
 }
 
-/// What is planted in the sample of a member.
+/// Lists the patterns that are planted in a member's sample.
 pub(crate) fn planted(world: &World, member: &Country, calendar: &Calendar) -> Vec<Planted> {
     let patterns = PATTERNS.iter().filter(|it| it.concerns(member));
     let planted = |it: &Pattern| Planted {

@@ -18,36 +18,38 @@ use crate::{
     xray::{self, Scan},
 };
 
-/// Officers of a member who enter results.
+/// Number of officers per member who enter results.
 const OFFICERS: u64 = 12;
 
-/// What to draw.
+/// The parameters of a sample.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Options {
-    /// The same seed draws the same world: the samples of several members then fit together.
+    /// Seed of the world. Samples of different members are consistent if they have the same seed.
     pub seed: u64,
-    /// Id of the member, which begins with its country: `uy-dna`.
+    /// Id of the member, which starts with its country code, such as `uy-dna`.
     pub member: String,
-    /// The first day of the time in which goods are declared; not before 1990, as in all records.
+    /// The first day of the period in which goods are declared. Records are not valid before 1990.
     pub from: Date,
-    /// The day after the last one. Nothing is entered later; with today, a node takes everything.
+    /// The day after the last day of the period. Nothing is entered later, so a node accepts all
+    /// records if this is today.
     pub until: Date,
-    /// How many declarations.
+    /// Number of declarations.
     pub declarations: u64,
-    /// How many control results, each of another declaration; some are corrected later on.
+    /// Number of control results, each for a different declaration. Some are corrected later.
     pub control_results: u64,
-    /// How many X-ray images, each with an entry of reference data.
+    /// Number of X-ray images, each with a reference data record.
     pub images: u64,
 }
 
-/// Draws what [`Options`] say, one record after the other: a sample of any size takes the same memory.
+/// A generator of the records that [`Options`] specify. It yields one record at a time, so its
+/// memory use does not depend on the sample's size.
 #[derive(Debug)]
 pub struct Sample {
     pub(crate) options: Options,
     pub(crate) world: World,
     pub(crate) country: &'static Country,
     pub(crate) calendar: Calendar,
-    /// In the order of [`Shape::ALL`], each once.
+    /// The active shapes, in the order of [`Shape::ALL`], without duplicates.
     pub(crate) shapes: Vec<Shape>,
 }
 
@@ -55,7 +57,8 @@ impl Sample {
     /// Prepares the world of a sample.
     ///
     /// # Errors
-    /// If no trade is known of the member's country, the time is empty, or there is less to control than controls.
+    /// If the member's country is not supported, the period is empty, or there are fewer
+    /// declarations than control results.
     pub fn new(options: Options) -> Result<Sample, SampleError> {
         let code = options.member.get(..2).unwrap_or_default().to_ascii_uppercase();
         let country = Country::of(&code).filter(|country| !country.offices.is_empty());
@@ -77,71 +80,77 @@ impl Sample {
         })
     }
 
-    /// Returns the sample with exactly these shapes of real data. The same declarations stay irregular.
+    /// Returns the sample with exactly these shapes of real data. The same declarations stay
+    /// irregular.
     #[must_use]
     pub fn with_shapes(self, shapes: &[Shape]) -> Sample {
         Sample { shapes: Shape::ALL.into_iter().filter(|it| shapes.contains(it)).collect(), ..self }
     }
 
-    /// Authorizations of the member's AEOs, as lists in JSON Lines have them.
+    /// Returns the authorizations of the member's AEOs, as rows of a JSON Lines import file.
     pub fn authorizations(&self) -> impl Iterator<Item = String> + '_ {
         let operators = self.world.operators(self.country).iter();
         let authorized = operators.filter_map(|it| Some((it, it.aeo.as_deref()?)));
         (0..).zip(authorized).map(|(number, it)| document::authorization(self, number, it))
     }
 
-    /// Returns the holders of [`Sample::authorizations`] in the same order, followed by `additional` companies that
-    /// have the next authorization numbers and appear in no declaration.
+    /// Returns the holders of [`Sample::authorizations`] in the same order, followed by
+    /// `additional` companies that have the next authorization numbers and appear in no
+    /// declaration.
     pub fn companies(&self, additional: usize) -> Vec<Company> {
         company::companies(self, additional)
     }
 
-    /// Returns recently issued trade documents: two certificates of origin, then one document of each other kind.
+    /// Returns recently issued trade documents: two certificates of origin, then one document of
+    /// each other kind.
     pub fn documents(&self) -> Vec<TradeDocument> {
         trade_document::documents(self)
     }
 
-    /// Declarations as JSON documents without line breaks, in the order of their days.
+    /// Returns the declarations as JSON documents without line breaks, ordered by day.
     pub fn declarations(&self) -> impl Iterator<Item = String> + '_ {
         self.declared().map(|it| document::declaration(self, &it))
     }
 
-    /// What is wrong with declarations, whether or not anybody found it: what no administration knows. Models may be
-    /// judged by it, and never learn from it.
+    /// Returns the ground truth: every irregular declaration, whether or not a control detected it.
+    /// No real administration has this data. Use it to evaluate models, never to train them.
     pub fn truth(&self) -> impl Iterator<Item = String> + '_ {
         self.declared().filter_map(|it| document::truth(self, &it))
     }
 
-    /// Control results as JSON documents without line breaks, in the order of their days.
+    /// Returns the control results as JSON documents without line breaks, in the order of their
+    /// declarations.
     pub fn control_results(&self) -> impl Iterator<Item = String> + '_ {
         self.controls().map(|control| document::control_result(self, &control))
     }
 
-    /// Control results whose references are among [`Sample::control_results`]: what was known later
-    /// on. To be filed after them.
+    /// Returns later versions of some [`Sample::control_results`], with the same references. File
+    /// them after the originals.
     pub fn corrections(&self) -> impl Iterator<Item = String> + '_ {
         let corrected = self.controls().filter_map(|control| control.corrected(self));
         corrected.map(|control| document::control_result(self, &control))
     }
 
-    /// X-ray images with their entries of reference data.
+    /// Returns the X-ray images with their reference data records.
     pub fn scans(&self) -> impl Iterator<Item = Scan> + '_ {
         (0..self.options.images).map(|number| xray::scan(self, number, None))
     }
 
-    /// Returns the scans of the demo network. Any 24 in a row include every review state, a polygon, a scan with two
-    /// views and a 16-bit image. The frequent threat depends on the member.
+    /// Returns the scans of the demo network. Any 24 in a row include every review state, a
+    /// polygon, a scan with two views and a 16-bit image. The frequent threat depends on the
+    /// member.
     pub fn demo_scans(&self) -> impl Iterator<Item = Scan> + '_ {
         let scan = |number| xray::scan(self, number, Some(xray::plan(self.country.code, number)));
         (0..self.options.images).map(scan)
     }
 
-    /// What a model could find in the control results.
+    /// Lists the patterns that a model could find in the control results.
     pub fn planted(&self) -> Vec<Planted> {
         planted(&self.world, self.country, &self.calendar)
     }
 
-    /// Lists the importers and declarants whose consignments are irregular more often, whatever the goods.
+    /// Lists the importers and declarants whose consignments are irregular more often, whatever the
+    /// goods.
     pub fn repeat_offenders(&self) -> Vec<RepeatOffender> {
         offender::listed(&self.world, self.country)
     }
@@ -154,22 +163,23 @@ impl Sample {
         (0..self.options.control_results).map(|number| Control::draw(self, number))
     }
 
-    /// Chance for one thing of this member.
+    /// Returns the seeded RNG for one item of this member's sample.
     pub(crate) fn dice(&self, what: &str, number: u64) -> Dice {
         Dice::of(self.options.seed, &format!("{}/{what}", self.options.member), number)
     }
 
-    /// The administration's own reference, which tells that the record is made up, and of which seed.
+    /// Returns the administration's own reference for a record. It marks the record as synthetic
+    /// and includes the seed.
     pub(crate) fn reference(&self, kind: &str, number: u64) -> String {
         format!("SAMPLE-{}/{kind}-{:06}", self.options.seed, number + 1)
     }
 
-    /// Pseudonym of one of the member's officers.
+    /// Draws the pseudonym of one of the member's officers.
     pub(crate) fn officer(&self, dice: &mut Dice) -> String {
         self.pseudonym("officer", dice.below(OFFICERS))
     }
 
-    /// Pseudonym of the member's person with this number in a group.
+    /// Returns the pseudonym of the member's person with this number in a group.
     pub(crate) fn pseudonym(&self, group: &str, number: u64) -> String {
         let mut name = self.dice(group, number);
         format!("{:016x}{:016x}", name.bits(), name.bits())

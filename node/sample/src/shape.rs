@@ -1,13 +1,16 @@
-//! Shapes: distortions that real data has and plain samples lack. The crate's overview states their magnitudes.
+//! Shapes: distortions that real data has and plain samples lack. The crate's overview states their
+//! magnitudes.
 //!
-//! Each shape has its own random number generator, so no shape changes a consignment or its ground truth.
+//! Each shape has its own random number generator, so no shape changes a consignment or its ground
+//! truth.
 
 use crate::{
     control::Look, declaration::Declaration, document::hundredths, sample::Sample,
     world::goods::GOODS,
 };
 
-/// A way in which real declarations and control results differ from plain samples; see [`Sample::with_shapes`].
+/// A way in which real declarations and control results differ from plain samples; see
+/// [`Sample::with_shapes`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Shape {
     /// Members select differently, so their hit rates differ severalfold for the same goods.
@@ -63,7 +66,8 @@ pub(crate) struct Currency(pub(crate) &'static str, pub(crate) u64);
 
 const DOLLAR: Currency = Currency("USD", 100);
 
-/// The currencies of all members. Ecuador uses the dollar; every other code begins with its country's code.
+/// The currencies of all members. Ecuador uses the dollar; every other code begins with its
+/// country's code.
 const CURRENCIES: [Currency; 12] = [
     Currency("ARS", 120_000),
     Currency("BOB", 690),
@@ -110,8 +114,8 @@ impl Sample {
         self.shapes.contains(&shape)
     }
 
-    /// Returns the table of exchange rates as CSV, if the sample has [`Shape::NationalCurrencies`]. The table is the
-    /// same for all members.
+    /// Returns the table of exchange rates as CSV, if the sample has [`Shape::NationalCurrencies`].
+    /// The table is the same for all members.
     pub fn exchange_rates(&self) -> Option<String> {
         let row = |Currency(code, rate)| format!("{code},{}\n", hundredths(rate));
         let table = || format!("currency,per USD\n{}", CURRENCIES.map(row).concat());
@@ -144,18 +148,20 @@ impl Sample {
         if is_replaced { Look::Documents } else { plain }
     }
 
-    /// Tells whether a declaration states an optional field, on all its lines and in its control result.
+    /// Returns whether a declaration states an optional field, on all its lines and in its control
+    /// result.
     pub(crate) fn states(&self, declaration: &Declaration<'_>, field: Optional) -> bool {
         let dice = || self.dice("absent", (declaration.number << 4) | field as u64);
         !(self.has(Shape::AbsentFields) && dice().chance(ABSENT))
     }
 
-    /// Returns when a result is entered, where a plain sample has `plain`; both are Unix times in seconds.
+    /// Returns when a result is entered, where a plain sample has `plain`; both are Unix times in
+    /// seconds.
     pub(crate) fn entered(&self, plain: u64) -> u64 {
         if self.has(Shape::LateEntry) { self.options.until.start_ms() / 1_000 } else { plain }
     }
 
-    /// Tells whether the member's results without a finding have lines.
+    /// Returns whether the member's results without a finding have lines.
     pub(crate) fn details_clean_results(&self) -> bool {
         !(self.has(Shape::DetailsWithFindings) && self.country.code == "UY")
     }

@@ -10,48 +10,52 @@ use serde::Serialize;
 
 use crate::{Options, Planted, RepeatOffender, Sample, SampleError, Scan};
 
-/// What a folder with a sample holds; the folder has it, too, as `manifest.json`.
+/// Summary of a sample's directory, which also contains it as `manifest.json`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Manifest {
-    /// What was asked for.
+    /// Seed of the sample.
     pub seed: u64,
-    /// Id of the member whose records they could be.
+    /// Id of the member for which the records were generated.
     pub member: String,
-    /// The first day of the time (`YYYY-MM-DD`).
+    /// The first day of the period (`YYYY-MM-DD`).
     pub from: String,
     /// The day after the last one.
     pub until: String,
     /// Names of the sample's shapes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub shapes: Vec<&'static str>,
-    /// AEOs in `operators.jsonl`, as `precinto aeo import` takes them.
+    /// Number of AEOs in `operators.jsonl`, which has the format of `precinto aeo import`.
     pub operators: u64,
-    /// Documents in `declarations.jsonl`.
+    /// Number of documents in `declarations.jsonl`.
     pub declarations: u64,
-    /// Irregular ones among them, which `truth.jsonl` names: to judge a model by, never to learn from.
+    /// Number of irregular declarations, which `truth.jsonl` lists. Use that file to evaluate a
+    /// model, never to train it.
     pub irregular: u64,
-    /// Documents in `control-results.jsonl`.
+    /// Number of documents in `control-results.jsonl`.
     pub control_results: u64,
-    /// Documents in `corrections.jsonl`: new versions of some of them, to be filed afterwards.
+    /// Number of documents in `corrections.jsonl`. They are new versions of some control results,
+    /// and must be filed after those.
     pub corrections: u64,
-    /// Documents in `reference-data.jsonl`. Their files are in `images`, named by their digests.
+    /// Number of documents in `reference-data.jsonl`. Their files are in `images`, named by their
+    /// digests.
     pub images: u64,
-    /// What a model could find in the control results.
+    /// Patterns that a model could find in the control results.
     pub planted: Vec<Planted>,
     /// Planted operators whose consignments are irregular more often, whatever the goods.
     pub repeat_offenders: Vec<RepeatOffender>,
 }
 
-/// Draws a sample into a folder, which it makes if there is none: the lists that [`Manifest`] names, `images`, and
-/// `manifest.json`. The same options write the same bytes.
+/// Generates a sample and writes it to a directory, which is created if necessary. Writes the files
+/// that [`Manifest`] names, `images`, and `manifest.json`. The same options produce the same bytes.
 ///
 /// # Errors
-/// As [`Sample::new`]; if the folder is not empty, or cannot be written to.
+/// Any error of [`Sample::new`]. Also fails if the directory is not empty, or cannot be written to.
 pub fn write(options: Options, folder: &Path) -> Result<Manifest, SampleError> {
     write_sample(&Sample::new(options)?, folder)
 }
 
-/// Writes a prepared sample as [`write()`] does, and its [`Sample::exchange_rates`], if any, as `exchange-rates.csv`.
+/// Writes a prepared sample as [`write()`] does, and its [`Sample::exchange_rates`], if any, as
+/// `exchange-rates.csv`.
 ///
 /// # Errors
 /// If the folder is not empty, or cannot be written to.
@@ -59,7 +63,8 @@ pub fn write_sample(sample: &Sample, folder: &Path) -> Result<Manifest, SampleEr
     write_with(sample, sample.scans(), folder)
 }
 
-/// Writes a sample as [`write()`] does, but with [`Sample::demo_scans`], and their control results in `confirmations.jsonl`.
+/// Writes a sample as [`write()`] does, but with [`Sample::demo_scans`], and their control results
+/// in `confirmations.jsonl`.
 ///
 /// # Errors
 /// If the folder is not empty, or cannot be written to.

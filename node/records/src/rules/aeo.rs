@@ -5,7 +5,8 @@ use crate::{
     problem::{Fault, Problems},
 };
 
-/// The first name is the one that authorizations are made out to: partners show it beside the number.
+/// Checks that the first name is the legal name. Authorizations are issued to that name, and
+/// partners show it beside the authorization number.
 pub(super) fn check(record: &Place<'_>, problems: &mut Problems) {
     let first = record.entries("names").next();
     if let Some(first) = first.filter(|it| it.text("kind").is_some_and(|kind| kind != "legal")) {

@@ -78,8 +78,8 @@ fn check_shape(annotation: &Place<'_>, image: &Place<'_>, problems: &mut Problem
     }
 }
 
-/// Of points on an image. On one that is larger than any, products of coordinates may have no room: such points are on no
-/// line.
+/// Returns whether all points are collinear. On an unrealistically large image, a product of
+/// coordinates can overflow; the points then count as not collinear.
 fn are_on_one_line(points: &[(i128, i128)]) -> bool {
     let (x, y) = points[0];
     let from_first = points.iter().map(|point| (point.0 - x, point.1 - y));
@@ -91,7 +91,9 @@ fn are_on_one_line(points: &[(i128, i128)]) -> bool {
     })
 }
 
-/// What holds, and what somebody decided about, are annotations whose review says the same.
+/// Checks that the consensus and the adjudication refer to existing annotations and agree with
+/// their review status. Also checks the adjudication's time, and that its author wrote no contested
+/// annotation.
 fn check_consensus(record: &Place<'_>, now_ms: u64, problems: &mut Problems) {
     let ids = check_unique(record.entries("annotations"), "id", problems);
     let by_id = record.entries("annotations").filter_map(|it| Some((it.text("id")?, it)));

@@ -1,4 +1,5 @@
-//! Rules of control results: the overall result must agree with the details, because training relies on it.
+//! Rules of control results: the overall result must agree with the details, because training
+//! relies on it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,17 +13,17 @@ use crate::{
     tables::CATEGORIES,
 };
 
-/// Control types (CL716) that look at the goods themselves.
+/// Control types (CL716) that inspect the goods themselves.
 const PHYSICAL: &[&str] = &["40", "41", "42", "43", "44", "45"];
 
-/// The control type that looks at images of the goods.
+/// The control type that inspects images of the goods.
 const NON_INTRUSIVE: &[&str] = &["30"];
 
-/// Measures that only something irregular brings about.
+/// Measures that are taken only after an irregularity.
 const CONSEQUENCES: [&str; 6] =
     ["corrected", "seized", "destroyed", "fined", "prosecuted", "authorization-suspended"];
 
-/// Declared fields whose right value is written as they are.
+/// Declared fields whose `found` value has the same format, so that the two can be compared.
 const COMPARABLE: [&str; 5] = ["hs", "national_code", "description", "origin", "net_mass"];
 
 pub(super) fn check(record: &Place<'_>, now_ms: u64, problems: &mut Problems) {
@@ -51,7 +52,8 @@ pub(super) fn check(record: &Place<'_>, now_ms: u64, problems: &mut Problems) {
     }
 }
 
-/// The result says that something was irregular.
+/// Checks a result that reports a discrepancy: it lists at least one irregularity, and only minor
+/// ones if the result is minor.
 fn check_irregular(record: &Place<'_>, finding: Finding, problems: &mut Problems) {
     let result = record.text("result").unwrap_or_default();
     if record.entries("irregularities").next().is_none() {
@@ -67,7 +69,7 @@ fn check_irregular(record: &Place<'_>, finding: Finding, problems: &mut Problems
     }
 }
 
-/// The result says that nothing irregular was found: so no detail says, or follows from, anything else.
+/// Checks a result that reports no irregularity: no other field may state or imply one.
 fn check_regular(record: &Place<'_>, problems: &mut Problems) {
     let result = record.text("result").unwrap_or_default();
     let irregularities = record.field("irregularities");
@@ -89,7 +91,8 @@ fn check_regular(record: &Place<'_>, problems: &mut Problems) {
     }
 }
 
-/// The result says that somebody looked at the goods, and all was as declared.
+/// Checks a result that reports goods as declared: it needs a physical control, and no seal may be
+/// broken or missing.
 fn check_conforming(record: &Place<'_>, problems: &mut Problems) {
     if !has_control(record, PHYSICAL) {
         let hint = "result A1 requires a physical control (40 to 45); if the goods were not inspected, use A2";
@@ -106,7 +109,7 @@ fn has_control(record: &Place<'_>, types: &[&str]) -> bool {
     controls.any(|control| types.contains(&control))
 }
 
-/// A judgement rests on what was done.
+/// Checks that the listed controls support the author's method.
 fn check_method(record: &Place<'_>, problems: &mut Problems) {
     let Some(author) = record.field("author") else { return };
     let (needed, what) = match author.text("method") {
@@ -139,7 +142,7 @@ fn check_lines(record: &Place<'_>, problems: &mut Problems) {
     }
 }
 
-/// The verdicts on the fields of all lines.
+/// Returns the verdicts on the fields of all lines.
 fn verdicts<'r>(record: &Place<'r>) -> impl Iterator<Item = Place<'r>> {
     let checked = record.entries("lines").filter_map(|line| line.field("checked"));
     checked.flat_map(|checked| {
@@ -148,9 +151,10 @@ fn verdicts<'r>(record: &Place<'r>) -> impl Iterator<Item = Place<'r>> {
     })
 }
 
-/// A suspicion was right if what was suspected is among the irregularities, and only then.
+/// Checks that a suspicion is marked `right` if and only if the suspected type is among the
+/// irregularities.
 fn check_suspicions(record: &Place<'_>, problems: &mut Problems) {
-    // By type, the lines that they are about: none, if it is not said.
+    // Line numbers by irregularity type. `None` means that an irregularity names no line.
     let mut irregularities = BTreeMap::<&str, BTreeSet<Option<u64>>>::new();
     for it in record.entries("irregularities") {
         if let Some(irregularity) = it.text("type") {

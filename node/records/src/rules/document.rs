@@ -10,7 +10,7 @@ use crate::{
 
 pub(super) fn check(record: &Place<'_>, now_ms: u64, problems: &mut Problems) {
     let date = |name| record.text(name).and_then(Date::parse);
-    // In the east, today began up to fourteen hours earlier.
+    // Allow one more day, because eastern time zones are up to 14 hours ahead of UTC.
     if date("issued").is_some_and(|issued| issued > Date::of_ms(now_ms.saturating_add(DAY_MS))) {
         problems.add(record.at("issued"), Fault::InFuture, "is in the future");
     }

@@ -1,4 +1,4 @@
-//! Rules about fields that mean the same wherever they are: identifiers and HS codes.
+//! Rules for fields that have the same meaning in every record: identifiers and HS codes.
 
 use precinto_protocol::{
     aeo::{Scheme, identifier::IdentifierError},
@@ -36,7 +36,7 @@ pub(super) fn check(
     });
 }
 
-/// Calls for every object with an identifier or an HS code, from the outside in.
+/// Calls `call` for every object with an identifier or an HS code, parents before children.
 fn visit(value: &Value, way: &Way<'_>, call: &mut impl FnMut(&Place<'_>)) {
     match value {
         Value::Object(fields) => {
@@ -56,7 +56,7 @@ fn visit(value: &Value, way: &Way<'_>, call: &mut impl FnMut(&Place<'_>)) {
     }
 }
 
-/// An object with `scheme` and `value` is an identifier.
+/// Validates an identifier, which is any object with `scheme` and `value`.
 fn check_identifier(place: &Place<'_>, normalize: Normalize, problems: &mut Problems) {
     let (Some(scheme), Some(value)) = (place.text("scheme"), place.text("value")) else { return };
     let normalized = match (scheme.parse::<Scheme>(), scheme.parse::<ConsignmentScheme>()) {
@@ -78,14 +78,14 @@ fn check_identifier(place: &Place<'_>, normalize: Normalize, problems: &mut Prob
     problems.add(place.at("value"), code, hint);
 }
 
-/// HS codes exist in the edition that the record names.
+/// Checks that an HS code exists in the edition that the record names.
 fn check_hs(
     place: &Place<'_>,
     edition: Option<&str>,
     tables: &InForce<'_>,
     problems: &mut Problems,
 ) {
-    // A verdict on a declared code has the right one.
+    // In a verdict on a declared code, `found` holds the correct code.
     let code = place.field("hs").map(|it| it.field("found").unwrap_or(it));
     let Some(Place { value: Value::String(code), pointer }) = code else { return };
     let Some(edition) = edition else {

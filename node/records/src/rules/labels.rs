@@ -7,13 +7,14 @@ use crate::{
     tables::InForce,
 };
 
-/// A label, in bytes: of what is longer the schema says that it is none.
+/// Maximum length of a label, in bytes. The schema stage already reports longer labels.
 const MAX_BYTES: usize = 64;
 
-/// Labels among which a similar one is looked for: more are no taxonomy that somebody knows by heart.
+/// Maximum size of a taxonomy that is searched for similar labels. Nobody types the labels of a
+/// larger taxonomy from memory.
 const MAX_COMPARED: usize = 1000;
 
-/// Labels that a hint lists.
+/// Maximum number of labels that a hint lists.
 const MAX_LISTED: usize = 20;
 
 pub(super) fn check(record: &Place<'_>, tables: &InForce<'_>, problems: &mut Problems) {
@@ -42,7 +43,7 @@ pub(super) fn check(record: &Place<'_>, tables: &InForce<'_>, problems: &mut Pro
     }
 }
 
-/// What to write instead of a label that there is not, or where to look.
+/// Returns advice for an unknown label: similar labels, all labels, or how to download them.
 fn instead(label: &str, known: &[&str]) -> String {
     let near = if known.len() <= MAX_COMPARED { nearest(label, known) } else { Vec::new() };
     if !near.is_empty() {

@@ -1,7 +1,8 @@
-//! Validation rules that a schema cannot express: relations between fields, check digits and arithmetic.
+//! Validation rules that a schema cannot express: relations between fields, check digits and
+//! arithmetic.
 //!
-//! The rules also run on records that violate their schema. They skip missing or mistyped fields, which the schema
-//! stage has already reported.
+//! The rules also run on records that violate their schema. They skip missing or mistyped fields,
+//! which the schema stage has already reported.
 
 mod aeo;
 mod annotations;
@@ -26,7 +27,7 @@ use crate::{
     time,
 };
 
-/// How far the clocks of those who write and check a record may be apart, in milliseconds.
+/// Allowed clock skew between the author of a record and the validating node, in milliseconds.
 const CLOCKS_APART_MS: u64 = 5 * 60 * 1000;
 
 pub(crate) fn check(
@@ -57,7 +58,8 @@ pub(crate) fn check_declaration(
     check_unique(declaration.entries("lines"), "line", problems);
 }
 
-/// What happened, and that it was entered afterwards; nothing of it in the future, or before there were such records.
+/// Checks the event time (the field named by `happened`) and the entry time. Neither may be in the
+/// future, the event must not be before 1990, and the entry must not be before the event.
 fn check_times(record: &Place<'_>, happened: &str, now_ms: u64, problems: &mut Problems) {
     check_past(record, happened, now_ms, problems);
     let month = record.text(happened).and_then(|time| time.get(..7)?.parse::<Month>().ok());
@@ -68,7 +70,7 @@ fn check_times(record: &Place<'_>, happened: &str, now_ms: u64, problems: &mut P
     check_order(record.field("entered"), (happened, record.text(happened)), problems);
 }
 
-/// That a time is not in the future.
+/// Checks that a time is not in the future.
 fn check_past(place: &Place<'_>, name: &str, now_ms: u64, problems: &mut Problems) {
     let time_ms = place.text(name).and_then(time::parse);
     if time_ms.is_some_and(|time_ms| time_ms > now_ms.saturating_add(CLOCKS_APART_MS)) {
@@ -80,7 +82,7 @@ fn check_past(place: &Place<'_>, name: &str, now_ms: u64, problems: &mut Problem
     }
 }
 
-/// That a time is not before another one, which has this name.
+/// Checks that `time` is not before `earlier`, the value of the field `name`.
 fn check_order(
     time: Option<Place<'_>>,
     (name, earlier): (&str, Option<&str>),
@@ -94,7 +96,7 @@ fn check_order(
     }
 }
 
-/// The values of a field that tells the entries of a list apart.
+/// Checks that the field `name` is unique among the entries, and returns its values as JSON text.
 fn check_unique<'r>(
     entries: impl Iterator<Item = Place<'r>>,
     name: &str,
@@ -111,7 +113,7 @@ fn check_unique<'r>(
     known
 }
 
-/// That a value which refers to an entry is among those of [`check_unique`].
+/// Checks that a reference to an entry is among the values that [`check_unique`] returned.
 fn check_known(
     reference: Option<Place<'_>>,
     known: &BTreeSet<String>,

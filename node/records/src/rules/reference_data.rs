@@ -1,4 +1,5 @@
-//! Rules of reference data: its numbers must be usable in computations, and its fields must be consistent.
+//! Rules of reference data: its numbers must be usable in computations, and its fields must be
+//! consistent.
 
 use super::{annotations, check_times, check_unique, labels};
 use crate::{
@@ -32,7 +33,8 @@ pub(super) fn check(
     labels::check(record, tables, problems);
 }
 
-/// Only what was looked at, or put there, can be told from what was declared.
+/// Checks the weight and the consistency of `goods`. Found goods can be listed only if the contents
+/// were inspected or arranged, and a concealment needs an irregularity.
 fn check_goods(goods: &Place<'_>, problems: &mut Problems) {
     check_positive(goods, "weight", problems);
     let found = goods.field("found").filter(|it| it.value.get(0).is_some());
@@ -47,14 +49,14 @@ fn check_goods(goods: &Place<'_>, problems: &mut Problems) {
     }
 }
 
-/// That a length or a weight is not 0, if it is there.
+/// Checks that a length or a weight, if present, is not 0.
 pub(super) fn check_positive(place: &Place<'_>, name: &str, problems: &mut Problems) {
     if number(place, name) == Some(0) {
         problems.add(place.at(name), Fault::OutOfRange, "must be greater than 0");
     }
 }
 
-/// A decimal number, in billionths.
+/// Returns the value of a decimal field, in billionths.
 pub(super) fn number(place: &Place<'_>, name: &str) -> Option<u128> {
     place.text(name).and_then(decimal::parse)
 }

@@ -1,6 +1,7 @@
 //! Unit symbols that are written in place of codes of UN/ECE Recommendation 20.
 //!
-//! Stored records and working programs use such symbols, so only a published table `units` refuses them.
+//! Stored records and existing applications use such symbols, so only a published table `units`
+//! refuses them.
 
 use crate::{Fault, Problem, Record, place::Place};
 
@@ -15,7 +16,8 @@ const SYMBOLS: [(&[&str], &str); 6] = [
 ];
 
 impl Record {
-    /// Returns the values that are valid but probably mistaken, each with its first place.
+    /// Returns the values that are valid but probably mistaken, each with the pointer to its first
+    /// occurrence.
     pub fn warnings(&self) -> Vec<Problem> {
         let mut warnings = Vec::new();
         collect(self.root(), &mut warnings);

@@ -82,7 +82,8 @@ impl Annotations {
         Annotations { annotations, ..Annotations::default() }
     }
 
-    /// Returns the annotations of a demo scan. `entered` is the record's time of entry, in Unix seconds.
+    /// Returns the annotations of a demo scan. `entered` is the record's time of entry, in Unix
+    /// seconds.
     pub(super) fn planned(
         sample: &Sample,
         plan: Plan,
@@ -106,7 +107,8 @@ impl Annotations {
         }
     }
 
-    /// Adds a second annotator, whose boxes enclose those of the first. The first annotator's shapes are the consensus.
+    /// Adds a second annotator, whose boxes enclose those of the first. The first annotator's
+    /// shapes are the consensus.
     fn with_second_annotator(
         mut self,
         sample: &Sample,

@@ -6,7 +6,7 @@ use serde::Serialize;
 use super::text;
 use crate::{sample::Sample, world::Operator};
 
-/// A row of a list as `precinto aeo import` takes it.
+/// A row of an import file for `precinto aeo import`.
 #[derive(Serialize)]
 struct Row<'a> {
     scheme: &'static str,
@@ -21,11 +21,11 @@ struct Row<'a> {
     publish: &'static str,
 }
 
-/// One is as frequent as the other.
+/// Authorization types, which are equally frequent.
 const TYPES: [&str; 3] = ["AEOC+AEOS", "AEOC", "AEOS"];
 
-/// The authorization of one of the member's operators, with its number: granted before the time of the sample, and valid
-/// after it.
+/// Returns the import row for the authorization of one of the member's operators. The authorization
+/// starts before the sample's period, and is still valid after it.
 pub(crate) fn authorization(
     sample: &Sample,
     place: u64,

@@ -6,7 +6,7 @@ use crate::{
 };
 
 impl Reason {
-    /// Code of the list of selection reasons.
+    /// Returns the code in the list of selection reasons.
     pub(super) fn code(self) -> &'static str {
         match self {
             Reason::RiskRule => "risk-rule",
@@ -21,7 +21,7 @@ impl Reason {
 }
 
 impl Look {
-    /// What a result comes from.
+    /// Returns the `kind` field of the control result.
     pub(super) fn kind(self) -> &'static str {
         match self {
             Look::Audit => "post-clearance",
@@ -30,7 +30,7 @@ impl Look {
         }
     }
 
-    /// Codes of the list of control types.
+    /// Returns the codes in the list of control types.
     pub(super) fn controls(self) -> &'static [&'static str] {
         match self {
             Look::Goods => &["10", "42", "44"],
@@ -40,7 +40,7 @@ impl Look {
         }
     }
 
-    /// What the judgement rests on, and how sure it is.
+    /// Returns the author's method and confidence.
     pub(super) fn method(self) -> (&'static str, &'static str) {
         match self {
             Look::Goods => ("goods", "high"),
@@ -52,7 +52,8 @@ impl Look {
 }
 
 impl Control<'_> {
-    /// Code of the list of control results: only who saw the goods says that they are as declared.
+    /// Returns the code in the list of control results. Only a physical inspection confirms that
+    /// the goods are as declared (A1).
     pub(super) fn result(&self) -> &'static str {
         match self.found.map(|it| it.severity) {
             Some(Severity::Minor) => "A4",
@@ -63,7 +64,7 @@ impl Control<'_> {
         }
     }
 
-    /// What followed.
+    /// Returns the measures that followed the control.
     pub(super) fn measures(&self) -> &'static [&'static str] {
         match (self.found.map(|it| it.severity), self.settled) {
             (None, _) => &["released"],

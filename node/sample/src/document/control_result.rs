@@ -123,7 +123,7 @@ struct Author {
     remarks: Option<&'static str>,
 }
 
-/// The text of a control result.
+/// Returns the JSON text of a control result.
 pub(crate) fn control_result(sample: &Sample, control: &Control<'_>) -> String {
     let Control { declaration, look, found, settled, .. } = control;
     let (consignment, mut dice) = (&declaration.consignment, control.details.clone());
@@ -144,7 +144,8 @@ pub(crate) fn control_result(sample: &Sample, control: &Control<'_>) -> String {
         controls: look.controls(),
         seals: if office.1 == AIR { "none-expected" } else { "intact" },
         result: control.result(),
-        // Drawn before what a correction may leave out: it is the same officer.
+        // Drawn before the fields that a correction may omit, so that all versions have the same
+        // officer.
         author: author(sample, control, &mut dice),
         lines: (found.is_some() || sample.details_clean_results()).then(|| {
             let items = (1..).zip(&declaration.items);
@@ -176,7 +177,7 @@ fn selection(control: &Control<'_>) -> Selection {
         r#type: suspected.code,
         verdict: match found {
             Some(found) if found.code == suspected.code => "right",
-            // Who dismisses a suspicion says that it is wrong, and may be wrong himself.
+            // An officer who dismisses a suspicion marks it as wrong, and may be mistaken.
             _ if *look == Look::Nothing || look.finds(suspected) => "wrong",
             _ => "not-checked",
         },
@@ -205,7 +206,7 @@ fn line(sample: &Sample, control: &Control<'_>, number: u32, item: &Item, dice: 
     Line { line: number, hs, description: item.goods.text, origin, net_mass, value, checked }
 }
 
-/// What a wrong field should have been.
+/// Returns the correct value of a misdeclared field.
 fn truth(sample: &Sample, declaration: &Declaration<'_>, field: Field, dice: &mut Dice) -> String {
     let Item { goods, kilograms, cents: declared } = declaration.main_item();
     let from = declaration.consignment.from;
@@ -229,7 +230,7 @@ fn finding(found: &Irregularity, line: Option<u32>, settled: bool, dice: &mut Di
     let drug = |(drug, form, packaging): (&'static str, &'static str, &'static str)| Drug {
         r#type: drug,
         form,
-        // A laboratory's answer takes its time.
+        // The laboratory result is available only in the correction.
         purity: settled.then(|| purity.to_string()),
         packaging,
     };

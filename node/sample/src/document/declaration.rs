@@ -12,7 +12,7 @@ use crate::{
     sample::Sample,
 };
 
-/// Percent of the value and the duty.
+/// VAT rate, as a percentage of the value plus the duty.
 const VALUE_ADDED_TAX: u64 = 20;
 
 #[derive(Serialize)]
@@ -52,7 +52,7 @@ struct Line {
     taxes: Option<Money>,
 }
 
-/// The text of a declaration, under `schemas/declaration`.
+/// Returns the JSON text of a declaration, which follows `schemas/declaration`.
 pub(crate) fn declaration(sample: &Sample, declaration: &Declaration<'_>) -> String {
     let consignment = &declaration.consignment;
     let (procedure, payment) = match consignment.direction {
@@ -106,7 +106,7 @@ fn line(sample: &Sample, declaration: &Declaration<'_>, number: u32, item: &Item
         origin,
         gross_mass: (kilograms * 11 / 10).to_string(),
         net_mass,
-        // What is left of the value is freight and insurance.
+        // The rest of the value is freight and insurance.
         price: money(cents * 93 / 100),
         preference,
         duty_rate: percent.to_string(),
@@ -123,7 +123,7 @@ struct Truth {
     line: Option<u32>,
 }
 
-/// What is wrong with a declaration; `None` if nothing is.
+/// Returns the ground truth of an irregular declaration as JSON, or `None` for a regular one.
 pub(crate) fn truth(sample: &Sample, declaration: &Declaration<'_>) -> Option<String> {
     let irregularity = declaration.consignment.irregularity?.code;
     Some(text(&Truth {

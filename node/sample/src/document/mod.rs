@@ -38,7 +38,7 @@ pub(crate) struct Identifier {
     pub(crate) value: String,
 }
 
-/// Somebody who takes part in a consignment.
+/// An operator's role in a consignment, with one of its identifiers.
 #[derive(Serialize)]
 struct Participant {
     role: &'static str,
@@ -69,8 +69,8 @@ impl Money {
     }
 }
 
-/// By the first one, a declaration and what a control found are known to belong together. Goods that fly are in no
-/// container.
+/// Returns the identifiers of a consignment. The first one (the UCR) links a declaration to its
+/// control result. Air freight has no container.
 fn identifiers(sample: &Sample, declaration: &Declaration<'_>) -> Vec<Identifier> {
     let Declaration { number, consignment, .. } = declaration;
     let value = format!("{}{}{number:08}", consignment.from.code, sample.country.code);
@@ -79,7 +79,7 @@ fn identifiers(sample: &Sample, declaration: &Declaration<'_>) -> Vec<Identifier
     std::iter::once(Identifier { scheme: "ucr", value }).chain(container).collect()
 }
 
-/// The exporter comes first.
+/// Returns the operators that a declaration states, the exporter first.
 fn participants(sample: &Sample, declaration: &Declaration<'_>) -> Vec<Participant> {
     let consignment = &declaration.consignment;
     let participants = [
@@ -91,7 +91,8 @@ fn participants(sample: &Sample, declaration: &Declaration<'_>) -> Vec<Participa
     stated.flat_map(|(_, it)| participant(it)).collect()
 }
 
-/// An AEO is named twice: in the register of its country, and with the number of its authorization.
+/// Returns the entries for one operator. An AEO has two: its identifier in the national register,
+/// and its authorization number.
 fn participant(
     (role, country, operator): (&'static str, &Country, &Operator),
 ) -> impl Iterator<Item = Participant> {
@@ -147,12 +148,12 @@ impl Quantity {
     }
 }
 
-/// Hundredths as a decimal number.
+/// Formats a number of hundredths as a decimal number.
 pub(crate) fn hundredths(number: u64) -> String {
     format!("{}.{:02}", number / 100, number % 100)
 }
 
-/// The text of a record, without line breaks.
+/// Serializes a record as JSON without line breaks.
 pub(crate) fn text(record: &impl Serialize) -> String {
     serde_json::to_string(record).expect("texts, integers and lists are JSON")
 }

@@ -11,9 +11,9 @@ use crate::{
     xray::{HEIGHT, Plan, View, WIDTH},
 };
 
-/// What there is to say of an image.
+/// The inputs for the reference data record of one scan.
 pub(crate) struct Picture<'a> {
-    /// From 0.
+    /// Index of the scan, starting at 0.
     pub(crate) number: u64,
     /// Unix time in seconds.
     pub(crate) captured: u64,
@@ -100,13 +100,13 @@ struct Licence {
     text: &'static str,
 }
 
-/// The text of an entry.
+/// Returns the JSON text of a reference data record.
 pub(crate) fn reference_data(sample: &Sample, picture: &Picture<'_>, dice: &mut Dice) -> String {
     let Picture { number, views, consignment, hidden, plan, .. } = picture;
     let captured = picture.captured;
     let entered = sample.calendar.entered(captured, dice);
     let author = sample.officer(dice);
-    // A quarter waits for a second person.
+    // A quarter of the scans still wait for a review.
     let review = if dice.chance(250) { "proposed" } else { "accepted" };
     let goods = contents(consignment, *hidden, dice);
     let annotations = match plan {

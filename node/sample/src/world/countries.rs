@@ -7,14 +7,16 @@ use precinto_protocol::aeo::Scheme;
 pub(crate) struct Country {
     /// ISO 3166-1.
     pub(crate) code: &'static str,
-    /// How much of the trade is with it.
+    /// Relative share of the country in all trade.
     pub(crate) weight: u64,
-    /// HS subheadings of what it exports.
+    /// HS subheadings of the country's exports.
     pub(crate) exports: &'static [&'static str],
-    /// The register of its operators, and the form of identifiers there (see
-    /// [`super::identifier::invent`]). Numbers begin so high that registers have not come to them.
+    /// The scheme of the country's operator register, and the template for its identifiers (see
+    /// [`super::identifier::invent`]). The numbers are higher than any that the real register has
+    /// issued.
     pub(crate) register: (Scheme, &'static str),
-    /// Hours from UTC, and its customs offices; none where no administration is a member.
+    /// UTC offset in hours, and the customs offices. A country that cannot be a member has no
+    /// offices.
     pub(crate) hours: i64,
     pub(crate) offices: &'static [Office],
 }
@@ -28,7 +30,7 @@ pub(crate) const SEA: &str = "1";
 pub(crate) const AIR: &str = "4";
 const ROAD: &str = "3";
 
-/// One whose administration can be a member.
+/// Defines a country whose administration can be a member.
 const fn member(
     code: &'static str,
     weight: u64,
@@ -40,7 +42,7 @@ const fn member(
     Country { code, weight, exports, register, hours, offices }
 }
 
-/// One that only trades.
+/// Defines a country that is only a trading partner.
 const fn partner(
     code: &'static str,
     weight: u64,
@@ -50,7 +52,7 @@ const fn partner(
     Country { code, weight, exports, register, hours: 0, offices: &[] }
 }
 
-/// All of them.
+/// All countries.
 pub(crate) const COUNTRIES: &[Country] = &[
     member(
         "AR",
@@ -176,12 +178,13 @@ pub(crate) const COUNTRIES: &[Country] = &[
 ];
 
 impl Country {
-    /// The country with this code, if it trades here.
+    /// Returns the country with this code, if it is in the table.
     pub(crate) fn of(code: &str) -> Option<&'static Country> {
         COUNTRIES.iter().find(|country| country.code == code)
     }
 
-    /// Goods of one pay no duty in the other: so it is among those whose administrations can be members.
+    /// Returns whether trade between the two countries is duty-free. This holds if both can be
+    /// members.
     pub(crate) fn has_free_trade_with(&self, other: &Country) -> bool {
         !self.offices.is_empty() && !other.offices.is_empty()
     }

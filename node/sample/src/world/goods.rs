@@ -4,7 +4,7 @@
 #[derive(Debug, PartialEq)]
 pub(crate) struct Goods {
     pub(crate) hs: &'static str,
-    /// As traders describe them.
+    /// Description, as a trader would write it.
     pub(crate) text: &'static str,
     pub(crate) class: Class,
     /// Usual price of a kilogram, in cents of a US dollar.
@@ -13,7 +13,8 @@ pub(crate) struct Goods {
     pub(crate) kilograms: u64,
 }
 
-/// What goes wrong with goods, and how dense they are, depends on this.
+/// A class of goods. It determines their duty, their possible irregularities and their density in
+/// X-ray images.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Class {
     Fresh,
@@ -23,7 +24,7 @@ pub(crate) enum Class {
 }
 
 impl Class {
-    /// Rate of duty in percent, where no preference is due.
+    /// Returns the duty rate in percent when no preference applies.
     pub(crate) fn duty(self) -> u64 {
         match self {
             Fresh => 10,
@@ -46,7 +47,7 @@ const fn goods(
     Goods { hs, text, class, cents, kilograms }
 }
 
-/// All of them, by code.
+/// All goods, sorted by HS code.
 pub(crate) const GOODS: &[Goods] = &[
     goods("020130", "Boneless beef, chilled", Fresh, 800, 24_000),
     goods("030214", "Atlantic salmon, whole, fresh", Fresh, 900, 18_000),
@@ -91,18 +92,18 @@ pub(crate) const GOODS: &[Goods] = &[
 ];
 
 impl Goods {
-    /// The goods of a subheading of the table.
+    /// Returns the goods with this subheading, which must be in the table.
     pub(crate) fn of(hs: &str) -> &'static Goods {
         let place = GOODS.binary_search_by(|goods| goods.hs.cmp(hs));
         &GOODS[place.expect("codes of this crate are in the table, which is sorted")]
     }
 
-    /// Light goods fly.
+    /// Returns whether the goods are light enough for air freight.
     pub(crate) fn flies(&self) -> bool {
         self.kilograms <= 3_000
     }
 
-    /// Other goods of the same class, for which these are easily taken.
+    /// Returns other goods of the same class, with which these goods can be confused.
     pub(crate) fn resembling(&self) -> &'static Goods {
         let after = GOODS.iter().cycle().skip_while(|it| *it != self).skip(1);
         after.into_iter().find(|it| it.class == self.class).expect("a class has several goods")

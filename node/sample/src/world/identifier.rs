@@ -1,9 +1,10 @@
-//! Identifiers with the check digits that belong to them.
+//! Generates identifiers with valid check digits.
 
 use crate::dice::Dice;
 
-/// An identifier of a form: `#` is any digit, `@` any letter, `?` a check digit; those stand at the
-/// end, at most two. What fits is found by trying, so that the rules of check digits have one place.
+/// Generates an identifier from a template: `#` is any digit, `@` any letter, and `?` a check
+/// digit. A template has at most two check digits, at its end. They are found by trying each value
+/// with `fits`, so that the check digit rules are not duplicated here.
 pub(crate) fn invent(dice: &mut Dice, form: &str, fits: impl Fn(&str) -> bool) -> String {
     let body = form.trim_end_matches('?');
     let checks = form.len() - body.len();
@@ -18,7 +19,7 @@ pub(crate) fn invent(dice: &mut Dice, form: &str, fits: impl Fn(&str) -> bool) -
             0 => drawn.clone(),
             _ => format!("{drawn}{end:0checks$}"),
         });
-        // Of some numbers no digit makes an identifier: registers pass over them, too.
+        // Some numbers have no valid check digit. Real registers skip them too.
         if let Some(found) = endings.into_iter().find(|identifier| fits(identifier)) {
             return found;
         }

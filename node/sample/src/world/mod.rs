@@ -1,5 +1,5 @@
-//! The data that all samples of one seed share: countries, goods, operators and containers. Different members therefore
-//! see the same exporters.
+//! The data that all samples of one seed share: countries, goods, operators and containers.
+//! Different members therefore see the same exporters.
 
 pub(crate) mod countries;
 pub(crate) mod goods;
@@ -15,20 +15,21 @@ use self::{
 };
 use crate::dice::Dice;
 
-/// Operators of a country that trade with others; the last ones are brokers, who declare what others trade.
+/// Number of operators per country. The last `BROKERS` of them are brokers, who declare goods for
+/// the others.
 const OPERATORS: u64 = 400;
 const BROKERS: u64 = 16;
 
-/// So few that containers come back, to the same member and to others.
+/// Number of containers. It is small, so that containers recur at the same member and at others.
 const CONTAINERS: u64 = 5_000;
 
-/// Of an operator with this and each following multiple as number, an authorization as AEO is known.
+/// One operator in this many is an AEO.
 const AEO_EVERY: u64 = 8;
 
-/// An importer or exporter.
+/// An importer, exporter or broker.
 #[derive(Debug)]
 pub(crate) struct Operator {
-    /// In the register of its country.
+    /// Identifier in the register of the operator's country.
     pub(crate) identifier: String,
     /// Number of its authorization, if it is an AEO.
     pub(crate) aeo: Option<String>,
@@ -43,7 +44,7 @@ pub(crate) struct World {
 }
 
 impl World {
-    /// The world of a seed.
+    /// Generates the world for a seed.
     pub(crate) fn new(seed: u64) -> World {
         let container = |number| {
             let fits = |it: &str| ConsignmentScheme::Container.normalize(it).is_ok();
@@ -56,25 +57,25 @@ impl World {
         }
     }
 
-    /// All operators of a country. Those with small numbers are large.
+    /// Returns all operators of a country. A lower number means a larger trader.
     pub(crate) fn operators(&self, country: &Country) -> &[Operator] {
         let place = COUNTRIES.iter().position(|it| it.code == country.code);
         &self.operators[place.expect("a country of the table")]
     }
 
-    /// The operator with this number.
+    /// Returns the operator with this number.
     pub(crate) fn operator(&self, country: &Country, number: u64) -> &Operator {
         &self.operators(country)[number as usize]
     }
 
-    /// Any operator of a country, large ones more often.
+    /// Draws a trader of a country, large ones more often.
     pub(crate) fn any_operator(&self, country: &Country, dice: &mut Dice) -> &Operator {
         let traders = OPERATORS - BROKERS;
         let number = dice.below(traders).min(dice.below(traders));
         self.operator(country, number)
     }
 
-    /// Any broker of a country.
+    /// Draws a broker of a country.
     pub(crate) fn any_broker(&self, country: &Country, dice: &mut Dice) -> &Operator {
         self.operator(country, OPERATORS - 1 - dice.below(BROKERS))
     }
@@ -84,7 +85,7 @@ impl World {
     }
 }
 
-/// No two of a country have the same identifier.
+/// Generates the operators of a country, each with a unique identifier.
 fn operators(seed: u64, country: &Country) -> Vec<Operator> {
     let (scheme, form) = country.register;
     let mut known = BTreeSet::new();

@@ -2,11 +2,11 @@
 
 use crate::dice::Dice;
 
-/// Pixels of an image.
+/// Size of an image, in pixels.
 pub(crate) const WIDTH: u32 = 640;
 pub(crate) const HEIGHT: u32 = 256;
 
-/// All the light.
+/// Intensity of the unattenuated beam.
 const FULL: u32 = 1 << 16;
 
 /// A rectangle, in pixels from the top left corner.
@@ -18,16 +18,16 @@ pub(crate) struct Area {
     pub(crate) height: u32,
 }
 
-/// The light that is left at each pixel.
+/// The remaining beam intensity at each pixel.
 pub(crate) struct Canvas(Vec<u32>);
 
 impl Canvas {
-    /// Nothing but air.
+    /// Creates an empty canvas.
     pub(crate) fn new() -> Canvas {
         Canvas(vec![FULL; (WIDTH * HEIGHT) as usize])
     }
 
-    /// Puts a thing into the way that lets so many percent through.
+    /// Adds an object that lets `percent` of the radiation through.
     pub(crate) fn put(&mut self, area: Area, percent: u32) {
         for row in area.y..area.y + area.height {
             let begin = (row * WIDTH + area.x) as usize;
@@ -37,7 +37,7 @@ impl Canvas {
         }
     }
 
-    /// The pixels, with the noise of a detector.
+    /// Returns the pixels with 8 bits each, with the noise of a detector.
     pub(crate) fn pixels(&self, dice: &mut Dice) -> Vec<u8> {
         let pixel = |light: &u32| (light * 245 / FULL) as u8 + dice.below(9) as u8;
         self.0.iter().map(pixel).collect()

@@ -1,4 +1,5 @@
-//! Draws a container from the side or from above: pallets with cartons, and what is hidden in one of them.
+//! Draws a container from the side or from above: pallets with cartons, and an object that may be
+//! hidden in one of them.
 
 use super::canvas::{Area, Canvas, HEIGHT, WIDTH};
 use crate::{
@@ -7,8 +8,8 @@ use crate::{
     world::goods::Class,
 };
 
-/// Something hidden: what it is, how annotations call it, and its parts with the light that they let
-/// through, relative to its corner.
+/// A hidden object, with its irregularity and its annotation label. Each part has an area relative
+/// to the object's corner, and the percentage of radiation that it lets through.
 pub(crate) struct Object {
     pub(crate) irregularity: &'static Irregularity,
     label: &'static str,
@@ -21,7 +22,7 @@ pub(crate) struct Object {
     parts: &'static [(Area, u32)],
 }
 
-/// A thing in the image.
+/// A labelled area of the image.
 pub(crate) struct Mark {
     pub(crate) label: &'static str,
     pub(crate) area: Area,
@@ -82,18 +83,18 @@ pub(super) const CARTONS: &Object = &Object {
     ],
 };
 
-/// The container, and what is in it.
+/// The area of the container, and the position of its floor.
 const BOX: Area = area(20, 24, WIDTH - 40, HEIGHT - 56);
 const FLOOR: u32 = BOX.y + BOX.height;
 
-/// A pallet with its load, and a carton of it.
+/// The number of pallets, and the sizes of a pallet and a carton in pixels.
 const PALLETS: u32 = 8;
 const PALLET: u32 = 68;
 const PALLET_STEP: u32 = 74;
 const WOOD: u32 = 8;
 const CARTON: (u32, u32) = (17, 14);
 
-/// Draws a container with goods of a class and, perhaps, an object in one of the loads.
+/// Draws a container with goods of a class, and hides `object`, if any, in one of the loads.
 pub(crate) fn draw(
     class: Class,
     object: Option<&'static Object>,
@@ -120,7 +121,8 @@ pub(crate) fn draw(
     (canvas, marks)
 }
 
-/// Draws the cargo of a side view from above: each of its `marks` stays at the same distance from the doors.
+/// Draws the cargo of a side view from above: each of its `marks` stays at the same distance from
+/// the doors.
 pub(crate) fn draw_from_above(
     class: Class,
     marks: &[Mark],
@@ -146,7 +148,7 @@ pub(crate) fn draw_from_above(
     (canvas, marks)
 }
 
-/// Corrugated walls, a frame, and the chassis below.
+/// Draws the container's corrugated walls, its frame, and the chassis below.
 fn draw_box(canvas: &mut Canvas) {
     canvas.put(BOX, 90);
     for x in (BOX.x..BOX.x + BOX.width).step_by(8) {
@@ -186,7 +188,7 @@ fn draw_load(canvas: &mut Canvas, load: Area, class: Class, dice: &mut Dice) {
     }
 }
 
-/// Puts an object somewhere into a load.
+/// Draws an object at a random position in a load.
 fn hide(canvas: &mut Canvas, load: Area, object: &'static Object, dice: &mut Dice) -> Mark {
     let Object { label, width, height, .. } = *object;
     let x = load.x + dice.below(u64::from(load.width - width) + 1) as u32;

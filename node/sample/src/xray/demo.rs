@@ -1,4 +1,5 @@
-//! Plans the scans of the demo network: each review state and each kind of image occurs at every member.
+//! Plans the scans of the demo network: each review state and each kind of image occurs at every
+//! member.
 
 use super::cargo::{BRICKS, CARTONS, Object, PISTOL};
 
@@ -37,7 +38,8 @@ pub(crate) struct Plan {
     pub(crate) scanner: &'static str,
 }
 
-/// Returns the plan of a scan, by the member's country code and the scan's index. The plans repeat after 24 scans.
+/// Returns the plan of a scan, by the member's country code and the scan's index. The plans repeat
+/// after 24 scans.
 pub(crate) fn plan(country: &str, index: u64) -> Plan {
     let [common, occasional, rare] = match country {
         "UY" => [CARTONS, PISTOL, BRICKS],

@@ -21,12 +21,12 @@ use crate::{
     world::countries::AIR,
 };
 
-/// An image and its entry of reference data.
+/// An image and its reference data record.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Scan {
-    /// The entry: a JSON document without line breaks.
+    /// The record: a JSON document without line breaks.
     pub record: String,
-    /// SHA-256 of the file in hexadecimal digits, as the entry has it.
+    /// SHA-256 of the file in hexadecimal, as the record states it.
     pub sha256: String,
     /// The file, a PNG.
     pub image: Vec<u8>,
@@ -59,7 +59,8 @@ impl View {
     }
 }
 
-/// Half of the images show something hidden, far more than at a border: they are there to learn from.
+/// Generates a scan. Without a plan, half of the images show hidden goods. That is far more than at
+/// a real border, because the images are training data.
 pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
     let mut dice = sample.dice("scan", number);
     let consignment = Consignment::draw(&sample.world, sample.country, false, &mut dice);
@@ -90,7 +91,8 @@ pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
     Scan { record, sha256, image, other_views, confirmation }
 }
 
-/// Draws a container with hidden goods, so that its finding agrees with the patterns that risk models learn.
+/// Draws a container with hidden goods, so that its finding agrees with the patterns that risk
+/// models learn.
 fn smuggling(sample: &Sample, number: u64) -> Consignment<'_> {
     let mut dice = sample.dice("smuggling", number);
     loop {

@@ -1,15 +1,16 @@
-//! Writes greyscale images as uncompressed PNG (ISO/IEC 15948). Noise compresses poorly, and a compression library's
-//! output for the same pixels changes between versions.
+//! Writes greyscale images as uncompressed PNG (ISO/IEC 15948). Noise compresses poorly, and a
+//! compression library's output for the same pixels changes between versions.
 
-/// Bytes of one uncompressed block of deflate (RFC 1951) at most.
+/// Maximum size of an uncompressed deflate block (RFC 1951), in bytes.
 const MAX_BLOCK: usize = 65_535;
 
-/// A PNG file of 8 or 16 bits per pixel; `pixels` are row by row, big-endian, not empty.
+/// Encodes a PNG file with 8 or 16 bits per pixel. `pixels` is row by row and big-endian, and must
+/// not be empty.
 pub(super) fn grey(width: u32, height: u32, bit_depth: u8, pixels: &[u8]) -> Vec<u8> {
     let mut header = [width.to_be_bytes(), height.to_be_bytes()].concat();
-    // Bits per pixel, greyscale, and the only methods of compression, filters and order.
+    // Bit depth, greyscale, the standard compression and filter methods, and no interlacing.
     header.extend([bit_depth, 0, 0, 0, 0]);
-    // Each row begins with its filter: none.
+    // Each row starts with its filter type, 0 (none).
     let row_bytes = width as usize * usize::from(bit_depth / 8);
     let rows = pixels.chunks(row_bytes).flat_map(|row| [&[0], row].concat());
     let mut file = b"\x89PNG\r\n\x1a\n".to_vec();
