@@ -64,6 +64,9 @@ impl Manifest {
     fn parse(table: Table, problems: &mut Vec<String>) -> Option<Manifest> {
         let mut fields = Fields::new(table, "", problems);
         let id = fields.number("id", u64::from(GOVERNANCE_CONTRACT));
+        if let Some(id) = id.filter(|id| u32::try_from(*id).is_err()) {
+            fields.problem("id", format_args!("expected at most {}, found {id}", u32::MAX));
+        }
         let methods = fields.table("methods").unwrap_or_default();
         fields.parsed_list::<KnownSchema>("schemas");
         fields.finish();
@@ -107,6 +110,10 @@ mod tests {
         assert!(problems.iter().any(|problem| problem.contains("schemas[0]: \"aeo/0\"")));
         assert!(problems.iter().all(|problem| problem.contains("x.toml: ")), "{problems:#?}");
         assert!(problems.iter().any(|problem| problem.contains("methods.a.policy")));
+
+        std::fs::write(modules.path().join("x.toml"), "id = 4294967296\n[methods]\n").unwrap();
+        let problems = Manifest::read("x", modules.path()).unwrap_err();
+        assert!(problems.iter().any(|problem| problem.contains("at most")), "{problems:#?}");
 
         let missing = Manifest::read("y", modules.path()).unwrap_err();
         assert!(missing[0].contains("make contracts"), "{missing:?}");
