@@ -140,6 +140,8 @@ impl Exchange {
         if !self.is_up_to_date().await {
             return None;
         }
+        // The node may have been retired while it waited.
+        self.member_of(from)?;
         let this = self.clone();
         owner::blocking(move || {
             let bytes = this.stored_bytes(&file)?;
