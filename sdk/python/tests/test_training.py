@@ -504,7 +504,7 @@ def test_a_partners_scan_is_traced_to_the_registered_model(network, tmp_path):
     labels = tmp_path / "labels.csv"
     labels.write_text("\n".join(["code", PALLET, BRICKS, "tobacco.cartons", PISTOL]))
     table = ["--name", "cargo-labels", "--kind", "labels", "--label", "2026-1", "--from", "2025-01-01"]
-    command(network, "table", "publish", labels, *table, account="officer")
+    command(network, "table", "publish", labels, *table, "--common", account="supervisor")
     terms = ["--party", OWN, "--party", PARTNER, "--share", "reference-data"]
     terms += ["--purpose", "risk-model-training", "--from", "2025-01-01"]
     command(network, "agreement", "propose", "scans", *terms, account="supervisor")
