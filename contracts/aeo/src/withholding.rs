@@ -87,7 +87,7 @@ fn lift_extensions(host: &mut dyn Host, lifted: &Withholding, lifting: &Withhold
         if ended.is_empty() {
             continue;
         }
-        // An event announces only that an operator's present state changes.
+        // An event announces the lifting only if it makes the operator eligible now.
         match ended.iter().any(Period::is_open) && !others.iter().any(Period::is_open) {
             true => record(host, &end)?,
             false => append(host, &end),
