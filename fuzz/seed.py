@@ -37,8 +37,13 @@ def encoded(target, kind, items):
 
 
 def formats():
-    transaction, statement, block = load("transaction"), load("statement"), load("block")
-    leaf, genesis, checkpoint, aeo = load("leaf"), load("genesis"), load("checkpoint"), load("aeo")
+    transaction = load("transaction")
+    statement = load("statement")
+    block = load("block")
+    leaf = load("leaf")
+    genesis = load("genesis")
+    checkpoint = load("checkpoint")
+    aeo = load("aeo")
     encoded("transaction", "good", transaction["transactions"])
     encoded("transaction", "statement", statement["statements"])
     encoded("transaction", "refused", transaction["refused"][:MOST_REFUSED])
@@ -107,7 +112,8 @@ def exchange():
     shown = bytes.fromhex(record["disclosure"])
     whole = cbor([0, ['{"finding":"drugs","lines":[1,2]}', bytes(32)]])
     part = b"\x82\x01\x82" + shown + cbor(["/author"])
-    nothing, in_chunks = cbor([2, ["not-held"]]), cbor([3, []])
+    nothing = cbor([2, ["not-held"]])
+    in_chunks = cbor([3, []])
     write("exchange_messages", "whole", whole)
     write("exchange_messages", "part", part)
     write("exchange_messages", "answer", b"\x84" + whole + part + nothing + in_chunks)
@@ -115,8 +121,10 @@ def exchange():
 
 def peers():
     """Each request in the order of its variant, gossip, and replies."""
-    digest, wanted = bytes(32), [1, bytes(16), bytes(32)]
-    chunk, keys = [wanted, digest, 1], [[2, 5, digest], [1, 9, b"k" * 32]]
+    digest = bytes(32)
+    wanted = [1, bytes(16), bytes(32)]
+    chunk = [wanted, digest, 1]
+    keys = [[2, 5, digest], [1, 9, b"k" * 32]]
     requests = [[[b"call"]], [[7, [b"call"]]], [], [[[wanted], [], 7]], [chunk], [1000], [digest], [digest], []]
     requests += [[digest, True, 0], [], [keys], [[[wanted, True]]], [chunk]]
     for variant, fields in enumerate(requests):

@@ -81,7 +81,8 @@ def xls_records() -> bytes:
             + rest
         )
 
-    start, end = record(0x809, 0x600), record(0x0A)
+    start = record(0x809, 0x600)
+    end = record(0x0A)
     book = (
         start
         + record(0x31, 200, 8)

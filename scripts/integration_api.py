@@ -238,7 +238,8 @@ def operation(source: Json, definitions: Json, types: Types) -> Json:
 
 def derive() -> str:
     """Returns the text of the document."""
-    source, types = read("openapi.json"), Types()
+    source = read("openapi.json")
+    types = Types()
     found = {
         it["operationId"]: (path, method, it)
         for path, methods in source["paths"].items()

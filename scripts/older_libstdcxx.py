@@ -10,10 +10,12 @@ import subprocess
 import sys
 from pathlib import Path
 
-NEW, OLD = "GLIBCXX_3.4.30", "GLIBCXX_3.4.11"
+NEW = "GLIBCXX_3.4.30"
+OLD = "GLIBCXX_3.4.11"
 WAIT = "_ZNSt18condition_variable4waitERSt11unique_lockISt5mutexE"
 # The fields `vna_hash` and `vna_name` of an `Elf64_Vernaux`: their offsets, and their size.
-NAMING_FIELDS, FIELD_BYTES = (0, 8), 4
+NAMING_FIELDS = (0, 8)
+FIELD_BYTES = 4
 
 
 def readelf(option: str, library: Path) -> str:
@@ -34,7 +36,8 @@ def main(library: Path) -> None:
     entries = {name: section + int(at, 16) for at, name in re.findall(r"(0x\w+):\s+Name: (\S+)", needs)}
     content = bytearray(library.read_bytes())
     for field in NAMING_FIELDS:
-        new, old = entries[NEW] + field, entries[OLD] + field
+        new = entries[NEW] + field
+        old = entries[OLD] + field
         content[new : new + FIELD_BYTES] = content[old : old + FIELD_BYTES]
     library.write_bytes(content)
 

@@ -27,7 +27,8 @@ READABLE = (".csv", ".tsv", ".xlsx", ".xls", ".ods", *DOCUMENTS)
 UNFINISHED = (".part", ".tmp")
 """Extensions of files that are still being written, and need no message."""
 
-REFUSED, UNDONE = 1, 3
+REFUSED = 1
+UNDONE = 3
 """Exit codes, as those of `precinto`."""
 TEMPORARY = re.compile(
     r"\[(budget-exceeded|clock-wrong|disk-full|expired|expired-by-clock|history-disputed|index-incomplete"
@@ -102,7 +103,8 @@ class Inbox:
     """The directory `in`, whose files `precinto` reads and files."""
 
     def __init__(self, folder: Path, command: list[str], mapping: Path | None) -> None:
-        self.folder, self.command = folder, command
+        self.folder = folder
+        self.command = command
         self.table_options = [f"--mapping={mapping}"] if mapping else []
         self.skipped: set[Path] = set()
         self.used: set[str] = set()
@@ -193,7 +195,8 @@ class Inbox:
         seen: dict[str, list[tuple[Path, int]]] = {}
         for file in arrived:
             for document in self.documents(file):
-                reference, content = str(document["reference"]), hash(json.dumps(document, sort_keys=True))
+                reference = str(document["reference"])
+                content = hash(json.dumps(document, sort_keys=True))
                 for other, theirs in seen.setdefault(reference, []):
                     if other != file and theirs != content and not is_before(other, file):
                         for it in (other, file):
@@ -277,10 +280,12 @@ class Outbox:
     def update(self, client: Client) -> bool:
         """Applies the feed's items since the last call; returns `False` if it interrupts a long load."""
         until = time.monotonic() + LOOK_EVERY
-        own, there = client.status().member, {file.name for file in self.folder.glob("*.json")}
+        own = client.status().member
+        there = {file.name for file in self.folder.glob("*.json")}
         if there != self.heads.keys() | self.unlisted:
             # Somebody added or removed a file, which only a complete listing corrects.
-            self.cursor, self.heads = None, {name: it for name, it in self.heads.items() if name in there}
+            self.cursor = None
+            self.heads = {name: it for name, it in self.heads.items() if name in there}
         for page in client.feed(after=self.cursor, types=["control-result"]):
             for item in page.items:
                 match item:
@@ -300,7 +305,8 @@ class Outbox:
 
     def store(self, client: Client, item: RecordItem) -> None:
         """Writes a record's file, unless the file is current."""
-        name, head = file_name(item.record), head_of(item)
+        name = file_name(item.record)
+        head = head_of(item)
         self.unlisted.discard(name)
         if self.heads.get(name) == head:
             return

@@ -55,7 +55,8 @@ class ControlResults(Part):
 
     def fetch(self, item: RecordItem, stored: Stored | None) -> Row | None:
         """Returns an item's row with only the documents that changed; `None` if one is no longer there."""
-        results, row = self.client.control_results, outline_row(item)
+        results = self.client.control_results
+        row = outline_row(item)
         if not stored or not (
             stored.digest == item.digest or item.is_whole_copy(stored.commitment, partial=stored.partial)
         ):

@@ -81,7 +81,8 @@ class Part(ABC):
                 after=cursor, types=[self.feed_type], purpose=self.purpose, limit=PAGE, wait=WAIT
             ):
                 with connection.transaction():
-                    cursor, listing = page.next, self._apply(connection, page, listing)
+                    cursor = page.next
+                    listing = self._apply(connection, page, listing)
 
     def _apply(self, connection: Connection, page: FeedPage, listing: int) -> int:
         """Stores a page with its cursor; returns the number of the listing."""

@@ -24,7 +24,8 @@ MAX_BODY_BYTES = 1 << 20
 
 def signed(secret: str, headers: Message, body: bytes) -> bool:
     """Whether the delivery was signed with the secret (Standard Webhooks, v1), and lately."""
-    delivery, timestamp = headers.get("webhook-id", ""), headers.get("webhook-timestamp", "")
+    delivery = headers.get("webhook-id", "")
+    timestamp = headers.get("webhook-timestamp", "")
     if not timestamp.isdigit() or abs(time.time() - int(timestamp)) > TOLERANCE_S:
         return False
     key = base64.b64decode(secret.removeprefix("whsec_"))

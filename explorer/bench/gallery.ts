@@ -14,7 +14,9 @@ const { IMAGE = "2048x768", ROUNDS = "3" } = process.env;
 const [width, height] = IMAGE.split("x").map(Number);
 assert(width > 0 && height > 0 && Number(ROUNDS) > 0, "IMAGE must look like 2048x768, and ROUNDS must be positive");
 
-const [MEMBER, SCANS, CHUNK_BYTES] = ["br-rfb", 50, 262_144];
+const MEMBER = "br-rfb";
+const SCANS = 50;
+const CHUNK_BYTES = 262_144;
 /** High enough for the whole page: the browser loads only the previews near the window. */
 const viewport = { width: 1920, height: 3200 };
 
@@ -87,7 +89,8 @@ story("a gallery page of 50 previews", async ({ open }) => {
   const [direct, later, reloaded]: number[][] = [[], [], []];
   for (let round = 0; round < Number(ROUNDS); round++)
     for (const first of [direct, later]) {
-      const [page, prefix] = [await open(MEMBER, "annotator", "/", { viewport }), `BENCH-${unique()}`];
+      const page = await open(MEMBER, "annotator", "/", { viewport });
+      const prefix = `BENCH-${unique()}`;
       await fileScans(page, image, prefix);
       if (first === later) await page.waitForTimeout(15_000);
       first.push(await follow(page, `/images?reference=${prefix}`));

@@ -34,7 +34,9 @@ function item({ id, page, heading, language }: SearchResult): HTMLElement {
 
 addEventListener("DOMContentLoaded", () => {
   const element = (selector: string): HTMLInputElement => document.querySelector(selector) as HTMLInputElement;
-  const [input, results, status] = [element("#\\:query"), element(".results ul"), element(".results p")];
+  const input = element("#\\:query");
+  const results = element(".results ul");
+  const status = element(".results p");
   const menu = element(".menu");
   menu.onclick = () => menu.setAttribute("aria-expanded", String(menu.getAttribute("aria-expanded") === "false"));
 

@@ -46,7 +46,8 @@ export function readPage(source: string, served: string[]): Page {
     const [link = "", anchor] = (open.attrGet("href") ?? "").split("#");
     const end = rest.findIndex((it) => it.type === "link_close");
     if (!link || link.includes(":")) return;
-    const [path, text] = [resolve(link), plain(rest.slice(0, end))];
+    const path = resolve(link);
+    const text = plain(rest.slice(0, end));
     const file = [path, posix.join(path, "README.md")].find((it) => served.includes(it));
     if (file) {
       open.attrSet("href", address(source, file) + (anchor ? `#${anchor}` : ""));
@@ -63,7 +64,8 @@ export function readPage(source: string, served: string[]): Page {
     if (type === "tr_close") row = "";
     const parent = tokens[at - 1];
     if (!children || !parent) continue;
-    const [text, section] = [plain(children), sections.at(-1)];
+    const text = plain(children);
+    const section = sections.at(-1);
     if (parent.type === "td_open") row ||= text;
     if (parent.type === "heading_open") {
       const anchor = slugger.slug(text);

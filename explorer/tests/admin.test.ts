@@ -11,7 +11,8 @@ const { url } = login("pe-sunat", "admin");
 
 story("an administrator manages an account, its token and a webhook", async ({ open, step }) => {
   const page = await open("pe-sunat", "admin", "/admin");
-  const [dialog, row] = [page.getByRole("dialog"), page.getByRole("row", { name })];
+  const dialog = page.getByRole("dialog");
+  const row = page.getByRole("row", { name });
   async function confirm(action: string): Promise<void> {
     await press(dialog, action);
     await dialog.waitFor({ state: "detached" });
@@ -87,9 +88,12 @@ story("an administrator manages an account, its token and a webhook", async ({ o
   });
 
   await step("a webhook shows its failures and deliveries, and is removed", async () => {
-    let [status, signed, signature] = [503, "", ""];
+    let status = 503;
+    let signed = "";
+    let signature = "";
     const receiver = createServer(async (request, response) => {
-      const [{ headers }, body] = [request, await text(request).catch(() => undefined)];
+      const { headers } = request;
+      const body = await text(request).catch(() => undefined);
       if (body === undefined) return;
       signed = `${headers["webhook-id"]}.${headers["webhook-timestamp"]}.${body}`;
       signature = String(headers["webhook-signature"]);

@@ -45,7 +45,8 @@ story("a control result is entered, found at a partner, corrected, proven and wi
 
   await step("every field and code of the schema has a translation", async () => {
     const keys = pointers("").flatMap((it) => {
-      const [name, choices] = [/[a-z_]+(?=(\/0)?$)/.exec(it)?.[0], choicesAt(it)];
+      const name = /[a-z_]+(?=(\/0)?$)/.exec(it)?.[0];
+      const choices = choicesAt(it);
       // Schemes are abbreviations, and their fields have a title for each list.
       const parent = /^\/(photos|prompted_by)\/(0\/)?[a-z]/.exec(it)?.[1];
       if (parent) return [`field.${parent}.${it.split("/").at(-1)}`];
@@ -106,7 +107,8 @@ story("a control result is entered, found at a partner, corrected, proven and wi
 
   await step("an export has all matching rows, or writes no file", async () => {
     const page = await open("br-rfb", "analyst", "/controls?member=uy-dna");
-    const [LIST, button] = [/records\/control-result\?.*limit=1000/, "Export all matching rows (CSV)"];
+    const LIST = /records\/control-result\?.*limit=1000/;
+    const button = "Export all matching rows (CSV)";
     const files: string[] = [];
     page.on("download", (it) => files.push(it.suggestedFilename()));
     await page.getByRole("row").nth(50).waitFor();
@@ -151,7 +153,8 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     const documents = (await listed.json()).records.map((it: { record?: object }) => it.record);
     assert.deepEqual(documents, Array(50).fill(undefined), "a list reads no documents");
     const partners = await open("br-rfb", "analyst", "/controls?member=uy-dna");
-    const [first, code] = [partners.getByRole("row").nth(1), /\d{4}\.\d\d/];
+    const first = partners.getByRole("row").nth(1);
+    const code = /\d{4}\.\d\d/;
     assert.doesNotMatch(await first.innerText(), code, "a partner’s goods are shown only as a reported read");
     await partners.getByLabel("Show partners’ operators").check();
     await first.getByText(code).waitFor();

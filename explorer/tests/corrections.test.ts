@@ -28,7 +28,9 @@ test("a typed number has one reading, two, or none", () => {
 });
 
 test("a merge keeps both edits, or reports that it cannot", () => {
-  const [a, b, c] = [{ type: "a" }, { type: "b" }, { type: "c" }];
+  const a = { type: "a" };
+  const b = { type: "b" };
+  const c = { type: "c" };
   const noted = { ...a, note: "x" };
   assert.deepEqual(
     merge(

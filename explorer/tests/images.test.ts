@@ -17,7 +17,8 @@ const json = async (page: Page, path: string) => (await page.request.get(path)).
 
 /** A 16-bit image of noise, which needs two chunks. Its text chunk makes the file new to the node. */
 function png(text: string): Buffer {
-  const [width, height] = [640, 256];
+  const width = 640;
+  const height = 256;
   const noise = createHash("shake256", { outputLength: 2 * width * height }).digest();
   const data = Uint16Array.from({ length: width * height }, (_, at) => noise.readUint16BE(2 * at));
   return Buffer.from(encode({ width, height, depth: 16, channels: 1, data, text: { Comment: text } }));
@@ -109,7 +110,8 @@ story("the X-ray library is browsed, counted and extended", async ({ open, step 
   });
 
   const brazil = await open("br-rfb", "annotator", "/images/new");
-  const [side, top] = [png(reference), tiff()];
+  const side = png(reference);
+  const top = tiff();
 
   await step("the form reads the files, and shows the node's errors before it uploads", async () => {
     const chooser = brazil.getByLabel("Image files");
@@ -244,7 +246,8 @@ story("the X-ray library is browsed, counted and extended", async ({ open, step 
 
 /** A 16-bit file with 12-bit data: a dark object on a grey ground, and one saturated pixel. */
 function twelveBit(text: string): Buffer {
-  const [width, height] = [200, 100];
+  const width = 200;
+  const height = 100;
   const data = Uint16Array.from({ length: width * height }, (_, at) => (at % width < 50 ? 1_024 : 3_072)).fill(
     65_535,
     0,
@@ -485,7 +488,8 @@ async function register({ member, id, version, public: { commitment } }: Schemas
     const [low, value, high] = [auc - 0.1, auc, auc + 0.1].map((it) => it.toFixed(2));
     return { method, owner: "own", nature, label, cases: 20, positives: 8, auc: { value, low, high } };
   };
-  const [agreement, plan] = [`run-${unique()}`, sha256(Buffer.of())];
+  const agreement = `run-${unique()}`;
+  const plan = sha256(Buffer.of());
   const terms = `--party br-rfb --party uy-dna --no-records --text ${plan} --purpose risk-model-training --from 2026-01-01`;
   await supervise("uy-dna", "propose", agreement, ...terms.split(" "));
   await supervise("br-rfb", "sign", agreement);

@@ -73,7 +73,8 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
   });
 
   await step("the preview marks the bad row, and the command line takes the mapping", async () => {
-    const [file, mapping] = [join(directory, "lista.csv"), join(directory, "mapping.toml")];
+    const file = join(directory, "lista.csv");
+    const mapping = join(directory, "mapping.toml");
     writeFileSync(file, list);
     writeFileSync(mapping, await saved(officer, "Download this mapping"));
     const options = ["--mapping", mapping, "--dry-run", "--skip-bad"];

@@ -100,7 +100,8 @@ story("a transaction is found, read and proven", async ({ open, step }) => {
       ["reference-tables", "publish", "/tables/"],
       ["agreements", "propose", "/sharing/agreements/"],
     ]) {
-      let [found, cursor] = [undefined, ""];
+      let found = undefined;
+      let cursor = "";
       while (!found) {
         const response = await page.request.get(`/v1/transactions?status=committed&contract=${contract}${cursor}`);
         const { transactions, next } = await response.json();

@@ -67,7 +67,8 @@ story("long lists have totals, an order and a position, and a new member has a s
     await press(page, "Show more");
     const link = page.locator("tbody tr").nth(70).getByRole("link").first();
     await link.scrollIntoViewIfNeeded();
-    const [top, href] = [await page.evaluate("scrollY"), await link.getAttribute("href")];
+    const top = await page.evaluate("scrollY");
+    const href = await link.getAttribute("href");
     await link.click();
     await see(page, "Committed on");
     await page.goBack();

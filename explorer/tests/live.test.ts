@@ -50,7 +50,8 @@ story("open pages follow the ledger or say that they are out of date", async ({ 
     await page.getByText(OLD_LIST).waitFor({ state: "detached" });
   });
 
-  const [near, far] = [await file(29), await file(31)];
+  const near = await file(29);
+  const far = await file(31);
 
   await step("a scheduled change takes effect without an event", async () => {
     await uy(`aeo reinstate ${number} --reason correction`);

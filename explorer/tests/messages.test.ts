@@ -25,7 +25,8 @@ for (const [code, { language }] of Object.entries(LOCALES)) {
   const messages = new Map(messagesOf(code));
 
   test(`${code}.json has exactly the keys of en.json, in their order`, () => {
-    const [keys, wanted] = [[...messages.keys()], [...english.keys()]];
+    const keys = [...messages.keys()];
+    const wanted = [...english.keys()];
     assert.deepEqual(
       { missing: wanted.filter((it) => !messages.has(it)), unknown: keys.filter((it) => !english.has(it)) },
       { missing: [], unknown: [] },

@@ -6,7 +6,8 @@ import { readTrust, trustFingerprint } from "precinto";
 import { cli, COMMITTED, inspect, login, press, see, story } from "./browser";
 
 story("pages and proofs follow the removal of a member", async ({ open, step }) => {
-  const [number, document] = ["CL-LEFT", randomBytes(32).toString("hex")];
+  const number = "CL-LEFT";
+  const document = randomBytes(32).toString("hex");
   const chile = await open("cl-sna", "officer", "about:blank");
   async function post(path: string, data: object): Promise<void> {
     const headers = { Origin: login("cl-sna", "officer").url };
@@ -21,7 +22,8 @@ story("pages and proofs follow the removal of a member", async ({ open, step }) 
   const get = async (path: string): Promise<Buffer> => (await page.request.get(path)).body();
   const proof = (kind: string): Promise<Buffer> => get(`/v1/aeo/numbers/cl-sna/${number}?proof=${kind}`);
   await see(page, "Verified in this browser");
-  const [older, firstTrust] = [await proof("bundle"), await get("/v1/trust")];
+  const older = await proof("bundle");
+  const firstTrust = await get("/v1/trust");
 
   await step("an open page says that the issuer has left, and proves it", async () => {
     const admin = (member: string, ...args: string[]) => cli("--at", member, "--account", "admin", "proposal", ...args);

@@ -3,7 +3,8 @@ import { readFileSync } from "node:fs";
 import type { Page } from "playwright-core";
 import { alter, COMMITTED, inspect, login, MARKUP, press, see, story, unique } from "./browser";
 
-const [reference, name] = [`WRONG-${unique().toUpperCase()}`, `Vrunkel${unique()}`];
+const reference = `WRONG-${unique().toUpperCase()}`;
+const name = `Vrunkel${unique()}`;
 
 const result = (note: string): object => ({
   reference,

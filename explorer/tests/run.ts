@@ -65,7 +65,8 @@ function enableSso(directory: string, address: string): void {
 if (process.env.EXPLORER_NETWORK) await runTests(process.env.EXPLORER_NETWORK, files);
 else {
   const directory = mkdtempSync(join(tmpdir(), "precinto-explorer-"));
-  const [config, network] = [join(directory, "dev.toml"), join(directory, "network")];
+  const config = join(directory, "dev.toml");
+  const network = join(directory, "network");
   // All of 127.0.0.0/8 is loopback, so this network shares no port with another.
   const address = `127.${(process.pid >> 8) & 255}.${process.pid & 255}.99`;
   writeFileSync(config, readFileSync("../network-configs/dev.toml", "utf8").replaceAll("127.0.0.1", address));

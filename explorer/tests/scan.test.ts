@@ -5,13 +5,15 @@ import type { Page } from "playwright-core";
 import { COMMITTED, inspect, login, MARKUP, press, see, story, unique } from "./browser";
 import { digest, send, store } from "./scans";
 
-const [WIDTH, HEIGHT] = [1200, 480];
+const WIDTH = 1200;
+const HEIGHT = 480;
 /** A dense block hides an object. Their values differ by less than one step of 8 bits over the image's range. */
 const [AIR, DENSE, HIDDEN] = [60_000, 1_040, 1_000];
 const within = (x: number, y: number, [left, top, right, bottom]: number[]): boolean =>
   x >= left && x < right && y >= top && y < bottom;
 const data = Uint16Array.from({ length: WIDTH * HEIGHT }, (_, at) => {
-  const [x, y] = [at % WIDTH, Math.floor(at / WIDTH)];
+  const x = at % WIDTH;
+  const y = Math.floor(at / WIDTH);
   if (within(x, y, [570, 220, 630, 260])) return HIDDEN;
   if (within(x, y, [440, 150, 760, 330])) return DENSE;
   return within(x, y, [60, 60, 1140, 420]) ? 30_000 + 4_000 * (Math.floor(x / 120) % 4) : AIR;
@@ -69,7 +71,8 @@ async function onScreen(page: Page, x: number, y: number): Promise<[number, numb
 }
 
 async function drag(page: Page, [x, y, toX, toY]: number[]): Promise<void> {
-  const [from, to] = [await onScreen(page, x, y), await onScreen(page, toX, toY)];
+  const from = await onScreen(page, x, y);
+  const to = await onScreen(page, toX, toY);
   await page.mouse.move(...from);
   await page.mouse.down();
   await page.mouse.move(...to, { steps: 2 });

@@ -19,7 +19,9 @@ const NARROW = { width: 360, height: 740 };
 function person(given: string, groups: string[]): Person {
   return { sub: `id-${given}-${unique()}`, name: `${given}.${unique()}`, password: `secret of ${given}`, groups };
 }
-const [ana, ivan, nora] = [person("ana", ["officers", "canteen"]), person("ivan", ["it"]), person("nora", ["canteen"])];
+const ana = person("ana", ["officers", "canteen"]);
+const ivan = person("ivan", ["it"]);
+const nora = person("nora", ["canteen"]);
 /** The node keeps the name of the first login. */
 const account = ana.name;
 

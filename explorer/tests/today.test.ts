@@ -62,7 +62,8 @@ story("the first page shows each role what awaits it", async ({ open, step }) =>
 
   await step("a supervisor's matters arrive and leave without a reload", async () => {
     const partner = await open("cl-sna", "supervisor", "/");
-    const [parties, valid_from] = [["cl-sna", "pe-sunat"], "2026-01-01"];
+    const parties = ["cl-sna", "pe-sunat"];
+    const valid_from = "2026-01-01";
     const terms = { shares: [{ type: "aeo" }], purposes: ["mutual-recognition"], valid_from };
     await post(officer, "/v1/aeo/authorizations/revoke", { number, class: "infringement" });
     await post(partner, "/v1/aeo/mras", { id, parties, types: ["AEOC"], roles: ["carrier"], valid_from });

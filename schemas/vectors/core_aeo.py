@@ -27,7 +27,8 @@ def fields(*values):
 
 # --- An authorization and what happened to it -----------------------------------------------------
 
-OPERATOR, ALIAS = sha256(b"operator"), sha256(b"alias")
+OPERATOR = sha256(b"operator")
+ALIAS = sha256(b"alias")
 FIRST_DAY = TIME_MS // DAY_MS - 30
 START = FIRST_DAY * DAY_MS
 OFFICER = fields(AUTHOR.key_id, b"p" * 16)
@@ -44,7 +45,8 @@ def authorization(agreed, status, effective_ms, recorded_ms, terms_ms):
 
 def play(*steps):
     """The history of (recorded_ms, action, effective_ms, terms): [(recorded_ms, transition)]."""
-    history, now = [], None
+    history = []
+    now = None
     for recorded_ms, action, effective_ms, agreed in steps:
         if action == CERTIFY:
             now = dict(agreed=agreed, status=VALID, effective=effective_ms, terms=effective_ms)
@@ -85,20 +87,28 @@ def stood(history, effective_ms, recorded_ms):
     counted = known[:1] + [(at, t) for at, t in known[1:] if t[1] <= effective_ms]
     of_status = [t for _, t in counted if t[0] != AMEND][-1]
     of_terms = [t for _, t in counted if t[0] in (CERTIFY, AMEND)][-1]
-    status, status_ms, terms_ms, agreed = of_status[6][5], of_status[1], of_terms[1], of_terms[6][4]
+    status = of_status[6][5]
+    status_ms = of_status[1]
+    terms_ms = of_terms[1]
+    agreed = of_terms[6][4]
     whole = authorization(agreed, status, status_ms, counted[-1][0], terms_ms)
     until = agreed[2] if len(agreed) > 2 else None
     end_ms = None if until is None else (until + 1) * DAY_MS
     if status >= REVOKED:
-        standing, since = status + 2, status_ms
+        standing = status + 2
+        since = status_ms
     elif end_ms is not None and effective_ms >= end_ms:
-        standing, since = 3, end_ms
+        standing = 3
+        since = end_ms
     elif status == SUSPENDED:
-        standing, since = 2, status_ms
+        standing = 2
+        since = status_ms
     elif effective_ms < START:
-        standing, since = 0, min(counted[-1][0], effective_ms)
+        standing = 0
+        since = min(counted[-1][0], effective_ms)
     else:
-        standing, since = 1, max(status_ms, START)
+        standing = 1
+        since = max(status_ms, START)
     return [whole, standing, since, terms_ms]
 
 
@@ -191,7 +201,8 @@ def modulo_11(body, weights, of_ten, of_eleven="0"):
     return {10: of_ten, 11: of_eleven}.get(rest, str(rest))
 
 
-LOW, HIGH = [2, 3, 4, 5, 6, 7], [2, 3, 4, 5, 6, 7, 8, 9]
+LOW = [2, 3, 4, 5, 6, 7]
+HIGH = [2, 3, 4, 5, 6, 7, 8, 9]
 RFC = "0123456789ABCDEFGHIJKLMN&OPQRSTUVWXYZ Ñ"
 
 

@@ -4,10 +4,12 @@ from core_aeo import DAY_MS, enc, fields
 from core_statements import CHANNEL, TIME_MS, Signer
 from generate_log_state import sha256, tagged, u32
 
-FILE, OTHER = sha256(b"bill of lading"), sha256(b"switched bill of lading")
+FILE = sha256(b"bill of lading")
+OTHER = sha256(b"switched bill of lading")
 ISSUER = bytes(32)
 TODAY = TIME_MS // DAY_MS
-CARRIER, BANK = Signer(11), Signer(12)
+CARRIER = Signer(11)
+BANK = Signer(12)
 ISSUE, REVOKE, REPLACE, TRANSFER, SURRENDER = range(5)
 
 

@@ -3,7 +3,8 @@
 from core_statements import AUTHOR, CALL, Signer, array, refused, sig_structure, statement
 from generate_log_state import cbor, consistency_proof, inclusion_path, mth, sha256
 
-GENESIS, EPOCH = sha256(b"genesis"), 2
+GENESIS = sha256(b"genesis")
+EPOCH = 2
 ORIGIN = f"precinto/{GENESIS.hex()}/{EPOCH}"
 NODES = [Signer(3), Signer(4)]
 STATEMENT = statement(cbor(CALL))
@@ -47,8 +48,10 @@ def transparent(*receipts, statement=STATEMENT):
 
 
 def refused_receipts():
-    size, root = 8, mth(LOG[:8])
-    proof, header = [size, INDEX, inclusion_path(INDEX, LOG[:size])], protected(NODES[0], size)
+    size = 8
+    root = mth(LOG[:8])
+    proof = [size, INDEX, inclusion_path(INDEX, LOG[:size])]
+    header = protected(NODES[0], size)
     good = of_inclusion(size)
     return refused(
         ("nothing", b""),
@@ -71,7 +74,8 @@ def refused_receipts():
 
 def unproven():
     """Receipts in good form that prove nothing about the statement."""
-    size, header = 8, protected(NODES[0], 8)
+    size = 8
+    header = protected(NODES[0], 8)
     path = inclusion_path(INDEX, LOG[:size])
 
     def claims(index, path, root=mth(LOG[:size]), **changes):

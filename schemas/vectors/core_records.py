@@ -13,7 +13,9 @@ NATURES = ["real", "synthetic", "staged"]
 ANNOTATIONS = ["none", "proposed", "reviewed", "agreed"]
 LICENCES = ["open", "research", "customs", "agreement"]
 
-ID, SCHEMA, APPROVER = b"id of the record", sha256(b"schema"), b"the other person"
+ID = b"id of the record"
+SCHEMA = sha256(b"schema")
+APPROVER = b"the other person"
 
 
 def categories(*names):

@@ -13,7 +13,8 @@ IDENTITY = (0, 1)
 
 
 def add(a, b):
-    (x1, y1), (x2, y2) = a, b
+    (x1, y1) = a
+    (x2, y2) = b
     t = D * x1 * x2 * y1 * y2 % P
     return ((x1 * y2 + x2 * y1) * pow(1 + t, -1, P) % P, (y1 * y2 + x1 * x2) * pow(1 - t, -1, P) % P)
 
@@ -27,7 +28,8 @@ def mul(n, a):
     while n:
         if n & 1:
             total = add(total, a)
-        a, n = add(a, a), n >> 1
+        a = add(a, a)
+        n = n >> 1
     return total
 
 
@@ -92,7 +94,8 @@ def vector(why, a, r, s, message, holds):
             "cofactorless": holds[0], "cofactored": holds[1]}
 
 
-SECRET, NONCE = 2**251 + 12345, 2**250 + 67890
+SECRET = 2**251 + 12345
+NONCE = 2**250 + 67890
 PURE = mul(SECRET, BASE)
 MIXED = add(PURE, TORSION)
 COMMITMENT = mul(NONCE, BASE)
@@ -103,7 +106,8 @@ def response(a, r, message):
 
 
 def signed(why, a_point, r_point, fits, holds):
-    a, r = compress(a_point), compress(r_point)
+    a = compress(a_point)
+    r = compress(r_point)
     message = search(a, r, fits)
     return vector(why, a, r, response(a, r, message), message, holds)
 
@@ -133,14 +137,16 @@ def mixed_order():
 
 def small_key(why, a):
     """A signature whose equation holds under a key of small order."""
-    r, small = compress(COMMITMENT), decompress(a)
+    r = compress(COMMITMENT)
+    small = decompress(a)
     message = search(a, r, lambda k: mul(k % L % 8, small) == IDENTITY)
     return vector(why, a, r, NONCE, message, (True, True))
 
 
 def small_commitment(why, r):
     """A signature whose equation holds with an R of small order: the key's torsion part cancels it."""
-    small, a = decompress(r), compress(MIXED)
+    small = decompress(r)
+    a = compress(MIXED)
     message = search(a, r, lambda k: add(small, mul(k % L % 8, TORSION)) == IDENTITY)
     return vector(why, a, r, wide(r, a, message) % L * SECRET % L, message, (True, True))
 
@@ -156,7 +162,9 @@ def small_order():
 
 def large_scalars():
     """S plus multiples of L, as far as 32 bytes go: the equations hold as before."""
-    a, r, message = compress(PURE), compress(COMMITMENT), b"message"
+    a = compress(PURE)
+    r = compress(COMMITMENT)
+    message = b"message"
     s = response(a, r, message)
     return [vector(f"S + {n} L", a, r, s + n * L, message, (True, True)) for n in (1, 2, 7, 8, 14)]
 
@@ -191,7 +199,8 @@ def rfc_8032():
 
 
 def ordinary_forgeries():
-    a, r = compress(PURE), compress(COMMITMENT)
+    a = compress(PURE)
+    r = compress(COMMITMENT)
     s = response(a, r, b"message")
     other = compress(mul(SECRET + 1, BASE))
     return [vector("another message", a, r, s, b"massage", (False, False)),

@@ -21,7 +21,8 @@ class Signer:
         return self.secret.sign(message)
 
 
-AUTHOR, LEADER = Signer(1), Signer(2)
+AUTHOR = Signer(1)
+LEADER = Signer(2)
 
 
 def array(*encoded):
@@ -49,7 +50,10 @@ def claims(issuer=AUTHOR.key_id.hex(), subject=CALL[1]):
     return cbor(15) + headers(cbor(1) + cbor(issuer), cbor(2) + cbor(subject))
 
 
-ALG, CONTENT, KID, CLAIMS = b"\x01\x27", cbor(3) + cbor(CONTENT_TYPE), cbor(4) + cbor(AUTHOR.key_id), claims()
+ALG = b"\x01\x27"
+CONTENT = cbor(3) + cbor(CONTENT_TYPE)
+KID = cbor(4) + cbor(AUTHOR.key_id)
+CLAIMS = claims()
 PROTECTED = headers(ALG, CONTENT, KID, CLAIMS)
 
 
@@ -143,7 +147,8 @@ def refused_headers():
 
 
 def refused_frames():
-    good, signature = cbor(CALL), AUTHOR.sign(sig_structure(PROTECTED, cbor(CALL)))
+    good = cbor(CALL)
+    signature = AUTHOR.sign(sig_structure(PROTECTED, cbor(CALL)))
     parts = [cbor(PROTECTED), b"\xa0", cbor(good), cbor(signature)]
 
     def framed(index, encoded):
@@ -258,7 +263,8 @@ def transaction_vector(seeds):
 
 
 def transaction_vectors():
-    two, inner = endorsements([3, 4]), statement(cbor(CALL))
+    two = endorsements([3, 4])
+    inner = statement(cbor(CALL))
     third = [two[0][0], endorsements([5])[0][1]]
     by_author = sorted(endorsements([1, 3]))
     return {

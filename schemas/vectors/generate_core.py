@@ -145,7 +145,8 @@ def block_leaf():
 
 
 def leaf_vectors():
-    statement_leaf, (signed, block_fields) = statement(cbor(CALL)), block_leaf()
+    statement_leaf = statement(cbor(CALL))
+    (signed, block_fields) = block_leaf()
     outcome = outcome_leaf([2, 3], endorsements([3, 4]), COMMITTED, EVENTS)
     names = ("channel", "epoch", "height", "previous", "content", "time_ms", "term", "leader_signature",
              "state_root", "committed", "rejected", "signer_set_version", "signer_set", "protocol_version")
@@ -191,7 +192,8 @@ def leaf_vectors():
 # --- Genesis --------------------------------------------------------------------------------------
 
 NULL = b"\xf6"
-ACTIVE, REVOKED = [0, []], [1, [TIME_MS]]
+ACTIVE = [0, []]
+REVOKED = [1, [TIME_MS]]
 
 
 def genesis():
@@ -247,7 +249,8 @@ def retired(node):
 
 def possession_vectors():
     """What new keys sign when they are enrolled, and the keys of a node when it is registered."""
-    holder, keys = Signer(60), [Signer(n) for n in (61, 62, 63)]
+    holder = Signer(60)
+    keys = [Signer(n) for n in (61, 62, 63)]
     successor = [301, 300, *(k.public for k in keys), ["[2001:db8::2]:7000"], bytes([7]) * 16]
     of_key = tagged("precinto/key-possession", CHANNEL + holder.public + b"uy-dna")
     of_node = tagged("precinto/node-possession", CHANNEL + cbor(successor))
@@ -314,7 +317,8 @@ FILES = (("signature", signature_vectors), ("statement", statement_vectors), ("t
 
 
 def main():
-    here, differ = pathlib.Path(__file__).parent, []
+    here = pathlib.Path(__file__).parent
+    differ = []
     for name, vectors in FILES:
         path = here / f"{name}.json"
         text = json.dumps(vectors(), indent=1) + "\n"

@@ -110,7 +110,8 @@ def consistency_proof(m, leaves):
 
 def frontier(leaves):
     """CBOR of the roots of the complete subtrees, largest first."""
-    subtrees, start = [], 0
+    subtrees = []
+    start = 0
     for bit in reversed(range(len(leaves).bit_length())):
         if len(leaves) >> bit & 1:
             subtrees.append(mth(leaves[start:start + (1 << bit)]))
@@ -137,7 +138,8 @@ def log_vectors():
 
 # --- The state tree -------------------------------------------------------------------------------
 
-PLAIN, RECORD_LOG = 0, 1
+PLAIN = 0
+RECORD_LOG = 1
 
 
 def key(contract, *components):
@@ -167,7 +169,8 @@ def node(entries, first_bit=0):
     while len({bit_of(k, bit) for k, _ in entries}) == 1:
         bit += 1
     left, right = ([e for e in entries if bit_of(e[0], bit) == side] for side in (0, 1))
-    left, right = node(left, bit + 1), node(right, bit + 1)
+    left = node(left, bit + 1)
+    right = node(right, bit + 1)
     data = u16(bit) + u64(len(entries)) + left[0] + right[0]
     return (tagged("precinto/state-node", data), bit, left, right, entries)
 
@@ -178,7 +181,8 @@ def state_root(entries):
 
 def walk(entries, k, until):
     """The steps of the look-up of `k` down to a leaf or a branch at `until` or later, and the node."""
-    at, steps = node(entries), []
+    at = node(entries)
+    steps = []
     while at[1] is not None and at[1] < until:
         _, bit, left, right, below = at
         at, other = (right, left) if bit_of(k, bit) else (left, right)
@@ -219,7 +223,8 @@ def refused_vectors():
     """Proofs under an honest root that a verifier must refuse."""
     entries = sorted((key(7, *parts), plain(b"value")) for parts in
                      ((b"aaaa", b"1"), (b"aaaa", b"2"), (b"aaaa", b"3"), (b"b",)))
-    held, root = dict(entries), state_root(entries)
+    held = dict(entries)
+    root = state_root(entries)
     first, second, other, prefix = (key(7, *parts) for parts in
                                     ((b"aaaa", b"1"), (b"aaaa", b"2"), (b"b",), (b"aaaa",)))
 
@@ -344,7 +349,8 @@ def note_line(name, kind, public, signature):
 
 
 def checkpoint_vectors():
-    genesis, vectors = sha256(b"genesis"), []
+    genesis = sha256(b"genesis")
+    vectors = []
     for size, epoch, who, time_s, seed in ((0, 0, 1, 0, 1), (1, 0, 2, 1_700_000_000, 2), (21, 3, 17, 2**63 - 1, 3)):
         secret = Ed25519PrivateKey.from_private_bytes(bytes([seed]) * 32)
         public = secret.public_key().public_bytes_raw()
@@ -381,7 +387,8 @@ def reading_vectors():
 
 
 def main():
-    here, differ = pathlib.Path(__file__).parent, []
+    here = pathlib.Path(__file__).parent
+    differ = []
     for name, vectors in (("log", log_vectors()), ("state", state_vectors()), ("checkpoint", checkpoint_vectors()),
                           ("reading", reading_vectors())):
         path = here / f"{name}.json"

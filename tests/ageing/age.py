@@ -109,7 +109,8 @@ def main() -> None:
     print(f"directory: {it.directory}", flush=True)
     try:
         it.found(FOUNDERS)
-        first, founding_keys = record(it, "FIRST"), keys(it)
+        first = record(it, "FIRST")
+        founding_keys = keys(it)
         age(it)
         assert it.changes >= 20 and not founding_keys & keys(it)
         load(it, given.transactions)

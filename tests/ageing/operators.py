@@ -18,7 +18,9 @@ class Operators:
     """Each member runs one voter. All files are in `directory`."""
 
     def __init__(self, binary: Path, directory: Path, address: str) -> None:
-        self.binary, self.directory, self.address = binary, directory, address
+        self.binary = binary
+        self.directory = directory
+        self.address = address
         self.nodes: dict[str, int] = {}
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
         self.last_node = self.changes = 0
@@ -163,7 +165,8 @@ class Operators:
         """Replaces a node. Returns the seconds until the new node had the state, and then the whole history."""
         admin = f"--admin-key {self.key(member, 'admin')}"
         self.do(f"node replace --request {self.lose(member)} {admin}")
-        height, started = self.do("status")["node"]["height"], time.monotonic()
+        height = self.do("status")["node"]["height"]
+        started = time.monotonic()
         self.start(member)
         self.until("status", lambda it: it["node"]["height"] >= height, member)
         current = time.monotonic()
@@ -175,7 +178,8 @@ class Operators:
 
     def rotate(self, member: str, kind: str) -> None:
         """Replaces a member's `root` or `admin` key."""
-        command, file = "rotate" if kind == "root" else "enrol-admin --revoke-others", f"{self.changes}.call"
+        command = "rotate" if kind == "root" else "enrol-admin --revoke-others"
+        file = f"{self.changes}.call"
         keys = f"--root-key {self.key(member, 'root')} --new-key new.key"
         self.do(f"root {command} {GENESIS} --member {member} {keys} --to {file}")
         self.do(f"--account admin root submit {file}")

@@ -106,7 +106,8 @@ def enable_channel(network: Network) -> None:
 
 def replace_keys(network: Network) -> None:
     """Replaces the root key, the admin key and the node of Chile, all of which the founder may still hold."""
-    old, member = "network/members/cl-sna", f"{GENESIS} --member cl-sna"
+    old = "network/members/cl-sna"
+    member = f"{GENESIS} --member cl-sna"
     network.do(f"root rotate {member} --root-key {old}/root.key --new-key root.new --to rotate.call")
     network.do(f"{ADMIN} root submit rotate.call")
     await_signers(network, 3)

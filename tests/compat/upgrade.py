@@ -16,7 +16,8 @@ from check import Network, unpacked
 from govern import ADMIN, MEMBERS, UY, audit, expect, refused
 
 UPGRADED = ("aeo", "documents")
-CARNET, REPLACEMENT = "c1" * 32, "c2" * 32
+CARNET = "c1" * 32
+REPLACEMENT = "c2" * 32
 TERMS = "--kind ata-carnet --from 2026-01-01 --until 2026-06-30"
 EXPORT = "export --day 2026-06-10 --goods 1:10"
 LATE_RETURN = "re-import --day 2026-07-03 --goods 1:10"

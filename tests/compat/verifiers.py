@@ -149,7 +149,8 @@ def verifiers(directory: Path) -> Iterator[tuple[str, list[str], tuple[int, ...]
         sdk = directory / commit / "sdk"
         python = ["env", f"PYTHONPATH={sdk / 'python/src'}", sys.executable, "-m", "precinto.verify"]
         yield f"Python {commit}", python, version
-        source, driver = sdk / "typescript/driver.js", sdk / "driver.mjs"
+        source = sdk / "typescript/driver.js"
+        driver = sdk / "driver.mjs"
         source.write_text(DRIVER)
         options = ["--bundle", "--platform=node", "--format=esm", "--log-level=error", f"--outfile={driver}"]
         environment = os.environ | {"NODE_PATH": str(modules)}

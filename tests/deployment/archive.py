@@ -17,7 +17,8 @@ PREFIX = "/srv/aduana año 2/pre cinto"
 GLIBC = {"libc.so.6", "libm.so.6", "libpthread.so.0", "libdl.so.2", "librt.so.1"}
 RUNTIME = GLIBC | {"libgcc_s.so.1", "libstdc++.so.6"}
 MANUAL = "share/doc/precinto/docs/operating/DEPLOYMENT.md"
-CERTIFIED, IMPORTED = "211003420017", "214033020011"
+CERTIFIED = "211003420017"
+IMPORTED = "214033020011"
 TABLE = f"""scheme,identifier,number,types,roles,valid_from,valid_until,consent,publish
 uy-rut,{IMPORTED},UY-2,AEOS,exporter,2024-01-01,,yes,no
 """

@@ -15,8 +15,10 @@ MAX_EXPOSURE = 25
 
 class Backups:
     def __init__(self, machine: Machine, node: int):
-        self.machine, self.node = machine, node
-        self.service, self.timer = f"precinto-backup@{node}.service", f"precinto-backup@{node}.timer"
+        self.machine = machine
+        self.node = node
+        self.service = f"precinto-backup@{node}.service"
+        self.timer = f"precinto-backup@{node}.timer"
 
     def files(self, directory: str = DIRECTORY) -> list[Path]:
         """Returns the backups, oldest first. Fails if the directory has any other file."""
@@ -129,7 +131,8 @@ class Backups:
         self.check_reported()
 
     def check_overrides(self) -> None:
-        before, directory = self.files(), "/srv/backups"
+        before = self.files()
+        directory = "/srv/backups"
         self.machine.shell(f"install -d -o precinto -m 700 {directory} && mv {HOME}/backup.pub /etc/backup.pub")
         settings = [f"Environment=BACKUP_DIR={directory}", "Environment=BACKUP_RECIPIENTS=/etc/backup.pub"]
         self.override(self.service, "[Service]", *settings, f"ReadWritePaths={directory}")

@@ -42,7 +42,11 @@ class World:
     """What surrounds the nodes: a network with host names, and each member's CA and identity provider."""
 
     def __init__(self, package: Path, archive: Path, systems: Path, work: Path, stack: ExitStack):
-        self.package, self.archive, self.systems, self.work, self.stack = package, archive, systems, work, stack
+        self.package = package
+        self.archive = archive
+        self.systems = systems
+        self.work = work
+        self.stack = stack
         hosts = [
             f"10.77.0.{number(it)} ledger.{it}.example\n10.77.0.10{number(it)} login.{it}.example" for it in MEMBERS
         ]
@@ -68,7 +72,8 @@ class World:
         subprocess.run(command, check=True, capture_output=True)
 
     def start_provider(self, country: str) -> None:
-        files, address = self.work / country, f"10.77.0.10{number(country)}"
+        files = self.work / country
+        address = f"10.77.0.10{number(country)}"
         run("ip", "address", "add", f"{address}/24", "dev", BRIDGE)
         options = {
             "listen": f"{address}:443",
@@ -213,7 +218,8 @@ def story(world: World) -> None:
     manual.follow(8, 1, peru)
     backups = Backups(uruguay, 1)
     backups.check_missing_recipients()
-    upgrade, reminder = "dpkg --install precinto_*.deb", "no backup timer is enabled"
+    upgrade = "dpkg --install precinto_*.deb"
+    reminder = "no backup timer is enabled"
     assert reminder in peru.shell(upgrade)
     for country, machine in machines.items():
         hand(machine, peru.path(f"{HOME}/backup.pub"))

@@ -45,7 +45,8 @@ class Writer:
     """Suspends and reinstates one authorization after the other."""
 
     def __init__(self, api: Api, *, keyed: bool) -> None:
-        self.api, self.keyed = api, keyed
+        self.api = api
+        self.keyed = keyed
         self.name = secrets.token_hex(4).upper()
         self.writes: list[Write] = []
         self.progress: list[float] = []

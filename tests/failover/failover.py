@@ -49,7 +49,8 @@ class Run:
     """The faults, and the clients that must survive them."""
 
     def __init__(self, network: Network, database: str, *, keyed: bool) -> None:
-        self.network, self.database = network, database
+        self.network = network
+        self.database = database
         self.writers = [Writer(network.api(), keyed=keyed) for _ in range(WRITERS)]
         self.observer = Observer(database)
         self.clients: list[Writer | Observer] = [*self.writers, self.observer]
@@ -89,13 +90,15 @@ class Run:
 
     def inject(self, kind: str, *, as_leader: bool) -> None:
         """Injects a fault, heals it once the clients work again, and records their pauses."""
-        network, node = self.network, self.active()
+        network = self.network
+        node = self.active()
         if as_leader and node.is_voter:
             self.elect(node)
             node = self.active()
         is_leader = network.status(node.api).get("leader") == node.number
         role = "leader" if is_leader else "follower" if node.is_voter else "learner"
-        number, marks = node.number, [len(it.progress) - 1 for it in self.clients]
+        number = node.number
+        marks = [len(it.progress) - 1 for it in self.clients]
         if kind == "cut-off":
             network.link(node, up=False)
             until("the proxy to switch", lambda: network.status().get("node", number) != number)

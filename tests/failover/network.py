@@ -84,7 +84,8 @@ class Network:
     """Three voters of other members, which are a quorum, and `pair`: the member's voter and learner."""
 
     def __init__(self, binary: Path, directory: Path, first_host: int = 10) -> None:
-        self.binary, self.directory = binary, directory
+        self.binary = binary
+        self.directory = directory
         self.nodes: list[Node] = []
         for number, member in enumerate([MEMBER, MEMBER, "uy-dna", "pe-sunat", "cl-sna"], 1):
             host = first_host + number
@@ -201,7 +202,8 @@ class Network:
         """Replaces a stopped node with a successor from its backup, at the same addresses."""
         (other,) = (it for it in self.pair if it is not node)
         shutil.rmtree(self.home(node))
-        backup, node.number = f"{node.number}.backup", max(it.number for it in self.nodes) + 1
+        backup = f"{node.number}.backup"
+        node.number = max(it.number for it in self.nodes) + 1
         admin = f"--admin-key network/members/{MEMBER}/admin.key"
         self.do(f"node restore {backup} --output {self.home(node)} --node {node.number}")
         self.do(f"node replace --request {self.home(node)}/replace-node.cbor {admin}", other)

@@ -22,9 +22,11 @@ def measure(network: Network, *, keyed: bool) -> tuple[float, float]:
 
     with ThreadPoolExecutor(CLIENTS) as pool:
         list(pool.map(Writer.write, writers))
-        started, cpu = time.monotonic(), network.cpu_seconds()
+        started = time.monotonic()
+        cpu = network.cpu_seconds()
         list(pool.map(work, writers))
-    seconds, cpu = time.monotonic() - started, network.cpu_seconds() - cpu
+    seconds = time.monotonic() - started
+    cpu = network.cpu_seconds() - cpu
     assert not any(it.violations for it in writers), [it.violations[:1] for it in writers]
     return CLIENTS * WRITES / seconds, 1000 * cpu / (CLIENTS * WRITES)
 

@@ -41,7 +41,8 @@ class Node:
     """A node of a test network, with one account for each role."""
 
     def __init__(self, url: str, directory: str) -> None:
-        self.address, self.directory = urlsplit(url).netloc, Path(directory)
+        self.address = urlsplit(url).netloc
+        self.directory = Path(directory)
         self.tokens = {it.name: it.read_text().strip() for it in (self.directory / "tokens").iterdir()}
         self.document = self.ok("admin", "GET", "/v1/openapi.json")
 
@@ -51,7 +52,8 @@ class Node:
         if account:
             headers["Authorization"] = f"Bearer {self.tokens[account]}"
         if isinstance(body, dict):
-            headers["Content-Type"], body = "application/json", json.dumps(body)
+            headers["Content-Type"] = "application/json"
+            body = json.dumps(body)
         with closing(HTTPConnection(self.address, timeout=60)) as connection:
             connection.request(method, target, body, headers)
             response = connection.getresponse()

@@ -29,10 +29,12 @@ def permitted(node: Node, request: Request) -> tuple[bool, ...]:
 
 
 def tables(node: Node) -> str:
-    sections, public = defaultdict(list), []
+    sections = defaultdict(list)
+    public = []
     for (method, route), group in groupby(node.requests(), lambda it: (it.method, it.route)):
         requests = list(group)
-        first, name = requests[0], f"`{method} {route}`"
+        first = requests[0]
+        name = f"`{method} {route}`"
         summary = " ".join(first.operation["summary"].split()).rstrip(".")
         if node.send(None, method, first.target(), first.body)[1].get("code") != "unauthorized":
             public.append(f"* {name}: {summary}\n")

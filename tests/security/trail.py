@@ -34,7 +34,9 @@ def main() -> None:
                 node.send("auditor", "GET", request.target(**{parameter["name"]: text}))
 
     # The trail is written in order, so this search, which names its match, comes after all others.
-    record, lines, deadline = filed["results"][0]["id"], [], time.monotonic() + 60
+    record = filed["results"][0]["id"]
+    lines = []
+    deadline = time.monotonic() + 60
     while not any('"account":"inspector"' in it and f'"records":["{record}"]' in it for it in lines):
         assert time.monotonic() < deadline, "the trail does not name the record that a search found"
         node.ok("inspector", "GET", f"{RESULTS}?text=Zacarias+Quintanilla")

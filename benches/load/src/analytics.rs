@@ -67,7 +67,8 @@ pub(crate) async fn recall_of_seeds() -> anyhow::Result<Recall> {
 pub(crate) async fn measure(results: usize) -> anyhow::Result<Analytics> {
     let network = Network::start().await;
     network.pool(TYPE, &NODES).await;
-    let (each, tenth) = (results / NODES.len(), results / NODES.len() / 10);
+    let each = results / NODES.len();
+    let tenth = results / NODES.len() / 10;
     let samples = samples(&network, (1, ""), each).await?;
     fill(&network, &samples, |at| at % 10 == 9, tenth).await?;
     let small = train(&network, tenth * NODES.len()).await?;
@@ -104,7 +105,8 @@ async fn measure_quality(seed: u64) -> anyhow::Result<Quality> {
             recall(&entry(&card["evaluation"]["methods"], "method", name)?["metrics"], 5)
         }
     };
-    let (local, pooled) = (mean(&cards, of_method("local"))?, mean(&cards, of_method("pooled"))?);
+    let local = mean(&cards, of_method("local"))?;
+    let pooled = mean(&cards, of_method("pooled"))?;
 
     // With 1,000 results a member, narcotics have too few findings for a head.
     fill(&network, &plain, |at| at % 5 != 0, 5_000).await?;
@@ -306,8 +308,8 @@ async fn batches(
     declarations: &[Box<RawValue>],
     reasons: usize,
 ) -> anyhow::Result<f64> {
-    let (options, began) =
-        (ScoreOptions { reasons: Some(reasons), ..ScoreOptions::default() }, Instant::now());
+    let options = ScoreOptions { reasons: Some(reasons), ..ScoreOptions::default() };
+    let began = Instant::now();
     let score = async |batch| {
         ensure!(client.score(batch, &options).await?.refused == 0, "a declaration was refused");
         Ok(())

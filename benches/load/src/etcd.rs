@@ -129,7 +129,8 @@ fn point(members: &[Member], clients: usize, time: Duration) -> anyhow::Result<P
     let usages = || -> anyhow::Result<Vec<Usage>> {
         members.iter().map(|member| Usage::of(member.process.id())).collect()
     };
-    let (before, own) = (usages()?, Usage::of(std::process::id())?);
+    let before = usages()?;
+    let own = Usage::of(std::process::id())?;
     let began = Instant::now();
     let latencies = load(members, clients, time)?;
     let seconds = began.elapsed().as_secs_f64();
@@ -155,7 +156,8 @@ fn load(members: &[Member], clients: usize, time: Duration) -> anyhow::Result<Ve
         thread::scope(|scope| {
             let mut threads = Vec::new();
             for (index, member) in members.iter().enumerate() {
-                let (address, share) = (member.address, (clients + index) / MEMBERS);
+                let address = member.address;
+                let share = (clients + index) / MEMBERS;
                 threads.push(scope.spawn(move || grpc::put(address, share, time)));
             }
             threads.into_iter().map(|it| it.join().expect("a client does not panic")).collect()

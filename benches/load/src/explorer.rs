@@ -178,7 +178,8 @@ impl Api {
     pub(crate) fn new(network: &Network, node: u64) -> anyhow::Result<Api> {
         let node = network.node(node);
         let token = fs::read_to_string(node.directory().join("tokens/officer"))?;
-        let (url, token) = (node.url().trim_end_matches('/').into(), token.trim().into());
+        let url = node.url().trim_end_matches('/').into();
+        let token = token.trim().into();
         Ok(Api { http: reqwest::Client::builder().no_proxy().build()?, url, token })
     }
 

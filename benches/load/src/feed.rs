@@ -64,14 +64,17 @@ async fn first_copy(
     ensure!(bench.network.ended(NODE).await.success(), "node {NODE} did not stop in order");
     bench.network.boot(NODE);
     bench.network.ready(&[NODE]).await;
-    let (api, pid) = (Api::new(&bench.network, NODE)?, bench.pid(NODE)?);
+    let api = Api::new(&bench.network, NODE)?;
+    let pid = bench.pid(NODE)?;
     process::idle(pid).await?;
     if loads_register {
         let total = api.get("aeo/register?limit=1").await?["total"].take();
         ensure!(total == authorizations, "the register has {total} authorizations");
     }
 
-    let (before_bytes, usage, began) = (process::rss_bytes(pid)?, Usage::of(pid)?, Instant::now());
+    let before_bytes = process::rss_bytes(pid)?;
+    let usage = Usage::of(pid)?;
+    let began = Instant::now();
     let (keys, cursor) = timeout(PATIENCE, read_all(&api)).await.context("no complete copy")??;
     let copy = FirstCopy {
         seconds: began.elapsed().as_secs_f64(),
@@ -93,7 +96,8 @@ async fn first_copy(
 
 /// Returns the keys that a new consumer has once `more` is false, and its cursor.
 async fn read_all(api: &Api) -> anyhow::Result<(BTreeSet<String>, String)> {
-    let (mut keys, mut cursor) = (BTreeSet::new(), String::new());
+    let mut keys = BTreeSet::new();
+    let mut cursor = String::new();
     loop {
         let (items, more) = page(api, &mut cursor).await?;
         for item in &items {
@@ -120,7 +124,9 @@ async fn page(api: &Api, cursor: &mut String) -> anyhow::Result<(Vec<Value>, boo
 
 /// Returns the times from the owner's response `committed` until a waiting consumer has each suspension.
 async fn suspensions(network: &Network, mut cursor: String) -> anyhow::Result<Vec<Duration>> {
-    let (api, owner, mut times) = (Api::new(network, NODE)?, network.client(OWNER), Vec::new());
+    let api = Api::new(network, NODE)?;
+    let owner = network.client(OWNER);
+    let mut times = Vec::new();
     for n in 0..SUSPENSIONS {
         let request = ChangeRequest {
             scheme: "aeo".into(),

@@ -60,7 +60,8 @@ pub(crate) async fn fill(records: u64) -> anyhow::Result<(Bench, Filled)> {
     let fill_per_second = bench.fill(records).await?;
     say(format_args!("{records} records: filled, {fill_per_second:.0} a second"))?;
     rest(&bench).await?;
-    let (disk, idle_rss_bytes) = (bench.disk(VOTERS[0]), bench.rss_bytes()?);
+    let disk = bench.disk(VOTERS[0]);
+    let idle_rss_bytes = bench.rss_bytes()?;
     say(format_args!("{records} records: {} MB of memory when idle", idle_rss_bytes / 1_000_000))?;
     Ok((bench, Filled { records, fill_per_second, disk, idle_rss_bytes }))
 }

@@ -9,7 +9,8 @@ use crate::{lists, network::Bench, process, say};
 
 /// Checks a list of authorizations and a table of control results, each with a tenth of `rows` and with all.
 pub(crate) async fn measure(rows: usize) -> anyhow::Result<Imports> {
-    let (bench, mut commands) = (Bench::start(None).await?, Vec::new());
+    let bench = Bench::start(None).await?;
+    let mut commands = Vec::new();
     let file = bench.network.root().join("table.csv");
     for (command, table) in [
         ("aeo import", lists::csv as fn(usize) -> String),

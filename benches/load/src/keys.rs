@@ -77,7 +77,8 @@ mod tests {
 
     /// How many of 10,000 draws among 100 records fall to each.
     fn counts(keys: Keys) -> Vec<u32> {
-        let (ranks, mut random) = (Ranks::new(keys, 100), Random::new(7));
+        let ranks = Ranks::new(keys, 100);
+        let mut random = Random::new(7);
         let mut counts = vec![0; 100];
         for _ in 0..10_000 {
             counts[ranks.draw(&mut random) as usize] += 1;

@@ -36,12 +36,15 @@ pub(crate) async fn measure(records: u64) -> anyhow::Result<Lag> {
             result => result?,
         }
     }
-    let (workload, nodes) = (fill_workload(), bench.asked(At::Leader, leader));
+    let workload = fill_workload();
+    let nodes = bench.asked(At::Leader, leader);
     let behind = async || {
-        let (theirs, own) = (slow_client.status().await.ok()?, nodes[0].1.status().await.ok()?);
+        let theirs = slow_client.status().await.ok()?;
+        let own = nodes[0].1.status().await.ok()?;
         Some(own.log_size.saturating_sub(theirs.log_size) / LEAVES)
     };
-    let (began, mut most_behind) = (Instant::now(), 0);
+    let began = Instant::now();
+    let mut most_behind = 0;
     let watch = async {
         loop {
             sleep(Duration::from_secs(1)).await;

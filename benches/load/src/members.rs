@@ -60,7 +60,8 @@ async fn measure_size(members: usize, seconds: f64) -> anyhow::Result<Size> {
     let singles = load(&bench, &workload(256, 1, At::Spread)).await?;
     let batches = load(&bench, &workload(8, 500, At::Spread)).await?;
     let ledger_bytes = ledger_bytes(&mut bench).await?.saturating_sub(empty_bytes);
-    let (voters, records) = (voters(&text), bench.stock.made());
+    let voters = voters(&text);
+    let records = bench.stock.made();
     Ok(Size { members, voters, one, singles, batches, records, ledger_bytes })
 }
 
@@ -82,7 +83,8 @@ fn voters(network_file: &str) -> usize {
 
 /// Measures a workload and the traffic that it causes. Fails unless every transaction is committed.
 async fn load(bench: &Bench, workload: &Workload) -> anyhow::Result<Load> {
-    let (before, made) = (traffic(bench).await?, bench.stock.made());
+    let before = traffic(bench).await?;
+    let made = bench.stock.made();
     let point = bench.measure(workload).await?;
     say_point(&point)?;
     let done = point.done.first().context("no transaction was submitted")?.clone();

@@ -82,8 +82,10 @@ impl Bench {
         let missing = records.saturating_sub(self.stock.made());
         let batch = FILL_BATCH.min(missing.max(1));
         let workload = Workload { batch: batch as usize, ..fill_workload() };
-        let (nodes, requests) = (self.asked(At::Spread, VOTERS[0]), missing.div_ceil(batch));
-        let (began, mut done) = (Instant::now(), 0);
+        let nodes = self.asked(At::Spread, VOTERS[0]);
+        let requests = missing.div_ceil(batch);
+        let began = Instant::now();
+        let mut done = 0;
         for sent in (0..requests).step_by(FILL_ROUND as usize) {
             let pace = Pace::requests(FILL_ROUND.min(requests - sent));
             let tally = drive(&workload, &self.stock, &nodes, pace).await?;
@@ -107,7 +109,8 @@ impl Bench {
         let nodes = self.asked(workload.at, leader);
         drive(workload, &self.stock, &nodes, pace(workload, WARM_UP)).await?;
 
-        let (before, own) = (self.usages()?, Usage::of(std::process::id())?);
+        let before = self.usages()?;
+        let own = Usage::of(std::process::id())?;
         let began = Instant::now();
         let time = Duration::from_secs_f64(workload.seconds);
         let tally = drive(workload, &self.stock, &nodes, pace(workload, time)).await?;

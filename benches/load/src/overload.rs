@@ -286,7 +286,8 @@ mod tests {
 
     #[test]
     fn the_rate_excludes_ramp_and_drain_and_refusals_are_counted_by_code() {
-        let (began, time) = (Instant::now(), Duration::from_secs(10));
+        let began = Instant::now();
+        let time = Duration::from_secs(10);
         let response = |took_s, fate| Response {
             sent: began,
             lag: Duration::ZERO,

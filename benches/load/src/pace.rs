@@ -134,7 +134,8 @@ mod tests {
         }
         assert_eq!(due.len(), 50);
         // By the clock, and not from when the client was free again.
-        let (first, last) = (due[0], due[49]);
+        let first = due[0];
+        let last = due[49];
         assert_eq!((last - first).as_micros(), 49_000);
         assert!(first >= began && began.elapsed() >= Duration::from_millis(49));
         assert!(matches!(pace, Pace::Open(_)));

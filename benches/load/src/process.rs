@@ -106,7 +106,8 @@ pub(crate) fn bytes_below(directory: &Path) -> u64 {
 /// Runs a command, which must succeed. Returns its duration in seconds and its peak resident memory in bytes.
 pub(crate) async fn watch(mut command: std::process::Command) -> anyhow::Result<(f64, u64)> {
     let began = std::time::Instant::now();
-    let (mut child, mut peak) = (command.stdout(std::process::Stdio::null()).spawn()?, 0);
+    let mut child = command.stdout(std::process::Stdio::null()).spawn()?;
+    let mut peak = 0;
     while child.try_wait()?.is_none() {
         // The process may end between the two calls.
         peak = peak_bytes(child.id()).unwrap_or(peak);

@@ -49,7 +49,8 @@ impl Probe {
 
 /// Starts the stopped node, and sends it all four kinds of request until it has responded to each.
 pub(crate) async fn measure(network: &mut Network, probe: &Probe) -> anyhow::Result<Restart> {
-    let (client, began) = (network.client(NODES[0]), Instant::now());
+    let client = network.client(NODES[0]);
+    let began = Instant::now();
     let declaration = [RawValue::from_string(probe.declaration.clone())?];
     network.boot(NODES[0]);
     let pid = network.node(NODES[0]).pid().context("the node has ended")?;
@@ -67,7 +68,8 @@ pub(crate) async fn measure(network: &mut Network, probe: &Probe) -> anyhow::Res
             client.score(&declaration, &ScoreOptions::default()).await.is_ok()
         }),
     )?;
-    let (cpu_s, peak_bytes) = (Usage::of(pid)?.since(&before).0 / 1e6, process::peak_bytes(pid)?);
+    let cpu_s = Usage::of(pid)?.since(&before).0 / 1e6;
+    let peak_bytes = process::peak_bytes(pid)?;
     Ok(Restart { aeo_s, search_s, exchange_s, scoring_s, cpu_s, peak_bytes })
 }
 

@@ -54,7 +54,8 @@ pub(crate) async fn measure(results: usize, keep: Option<&Path>) -> anyhow::Resu
 /// Measures a network whose two members have `each` results.
 async fn run(each: usize, keep: Option<&Path>) -> anyhow::Result<ScaleRun> {
     let mut network = start().await?;
-    let (node, client) = (NODES[0], network.client(NODES[0]));
+    let node = NODES[0];
+    let client = network.client(NODES[0]);
     let directory = network.node(node).directory().to_owned();
     let mut run = ScaleRun { results: 2 * each, ..ScaleRun::default() };
     let list = network.root().join("list.csv");
@@ -119,7 +120,8 @@ async fn start() -> anyhow::Result<Network> {
 
 /// Generates the results of a node's member; returns their directory.
 async fn sample(network: &Network, node: u64, results: usize) -> anyhow::Result<PathBuf> {
-    let (member, directory) = (network.member(node), network.root().join(format!("sample-{node}")));
+    let member = network.member(node);
+    let directory = network.root().join(format!("sample-{node}"));
     let options = format!(
         "sample --images 0 --from 2016-01-01 --until 2026-01-01 --member {member} \
          --control-results {results} --declarations {results}"

@@ -154,7 +154,8 @@ pub(crate) async fn with_endorsement(records: u64) -> anyhow::Result<Bench> {
 
 /// Measures batches, concurrent single requests and a lone client, each with one signature and with two, on two networks.
 pub(crate) async fn endorsement(extent: Extent) -> anyhow::Result<Endorsement> {
-    let (one, two) = (Bench::start(None).await?, with_endorsement(extent.records / 2).await?);
+    let one = Bench::start(None).await?;
+    let two = with_endorsement(extent.records / 2).await?;
     one.fill(extent.records / 2).await?;
     let mut workloads = Vec::new();
     for (clients, batch, at) in [(4, 100, At::Spread), (256, 1, At::Spread), (1, 1, At::Leader)] {

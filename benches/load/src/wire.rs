@@ -62,7 +62,8 @@ impl Connection {
 /// Returns `None` until the response is complete. A node writes the names of headers in lower case.
 fn parse(bytes: &[u8]) -> anyhow::Result<Option<Result<TransactionAnswer, ClientError>>> {
     let Some(end) = bytes.windows(4).position(|it| it == b"\r\n\r\n") else { return Ok(None) };
-    let (head, body) = (str::from_utf8(&bytes[..end])?, &bytes[end + 4..]);
+    let head = str::from_utf8(&bytes[..end])?;
+    let body = &bytes[end + 4..];
     let header = |name| head.lines().find_map(|line| line.strip_prefix(name)?.parse::<u64>().ok());
     if (body.len() as u64) < header("content-length: ").context("the response has no length")? {
         return Ok(None);

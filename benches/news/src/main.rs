@@ -60,7 +60,8 @@ async fn main() -> anyhow::Result<()> {
     for (id, url) in (1..).zip(&args.nodes) {
         watchers.push(Watcher::new(client(&args.dir, id, url, "auditor")?, officer.height));
     }
-    let (mut seen, mut told) = (Vec::new(), Vec::new());
+    let mut seen = Vec::new();
+    let mut told = Vec::new();
     for round in 0..args.count {
         let number = officer.certify(round).await?;
         let sent = Instant::now();

@@ -86,9 +86,13 @@ impl Recall {
     /// Returns the figures beside their targets, as a Markdown table.
     pub fn table(&self) -> String {
         let of = |figure: fn(Quality) -> f64| mean(self.quality.map(figure));
-        let (pooled, local, shaped) = (of(|it| it.pooled), of(|it| it.local), of(|it| it.shaped));
-        let (single, head) = (of(|it| it.narcotics_single), of(|it| it.narcotics_head));
-        let (gain, kept) = (of(|it| it.pooled - it.local), of(|it| it.withheld - it.local));
+        let pooled = of(|it| it.pooled);
+        let local = of(|it| it.local);
+        let shaped = of(|it| it.shaped);
+        let single = of(|it| it.narcotics_single);
+        let head = of(|it| it.narcotics_head);
+        let gain = of(|it| it.pooled - it.local);
+        let kept = of(|it| it.withheld - it.local);
         let interval = |(mean, half): (f64, f64)| format!("{mean:.3} ± {half:.3}");
         table([
             ("recall at 5 %, pooled".to_owned(), interval(pooled), None),
@@ -117,8 +121,10 @@ impl Recall {
 impl Analytics {
     /// Returns the figures beside their targets, as a Markdown table.
     pub fn table(&self) -> String {
-        let ([tenth, all], [idle, busy]) = (self.training, &self.commit);
-        let (growth, megabytes) = (all.seconds / tenth.seconds, all.peak_bytes as f64 / 1e6);
+        let [tenth, all] = self.training;
+        let [idle, busy] = &self.commit;
+        let growth = all.seconds / tenth.seconds;
+        let megabytes = all.peak_bytes as f64 / 1e6;
         let [few, many] = [tenth, all].map(|it| whole(it.results as f64));
         table([
             (

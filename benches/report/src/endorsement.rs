@@ -40,7 +40,8 @@ impl Endorsement {
             "target",
         ]);
         for rounds in &self.workloads {
-            let (point, pairs) = (rounds.median(), rounds.0.iter().zip(&self.workloads[0].0));
+            let point = rounds.median();
+            let pairs = rounds.0.iter().zip(&self.workloads[0].0);
             let shares = pairs.map(|(it, reference)| total_rate(it) / total_rate(reference));
             let target = least_share(&point.workload).map(|least| {
                 let reached: Vec<bool> = shares.clone().map(|share| share >= least).collect();

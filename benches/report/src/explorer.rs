@@ -50,7 +50,8 @@ impl Explorer {
         let mut row = |what: &str, it: &Timed, target_ms: Option<f64>| {
             let target =
                 target_ms.map(|ms| verdict(&format!("under {} ms", whole(ms)), it.p95_ms < ms));
-            let (p50, p95) = (format!("{:.1}", it.p50_ms), format!("{:.1}", it.p95_ms));
+            let p50 = format!("{:.1}", it.p50_ms);
+            let p95 = format!("{:.1}", it.p95_ms);
             table.row([what.to_owned(), p50, p95, target.unwrap_or_else(|| "none".into())]);
         };
         let (searches, others): (Vec<&Timed>, Vec<&Timed>) =

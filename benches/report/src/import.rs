@@ -32,10 +32,12 @@ impl Imports {
              | --- | --- | --- | --- | --- | --- |\n",
         );
         for (command, [tenth, all]) in &self.commands {
-            let (growth, megabytes) = (all.seconds / tenth.seconds, all.peak_bytes as f64 / 1e6);
+            let growth = all.seconds / tenth.seconds;
+            let megabytes = all.peak_bytes as f64 / 1e6;
             let verdict =
                 if growth <= 12.0 && megabytes < 500.0 { "reached" } else { "**not reached**" };
-            let (rows, seconds) = (whole(all.rows as f64), all.seconds);
+            let rows = whole(all.rows as f64);
+            let seconds = all.seconds;
             writeln!(table, "| `{command}` | {rows} | {seconds:.1} | {megabytes:.0} | {growth:.1} times | {verdict} |")
                 .expect("writing to a string succeeds");
         }

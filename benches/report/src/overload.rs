@@ -99,8 +99,10 @@ impl Overload {
         ]);
         for run in &self.rows {
             let short = if run.was_offered() { "" } else { "; **the generator fell behind**" };
-            let (offered, factor) = (whole(run.offered_per_second), run.offered_factor());
-            let (committed, percent) = (whole(run.committed_per_second), run.share() * 1e2);
+            let offered = whole(run.offered_per_second);
+            let factor = run.offered_factor();
+            let committed = whole(run.committed_per_second);
+            let percent = run.share() * 1e2;
             table.row([
                 run.batch.to_string(),
                 format!("{offered} ({factor:.1} times the peak{short})"),

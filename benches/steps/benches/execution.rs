@@ -9,7 +9,8 @@ fn admission(criterion: &mut Criterion) {
     let mut network = Network::new();
     let node = Node::new(&network);
     let state = StatePort(node.ledger.view());
-    let (channel, time_ms) = (network.origin().channel, network.time_ms());
+    let channel = network.origin().channel;
+    let time_ms = network.time_ms();
     let mut group = theme(criterion, "execution");
     group.throughput(Throughput::Elements(BLOCK_TRANSACTIONS as u64));
     group.bench_function(step("admit 100 transactions", "7000 us"), |b| {

@@ -59,7 +59,8 @@ fn records(criterion: &mut Criterion) {
     let read = |document: &str| {
         Record::read(RecordType::ControlResult, Hash::ZERO, document).expect("a control result")
     };
-    let (record, secret) = (read(&document), Secret::new([7; 32]));
+    let record = read(&document);
+    let secret = Secret::new([7; 32]);
     let mut group = theme(criterion, "records");
     group.bench_function(step("read a control result of 60 fields", "40 us"), |b| {
         b.iter(|| read(black_box(&document)));

@@ -12,9 +12,11 @@ const MESSAGE: [u8; 360] = [7; 360];
 
 fn signatures(criterion: &mut Criterion) {
     let key = SigningKey::from_seed(&[1; 32]);
-    let (public, bytes) = (key.public(), key.public().to_bytes());
+    let public = key.public();
+    let bytes = key.public().to_bytes();
     let signature = key.sign(&MESSAGE);
-    let (keys, id) = (KeyCache::new(), key.key_id());
+    let keys = KeyCache::new();
+    let id = key.key_id();
     keys.resolve(&id, &bytes);
     let mut group = theme(criterion, "signatures");
     group.bench_function(step("verify, strict", "60 us"), |b| {

@@ -75,18 +75,22 @@ fn log(criterion: &mut Criterion) {
         b.iter(|| inclusion_proof(index, LEAVES, node));
     });
     let proof = inclusion_proof(index, LEAVES, node).expect("in the log");
-    let (leaf, root) = (leaf_hash(&index.to_be_bytes()), log.root());
+    let leaf = leaf_hash(&index.to_be_bytes());
+    let root = log.root();
     group.bench_function(step("verify that proof", "3.2 us"), |b| {
         b.iter(|| verify_inclusion(&leaf, index, LEAVES, &proof, &root));
     });
-    let (key, genesis) = (SigningKey::from_seed(&[1; 32]), Hash::ZERO);
+    let key = SigningKey::from_seed(&[1; 32]);
+    let genesis = Hash::ZERO;
     let checkpoint = Checkpoint { genesis, epoch: 0, size: LEAVES, root };
     let receipt = || {
         let path = inclusion_proof(index, LEAVES, node).expect("in the log");
         Receipt::sign(&checkpoint, Evidence::Inclusion { index, path }, &key).encode()
     };
     group.bench_function(step("make a receipt of it", "40 us"), |b| b.iter(receipt));
-    let (receipt, public, leaf) = (receipt(), key.public(), index.to_be_bytes());
+    let receipt = receipt();
+    let public = key.public();
+    let leaf = index.to_be_bytes();
     group.bench_function(step("verify that receipt", "80 us"), |b| {
         b.iter(|| Receipt::decode(&receipt).and_then(|it| it.verify_inclusion(&leaf, &public)));
     });

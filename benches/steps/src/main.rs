@@ -136,9 +136,11 @@ impl Bench {
     }
 
     fn block(&mut self) {
-        let (network, costs) = (&mut self.network, &mut self.costs);
+        let network = &mut self.network;
+        let costs = &mut self.costs;
         let items: Vec<_> = (0..BLOCK_TRANSACTIONS).map(|_| network.certify()).collect();
-        let (channel, time_ms) = (network.origin().channel, network.time_ms());
+        let channel = network.origin().channel;
+        let time_ms = network.time_ms();
         let keys = &network.tools.keys;
         costs.measure("admit (where it is submitted)", || {
             let state = StatePort(self.node.ledger.view());
@@ -153,7 +155,8 @@ impl Bench {
         costs.measure("decode and check the block (follower)", || {
             Block::decode(&bytes).expect("canonical").verify(&key).expect("signed")
         });
-        let (index, term) = (block.header.raft_index, block.header.term);
+        let index = block.header.raft_index;
+        let term = block.header.term;
         let batch = LogBatch {
             entries: vec![LogEntry { index, term, payload: bytes.clone() }],
             sync: true,

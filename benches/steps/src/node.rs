@@ -40,7 +40,8 @@ impl Node {
         let channel = ChannelDirectory::new(directory.path().join("data"));
         let (raft_log, ledger) = channel.create(identity).expect("storage");
         let executor = open::open(&ledger, &network.genesis, &network.tools).expect("a genesis");
-        let (cell, provable) = (LedgerCell::new(ledger.clone()), Provable::default());
+        let cell = LedgerCell::new(ledger.clone());
+        let provable = Provable::default();
         let applier = Applier::new(executor, cell, provable.clone());
         Node { applier, ledger, provable, raft_log, directory }
     }
@@ -72,6 +73,7 @@ impl Node {
 
 /// A block as the replica hands it out.
 pub fn committed(block: &Block) -> Committed {
-    let (index, term) = (block.header.raft_index, block.header.term);
+    let index = block.header.raft_index;
+    let term = block.header.term;
     Committed { index, term, block: block.encode(), change: None }
 }

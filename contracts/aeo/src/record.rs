@@ -163,7 +163,8 @@ pub(crate) fn change(
 ) -> Result<Authorization> {
     let keys = Keys::of(present);
     let mut moments = time_line(host, &keys, present)?;
-    let (recorded_ms, effective_ms) = (host.context().time_ms, change.effective_ms);
+    let recorded_ms = host.context().time_ms;
+    let effective_ms = change.effective_ms;
     let status = (change.action != Action::Amend).then_some(changed.status);
     moments.push(Moment { recorded_ms, effective_ms, status });
     host.set(&keys.time_line, &Moment::encode_line(&moments));

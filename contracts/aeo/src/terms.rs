@@ -165,7 +165,8 @@ impl Amending<'_> {
         }
         let mut versions = self.restated(day.start_ms(), &self.present.terms, terms)?;
         for version in &mut versions {
-            (version.valid_from, version.terms.valid_until) = (day, terms.valid_until);
+            version.valid_from = day;
+            version.terms.valid_until = terms.valid_until;
         }
         // A withdrawn consent does not wait for the new period.
         let now_ms = self.now_ms.max(first_day(self.moments).start_ms());
@@ -197,8 +198,9 @@ impl Amending<'_> {
         let mut earlier = self.restated(first_ms, old, old)?;
         let begins = earlier.iter().rposition(|it| it.valid_from != *wrong).map_or(0, |at| at + 1);
         let mut period = earlier.split_off(begins);
-        let (begun_ms, mut from_ms, mut versions) =
-            (period[0].effective_ms, day.start_ms(), Vec::new());
+        let begun_ms = period[0].effective_ms;
+        let mut from_ms = day.start_ms();
+        let mut versions = Vec::new();
         match earlier.pop() {
             None => from_ms = from_ms.min(begun_ms).min(self.now_ms),
             Some(previous) if day <= previous.valid_from => {
@@ -244,7 +246,8 @@ impl Amending<'_> {
 
     /// Changes the terms within a period.
     fn amended(&self, terms: Terms, stated_ms: Option<u64>, guard: &Guard) -> Result<Vec<Version>> {
-        let (present, now_ms) = (self.present, self.now_ms);
+        let present = self.present;
+        let now_ms = self.now_ms;
         let effective = || fields::effective(now_ms, first_day(self.moments), stated_ms);
         let then_ms = stated_ms.unwrap_or(0).max(now_ms);
         let then = self.at(then_ms.max(first_day(self.moments).start_ms()))?;
@@ -272,8 +275,8 @@ impl Amending<'_> {
             return self.restated(from_ms.max(then.valid_from.start_ms()), &then.terms, &terms);
         }
 
-        let (before, continuing) =
-            (self.at(effective_ms)?, self.at(effective_ms.saturating_sub(1))?);
+        let before = self.at(effective_ms)?;
+        let continuing = self.at(effective_ms.saturating_sub(1))?;
         let cancels = guard.cancels && terms == continuing.terms;
         let valid_from = if cancels { continuing.valid_from } else { before.valid_from };
         fields::check_terms(valid_from, &terms)?;

@@ -50,7 +50,8 @@ pub(crate) fn sign(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 /// Puts the author's name under an agreement, and tells what that came to: `signed` or `initialled`.
 fn sign_or_initial(host: &mut dyn Host, agreement: &mut Agreement) -> Result<&'static str> {
     let context = host.context();
-    let (author, now_ms) = (author(&context)?, context.time_ms);
+    let author = author(&context)?;
+    let now_ms = context.time_ms;
     let initials = keys::initials(&agreement.id, &author.member);
     let needs_two = agreement.terms.two_persons == Some(true);
     let party = own(agreement, &author.member)?;
@@ -71,7 +72,8 @@ fn sign_or_initial(host: &mut dyn Host, agreement: &mut Agreement) -> Result<&'s
             "you initialled this agreement: another person in your administration must sign it";
         check(Person::of(author).is_other_than(&first), code::SAME_PERSON, message)?;
     }
-    (party.initialled_ms, party.signed_ms) = (None, Some(now_ms));
+    party.initialled_ms = None;
+    party.signed_ms = Some(now_ms);
     Ok("signed")
 }
 

@@ -153,11 +153,13 @@ fn check_repetition(
     if voucher.is_none() && host.get(&keys::change(&carnet.digest, &new.member, day)).is_none() {
         return Ok(());
     }
-    let (mut same, mut next) = (new.clone(), Some(carnet.digest));
+    let mut same = new.clone();
+    let mut next = Some(carnet.digest);
     while let Some(digest) = next {
         same.movement.carnet = digest;
-        let (log, payload, notes) =
-            (keys::movements(&digest), cbor::encode(&same), notes(host, &digest)?);
+        let log = keys::movements(&digest);
+        let payload = cbor::encode(&same);
+        let notes = notes(host, &digest)?;
         let with_voucher = |note: &MovementNote| match *note {
             MovementNote::Voucher(number, used) if Some(used) == voucher => Some(number),
             _ => None,
@@ -223,7 +225,8 @@ fn take(
     shortage: fn(&Move, u32, u32, u32) -> Rejection,
 ) -> Result<()> {
     let key = |place: &str| keys::stock(&args.carnet, place);
-    let (source, target) = (host.read::<Stock>(&key(from))?, host.read::<Stock>(&key(to))?);
+    let source = host.read::<Stock>(&key(from))?;
+    let target = host.read::<Stock>(&key(to))?;
     // The way is one of the two, and is kept from the carnet's issue on.
     let items = source.as_ref().or(target.as_ref()).map_or(0, |stock| stock.pieces.len());
     let mut source = source.unwrap_or_else(|| nothing(items));
@@ -255,7 +258,8 @@ fn take(
 fn free(host: &dyn Host, place: &str, stock: &Stock, args: &Move) -> Result<Vec<u32>> {
     let day = keys::change(&args.carnet, place, args.day);
     let changes = scan::all(host, &keys::changes(&args.carnet).with(place));
-    let (mut there, mut free) = (stock.pieces.clone(), stock.pieces.clone());
+    let mut there = stock.pieces.clone();
+    let mut free = stock.pieces.clone();
     // Back from the present, day by day.
     for (_, change) in changes.iter().rev().take_while(|(later, _)| *later > day) {
         let change: Vec<u32> = decode_stored(change)?;

@@ -36,7 +36,8 @@ pub(crate) fn document(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 /// A document as it was recorded at a time.
 fn recorded_by(host: &dyn Host, digest: &Hash, time_ms: u64) -> Result<Option<Document>> {
     let history = keys::history(digest);
-    let (mut known, mut end) = (0, host.log_len(&history));
+    let mut known = 0;
+    let mut end = host.log_len(&history);
     // The entries before `known` were recorded by then, those from `end` on later.
     while known < end {
         let middle = known + (end - known) / 2;

@@ -59,7 +59,8 @@ fn handed_over(
             format!("number: must follow the title's last transfer, number {}", title.number);
         return Err(Rejection::new(code::STALE_TRANSFER, message));
     }
-    let (channel, document) = (host.context().channel, document.digest);
+    let channel = host.context().channel;
+    let document = document.digest;
     let hand_over = HandOver { channel, document, from: title.holder, to, number };
     let message = hand_over.message();
     if !host.verify_signature(&title.holder, message.as_bytes(), signature) {

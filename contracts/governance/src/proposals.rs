@@ -78,7 +78,8 @@ pub(crate) fn vote(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 pub(crate) fn installed(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let Installed { proposal, problem } = decode_args(args)?;
     let context = host.context();
-    let (key, configuration) = (author(&context)?.key_id, configuration::read(host));
+    let key = author(&context)?.key_id;
+    let configuration = configuration::read(host);
     let node = configuration.active_nodes().find(|node| KeyId::of(&node.identity_key) == key);
     let node = node
         .ok_or_else(|| {
@@ -125,7 +126,8 @@ pub(crate) fn withdraw(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 /// `advance`: takes a step that has become due without a ballot or a report, such as the expiry.
 pub(crate) fn advance(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let mut proposal = read(host, decode_args(args)?)?;
-    let (context, configuration) = (host.context(), configuration::read(host));
+    let context = host.context();
+    let configuration = configuration::read(host);
     if !proposal.is_due(&configuration, context.time_ms, context.height) {
         return Err(Rejection::new(
             code::NOT_DUE,

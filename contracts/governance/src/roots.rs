@@ -17,8 +17,11 @@ use crate::{
 /// `root-call`: rotates a member's root key, or enrols an admin key.
 pub(crate) fn call(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let RootCall { request, signature, possession } = decode_args(args)?;
-    let (context, before, digest) = (host.context(), configuration::read(host), request.digest());
-    let (id, now_ms) = (&request.member, context.time_ms);
+    let context = host.context();
+    let before = configuration::read(host);
+    let digest = request.digest();
+    let id = &request.member;
+    let now_ms = context.time_ms;
     let refuse = |message| Err(Rejection::new(code::BAD_ROOT_SIGNATURE, message));
     if request.channel != context.channel {
         return refuse(format!("the request is for channel {}", request.channel));

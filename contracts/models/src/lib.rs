@@ -107,7 +107,8 @@ fn decide(host: &mut dyn Host, args: &[u8], status: ModelStatus) -> Result<Vec<u
         return Err(bad_argument("reason", "must have at most 2100 bytes"));
     }
     let context = host.context();
-    let (approver, active) = (Person::of(author(&context)?), active_key(&context)?);
+    let approver = Person::of(author(&context)?);
+    let active = active_key(&context)?;
     let trainer = host.read::<Person>(&author_key(&context, id)?)?;
     if trainer.is_some_and(|trainer| !approver.is_other_than(&trainer)) {
         let message =

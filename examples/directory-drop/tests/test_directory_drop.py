@@ -83,7 +83,8 @@ def test_files_go_in_and_come_out_at_the_partners(network: Network, tmp_path: Pa
     assert proposed.returncode == 0, proposed.stderr
     assert network.run("--at", "br-rfb", *as_supervisor, "sign", "drop").returncode == 0
 
-    ours, theirs = tmp_path / "ours", tmp_path / "theirs"
+    ours = tmp_path / "ours"
+    theirs = tmp_path / "theirs"
     (ours / "in").mkdir(parents=True)
     rice: dict[str, Any] = {**json.loads(RICE.read_text()), "reference": "DROP-1"}
     (ours / "in/good.json").write_text(json.dumps(rice))
@@ -163,7 +164,8 @@ def test_a_long_load_delays_neither_filings_nor_the_next_pass(
 ) -> None:
     (tmp_path / "out").mkdir()
     (tmp_path / "out/damaged.json").write_text("{")
-    clock, filings = Mock(), []
+    clock = Mock()
+    filings = []
     clock.monotonic.return_value = 0
     clock.sleep.side_effect = InterruptedError
     monkeypatch.setattr(directory_drop, "time", clock)
@@ -211,7 +213,8 @@ def test_a_backlog_is_filed_in_the_order_of_arrival(network: Network, tmp_path: 
 
 
 def test_files_wait_in_their_order_until_they_are_committed(network: Network, tmp_path: Path) -> None:
-    inbox, others = inbox_of(network, tmp_path), [network.processes[it] for it in (2, 3)]
+    inbox = inbox_of(network, tmp_path)
+    others = [network.processes[it] for it in (2, 3)]
     drop(tmp_path, "seizure.jsonl", {"reference": "SZ-1"})
     drop(tmp_path, "later.jsonl", {"reference": "SZ-2"})
     for it in others:

@@ -108,7 +108,8 @@ def assert_same_scores(network: Network, name: str, file: Path, declarations: De
     bare = features.loc[[it["reference"] for it in declarations[::4]]]
     assert (set(bare["rate_importer"]), bare["log_mass"].count()) == ({1}, 0)
 
-    booster, matrix = xgboost.Booster(model_file=file), xgboost.DMatrix(features)
+    booster = xgboost.Booster(model_file=file)
+    matrix = xgboost.DMatrix(features)
     predicted = pd.Series(booster.predict(matrix), features.index)
     contributions = booster.predict(matrix, pred_contribs=True)[:, :-1]
     with network.client(1, "analyst") as client:
@@ -158,7 +159,8 @@ def test_the_card_has_the_lineage(network: Network, card: Any, table: FeatureTab
 
 
 def test_each_row_is_trained_with_its_own_weight(table: FeatureTable, import_arguments: list[str]) -> None:
-    rows, booster = table.frame(), xgboost.Booster(model_file=import_arguments[2])
+    rows = table.frame()
+    booster = xgboost.Booster(model_file=import_arguments[2])
     # The cover of a leaf of the first tree is proportional to the weights of its rows.
     leaves = booster[:1].predict(xgboost.DMatrix(rows[list(table.features)]), pred_leaf=True)
     weights = table.weights().groupby(leaves.ravel().astype(int)).sum()

@@ -71,7 +71,8 @@ def news(client: Client, database: str) -> None:
 def main() -> None:
     """All of it, on a network and a database of its own."""
     with tempfile.TemporaryDirectory() as directory:
-        network, postgres = Network(Path(directory)), Postgres()
+        network = Network(Path(directory))
+        postgres = Postgres()
         mirror = None
         try:
             network.start()

@@ -56,7 +56,8 @@ def test_own_and_received_results_are_rows(network: Network, postgres: Postgres)
         network.client(2) as brazil,
         network.client(1, "supervisor") as chief,
     ):
-        cocaine, dismissed = example("cocaine-in-reefer"), example("dismissed-suspicion")
+        cocaine = example("cocaine-in-reefer")
+        dismissed = example("dismissed-suspicion")
         filed = uruguay.control_results.file([cocaine, dismissed])
         brazil.control_results.file([example("rice-as-declared")])
 

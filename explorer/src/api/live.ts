@@ -88,11 +88,13 @@ function awaitRecord(reading: Reading): void {
 
 /** Refetches a query if its look for an awaited record is due, and schedules the next look. */
 function lookForRecord(query: Query): void {
-  const [reading, now] = [readingOf(query), Date.now()];
+  const reading = readingOf(query);
+  const now = Date.now();
   if (!reading.look || now < reading.look.at || query.state.fetchStatus !== "idle") return;
   const count = reading.look.count + 1;
   const pause = LOOKS_MS[count];
-  [reading.look, reading.looked] = [pause ? { at: now + pause, count } : undefined, now];
+  reading.look = pause ? { at: now + pause, count } : undefined;
+  reading.looked = now;
   void queries.invalidateQueries({ queryKey: query.queryKey, exact: true });
 }
 
@@ -113,7 +115,8 @@ export const refreshPage = (): Promise<void> =>
 
 /** Follows the events after `height` until the returned function is called. */
 export function follow(height: number): () => void {
-  let [from, lastOpen] = [String(height + 1), Date.now()];
+  let from = String(height + 1);
+  let lastOpen = Date.now();
   let stream: EventSource | undefined;
 
   function receive({ data, lastEventId }: MessageEvent<string>): void {

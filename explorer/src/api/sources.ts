@@ -123,7 +123,8 @@ const UNRELATED = new Set([
 ]);
 
 export function sourceOf({ queryKey: [first, second] }: Query): Source | undefined {
-  const [short, long] = [String(first), `${String(first)}/${String(second)}`];
+  const short = String(first);
+  const long = `${String(first)}/${String(second)}`;
   if (UNRELATED.has(short) || UNRELATED.has(long)) return undefined;
   return SOURCES[long] ?? SOURCES[short] ?? { concerns: any };
 }

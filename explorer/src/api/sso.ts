@@ -61,7 +61,9 @@ export function finishLogin(): Promise<Error | undefined> | undefined {
   // With the origin in front, even a path that starts with two slashes stays on this node.
   history.replaceState(null, "", location.origin + (attempt?.path.startsWith("/") ? attempt.path : "/"));
 
-  const [code, state, error] = [params.get("code"), params.get("state"), params.get("error")];
+  const code = params.get("code");
+  const state = params.get("state");
+  const error = params.get("error");
   // Anybody can write a link with an error text, so only the answer to this tab's attempt is quoted.
   if (error && state && state === attempt?.state) {
     const refusal = (): Error => new ProviderError(error, params.get("error_description") ?? "");

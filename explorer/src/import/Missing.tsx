@@ -15,7 +15,9 @@ const FEW = 10;
 
 /** `onConfirm` states that the list is complete although it lacks so many authorizations. */
 export function Missing({ of, onConfirm }: { of: Absence; onConfirm: (count: number) => void }): ReactElement | false {
-  const [t, c, i] = [useText("importStatuses"), useText("common"), useText("import")];
+  const t = useText("importStatuses");
+  const c = useText("common");
+  const i = useText("import");
   const rows = of.authorizations.filter((it) => it.standing !== "suspended");
   const counts = { count: rows.length, all: of.in_force };
   const suspends = rows.some((it) => it.request);

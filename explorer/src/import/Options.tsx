@@ -56,7 +56,8 @@ export function Options(props: Props & { kind: MappedKind; errors: RowError[]; c
 }
 
 export function MappingFile({ name, mapping, onChange }: Props & { name: string }): ReactElement {
-  const [t, input] = [useText("import"), useRef<HTMLInputElement>(null)];
+  const t = useText("import");
+  const input = useRef<HTMLInputElement>(null);
   const save = useMutation({ mutationFn: async () => download(name, await toToml(mapping), "application/toml") });
   const load = useMutation({
     mutationFn: fromToml,

@@ -96,7 +96,8 @@ function Remedies(
 
 export function Preview({ kind, reading, statuses, answers, onSettle, onBack, onImport }: Props): ReactElement {
   const { rows, unread, unknown = [], notices = [] } = reading;
-  const [t, format] = [useText("import"), useFormat()];
+  const t = useText("import");
+  const format = useFormat();
   const [skip, setSkip] = useState(false);
   // An option counts only in a new preview, so the import waits for that.
   const [changes, setChanges] = useState<Answers>();
@@ -211,7 +212,8 @@ export interface Understood {
 
 /** All rows, or only the bad ones. A bad row shows its errors in place of its values. */
 export function ReadRows(props: { rows: ReadRow[]; bad: ReadRow[]; columns: Understood[] }): ReactElement {
-  const [t, c] = [useText("import"), useText("common")];
+  const t = useText("import");
+  const c = useText("common");
   const [onlyBad, setOnlyBad] = useState(false);
   const [onlyChanged, setOnlyChanged] = useState(false);
   const changed = props.rows.filter(
@@ -262,7 +264,10 @@ function Refused({ row }: { row: ReadRow }): ReactElement {
 }
 
 function useAuthorizationColumns(): Understood[] {
-  const [t, c, o, format] = [useText("import"), useText("common"), useText("operators"), useFormat()];
+  const t = useText("import");
+  const c = useText("common");
+  const o = useText("operators");
+  const format = useFormat();
   /** Returns the value of a field, as a list writes it, in the page's language. */
   function shown(field: string, value: string): string {
     if (field === "valid_from" || field === "valid_until") return value ? format.day(value) : c("noEnd");
@@ -335,7 +340,8 @@ const SHOWN = /^(reference|controlled|result|lines\/(hs|origin|netmass|value\/.*
 const documentOf = (row: ReadRow): JsonObject => (row.document ?? {}) as JsonObject;
 
 function useRecordColumns(mapping: Mapping, { fields }: Reading): Understood[] {
-  const [t, words] = [useText("import"), useWords()];
+  const t = useText("import");
+  const words = useWords();
   const value = (row: ReadRow, pointer: string): string => words.value(pointer, get(documentOf(row), pointer));
   const field = (pointer: string): Understood => ({ title: words.label(pointer), cell: (row) => value(row, pointer) });
   function goods(row: ReadRow): ReactNode {
@@ -364,7 +370,9 @@ function useRecordColumns(mapping: Mapping, { fields }: Reading): Understood[] {
 }
 
 function WholeRecord({ document }: { document: JsonObject }): ReactElement {
-  const [t, c, words] = [useText("import"), useText("common"), useWords()];
+  const t = useText("import");
+  const c = useText("common");
+  const words = useWords();
   const [open, setOpen] = useState(false);
   const reference = textAt(document, "/reference");
   return (

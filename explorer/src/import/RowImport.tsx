@@ -81,7 +81,8 @@ function ColumnProblem({ kind, reading }: { kind: RowKind; reading: Reading }): 
 }
 
 export default function RowImport({ kind, list }: { kind: RowKind; list: string }): ReactElement {
-  const [t, s] = [useText("import", "common"), useText("importStatuses")];
+  const t = useText("import", "common");
+  const s = useText("importStatuses");
   const stored = useDraft(`import:${kind}`, INITIAL);
   const { mapping } = stored.value;
   // This option changes statuses, so the user chooses it again for each file.

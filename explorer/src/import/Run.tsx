@@ -121,7 +121,8 @@ export function Run({ kind, reading, restore, readAgain, list, onRestart }: Prop
 
 /** The rows that the node refused, then those that the user skipped. */
 function Failures({ tasks }: { tasks: Task[] }): ReactElement | false {
-  const [t, c] = [useText("import"), useText("common")];
+  const t = useText("import");
+  const c = useText("common");
   const rows = tasks
     .filter((it) => it.errors.length > 0 || it.omitted)
     .toSorted((a, b) => Number(a.outcome === "skipped") - Number(b.outcome === "skipped"));

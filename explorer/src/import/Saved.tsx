@@ -36,10 +36,13 @@ interface Props {
 }
 
 export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement {
-  const [t, format, { locale }] = [useText("mappings"), useFormat(), useLanguage()];
+  const t = useText("mappings");
+  const format = useFormat();
+  const { locale } = useLanguage();
   // Supervisors and auditors may score declarations, but may change no mapping of these kinds.
   const mayChange = useSession().can("officer", "inspector", "analyst");
-  const [queryKey, params] = [["mappings", kind], { path: { kind } }];
+  const queryKey = ["mappings", kind];
+  const params = { path: { kind } };
   const query = useQuery({ queryKey, queryFn: () => ok(api.GET("/v1/mappings/{kind}", { params })), gcTime: 0 });
   const all = query.data?.mappings.toSorted((a, b) => a.name.localeCompare(b.name, locale)) ?? [];
   const [choice, setChoice] = useState("");

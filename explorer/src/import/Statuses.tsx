@@ -33,7 +33,8 @@ interface OptionProps {
 }
 
 export function StatusOption({ kind, value, onChange, isRefused }: OptionProps): ReactElement {
-  const [t, o] = [useText("importStatuses"), useText("operators")];
+  const t = useText("importStatuses");
+  const o = useText("operators");
   return (
     <>
       <Check label={t(kind)} checked={value !== undefined} onChange={(it) => onChange(it ? "" : undefined)} />
@@ -57,8 +58,12 @@ export function StatusOption({ kind, value, onChange, isRefused }: OptionProps):
 
 /** The suspensions, reinstatements and proposed revocations of a preview. */
 export function StatusPreview({ rows, reason }: { rows: ReadRow[]; reason: string }): ReactElement {
-  const [t, c, i, o] = [useText("importStatuses"), useText("common"), useText("import"), useText("operators")];
-  const [format, identifier] = [useFormat(), useIdentifier()];
+  const t = useText("importStatuses");
+  const c = useText("common");
+  const i = useText("import");
+  const o = useText("operators");
+  const format = useFormat();
+  const identifier = useIdentifier();
   const changes = rows.flatMap((row) => (row.status_change?.request ? [{ ...row, ...row.status_change }] : []));
   changes.sort((a, b) => CHANGE_CODES.indexOf(a.code) - CHANGE_CODES.indexOf(b.code));
   if (changes.length === 0) return <Note>{t("none")}</Note>;
@@ -93,7 +98,8 @@ export function StatusPreview({ rows, reason }: { rows: ReadRow[]; reason: strin
 
 /** Counts the changes of status that are on the ledger, and warns of grants that lack their suspension. */
 export function StatusResult({ tasks }: { tasks: Task[] }): ReactElement {
-  const [t, format] = [useText("importStatuses"), useFormat()];
+  const t = useText("importStatuses");
+  const format = useFormat();
   const count = (...codes: string[]): number =>
     tasks.filter(({ status }) => status?.isMade && codes.includes(status.code)).length;
   const counts = { suspended: count("suspend", "grant-suspended"), reinstated: count("reinstate") };

@@ -21,8 +21,11 @@ import { countRows, isBad, read, type Reading, type Upload } from "./reading";
 const DETECTED = { sheet: "", heading_row: "", encoding: "", separator: "", column: "", newer: "" };
 
 export default function TableImport(): ReactElement {
-  const [t, table, format] = [useText("import", "common"), useText("tables", "common"), useFormat()];
-  const [{ can, member }, [, navigate]] = [useSession(), useLocation()];
+  const t = useText("import", "common");
+  const table = useText("tables", "common");
+  const format = useFormat();
+  const { can, member } = useSession();
+  const [, navigate] = useLocation();
   const known = useMembers();
   const draft = useDraft("import:table", {
     ...{ name: "", kind: "", label: "", effective: isoDay(), source: "" },

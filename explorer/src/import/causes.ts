@@ -17,7 +17,8 @@ export function useOptionLabel(): (option: string) => string {
 
 /** Returns an error's cause and remedy; undefined for a code without a translation. */
 export function useCause(): (error: RowError) => string | undefined {
-  const [t, i] = [useText("rowErrors"), useText("import")];
+  const t = useText("rowErrors");
+  const i = useText("import");
   const labelOf = useOptionLabel();
   return (error) => {
     if (error.cause === "rejected") return t("rejected");

@@ -8,7 +8,8 @@ import type { FieldWords } from "./fields";
 const ROLES = schema.properties.operators.items.properties.role.enum;
 
 export function useDeclarationWords(): FieldWords {
-  const [t, words] = [useText("analytics"), useWords()];
+  const t = useText("analytics");
+  const words = useWords();
   /** Returns the same field of a control result. A table names an operator by its role. */
   const pointer = (field: string): string => `/${field.replace(new RegExp(`^(${ROLES.join("|")})/`), "operators/0/")}`;
   function title(field: string): string {

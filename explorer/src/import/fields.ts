@@ -20,9 +20,13 @@ export function useIdentifier(): (row: Pick<ReadRow, "understood">) => string {
 }
 
 export function useFieldWords(kind: MappedKind): FieldWords {
-  const [t, c, o, words] = [useText("import"), useText("common"), useText("operators"), useWords()];
+  const t = useText("import");
+  const c = useText("common");
+  const o = useText("operators");
+  const words = useWords();
   const declared = useDeclarationWords();
-  const [countries, schemes] = [useCountries(), useSchemeOptions()];
+  const countries = useCountries();
+  const schemes = useSchemeOptions();
   const results = useText("resultFields");
   if (kind === "declarations") return declared;
   if (kind === "control-result") {

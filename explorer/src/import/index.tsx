@@ -19,13 +19,17 @@ const IMPORTS: Record<Kind, { section: string; roles: Role[] }> = {
 };
 
 export function ImportLink({ kind }: { kind: Kind }): ReactElement | false {
-  const [t, { can }, { section, roles }] = [useText("import"), useSession(), IMPORTS[kind]];
+  const t = useText("import");
+  const { can } = useSession();
+  const { section, roles } = IMPORTS[kind];
   return can(...roles) && <LinkButton href={`${section}/import`}>{t(`title.${kind}`)}</LinkButton>;
 }
 
 /** The page at `/import` of a section. */
 export function Import({ kind }: { kind: Kind }): ReactElement {
-  const [t, { can, member }, { section, roles }] = [useText("import"), useSession(), IMPORTS[kind]];
+  const t = useText("import");
+  const { can, member } = useSession();
+  const { section, roles } = IMPORTS[kind];
   if (!can(...roles)) {
     return (
       <Page title={t(`title.${kind}`)}>

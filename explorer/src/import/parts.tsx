@@ -17,7 +17,8 @@ export type Step = "file" | "columns" | "preview" | "write" | "publish";
 
 /** The list of steps. It takes the focus when the step changes, because the button that was pressed is gone. */
 export function Steps({ steps, current }: { steps: Step[]; current: Step }): ReactElement {
-  const [t, list] = [useText("import"), useRef<HTMLOListElement>(null)];
+  const t = useText("import");
+  const list = useRef<HTMLOListElement>(null);
   useEffect(() => {
     if (document.activeElement === document.body) list.current?.focus();
   }, [current, list]);
@@ -125,7 +126,8 @@ const MAX_ERRORS_SHOWN = 5;
 
 /** The errors of a row: the column, the value and the cause, and the line if the record has several. */
 export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] }): ReactElement {
-  const [t, causeOf] = [useText("import"), useCause()];
+  const t = useText("import");
+  const causeOf = useCause();
   const shown = errors.slice(0, MAX_ERRORS_SHOWN).map((it) => ({ ...it, cause: causeOf(it) }));
   return (
     <ul className={css.errors}>
@@ -145,7 +147,8 @@ export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] 
 }
 
 export function DownloadErrors({ rows }: { rows: readonly Pick<ReadRow, "errors" | "reference">[] }): ReactElement {
-  const [t, cause] = [useText("import"), useCause()];
+  const t = useText("import");
+  const cause = useCause();
   function cells(): Cell[][] {
     const errors = rows.flatMap(({ errors, reference }) =>
       errors.map((it) => ({ ...it, reference, explanation: cause(it) })),
@@ -181,7 +184,8 @@ export function Rows<T extends Pick<ReadRow, "lines" | "position">>({
   columns,
   span,
 }: RowsProps<T>): ReactElement {
-  const [t, format] = [useText("import"), useFormat()];
+  const t = useText("import");
+  const format = useFormat();
   const [page, setPage] = useState(0);
   const last = Math.ceil(rows.length / PAGE_ROWS) - 1;
   const lines = ({ lines, position }: T): string => {

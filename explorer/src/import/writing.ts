@@ -196,12 +196,14 @@ async function sendDocuments(kind: RowKind, tasks: Task[]): Promise<void> {
 }
 
 function* batches(tasks: Task[]): Generator<Task[]> {
-  let [batch, size] = [[] as Task[], 0];
+  let batch = [] as Task[];
+  let size = 0;
   for (const task of tasks) {
     const length = JSON.stringify([task.request, task.status, task.document]).length;
     if (batch.length === BATCH_ROWS || (batch.length > 0 && size + length > BATCH_CHARACTERS)) {
       yield batch;
-      [batch, size] = [[], 0];
+      batch = [];
+      size = 0;
     }
     batch.push(task);
     size += length;

@@ -21,7 +21,8 @@ const split = (proof: Uint8Array): string[] =>
 
 /** The texts of the fewest codes that hold the proof, whole or short; none if it needs more than `MAX_CODES`. */
 function codesOf(proof: Uint8Array): { texts: string[]; isShort: boolean } {
-  const [whole, short] = [split(proof), split(shorten(proof))];
+  const whole = split(proof);
+  const short = split(shorten(proof));
   if (short.length > MAX_CODES) return { texts: [], isShort: false };
   return short.length < whole.length ? { texts: short, isShort: true } : { texts: whole, isShort: false };
 }
@@ -73,7 +74,10 @@ interface ExtractProps {
 /** Prints the facts of the check below the seal, and the proof at the end of the page. */
 export function Extract(props: ExtractProps): ReactElement {
   const { bytes, proven, checkedMs, file, covers, limits, aboutMs } = props;
-  const [t, c, format, members] = [useText("proof"), useText("common"), useFormat(), useMembers()];
+  const t = useText("proof");
+  const c = useText("common");
+  const format = useFormat();
+  const members = useMembers();
   const count = useMemo(() => codesOf(bytes).texts.length, [bytes]);
   useEffect(() => {
     if (count > 0) return undefined;

@@ -52,7 +52,10 @@ interface SealProps {
 /** `load` returns the proof as an ArrayBuffer. */
 export function Seal(props: SealProps): ReactElement {
   const { queryKey, load, loadNamed, supports, name, covers, aboutMs } = props;
-  const [t, c, format, { members }] = [useText("proof"), useText("common"), useFormat(), useSession()];
+  const t = useText("proof");
+  const c = useText("common");
+  const format = useFormat();
+  const { members } = useSession();
   const [open, setOpen] = useState(false);
   const pinned = useTrust().data;
   const fingerprints = useFingerprints(pinned?.trust);

@@ -23,7 +23,8 @@ async function extended(text: string): Promise<string> {
   const current = await fetchCurrent().catch(() => undefined);
   if (current?.channel !== toHex(channel)) return text;
   const file = JSON.parse(text) as typeof current;
-  const [known, offered] = [file.seals ?? [], current.seals ?? []];
+  const known = file.seals ?? [];
+  const offered = current.seals ?? [];
   const continues = known.every((it, at) => it.seal === offered[at]?.seal);
   const seals = continues ? [...known, ...offered.slice(known.length)] : known;
   const ids = [...contracts.values()];

@@ -30,12 +30,10 @@ const referenceOf = (it: Proposal): string => textAt(documentOf(it), "/reference
 
 export function Approvals(props: Props): ReactElement {
   const { subject, filing, summary } = props;
-  const [t, c, person, { account, can }] = [
-    useText("records", "resultFields", "erasure"),
-    useText("common"),
-    usePerson(),
-    useSession(),
-  ];
+  const t = useText("records", "resultFields", "erasure");
+  const c = useText("common");
+  const person = usePerson();
+  const { account, can } = useSession();
   const [open, setOpen] = useState<{ dialog: typeof Review; of: Proposal }>();
   return (
     <>

@@ -7,7 +7,8 @@ import css from "./records.module.css";
 import { useWords } from "./words";
 
 export function Changes({ of }: { of: Pick<Version, "changes" | "more_changes"> }): ReactElement {
-  const [t, words] = [useText("records"), useWords()];
+  const t = useText("records");
+  const words = useWords();
   // The row already has the time and the author.
   const changes = of.changes?.filter((it) => it.pointer !== "/entered" && it.pointer !== "/author/pseudonym") ?? [];
   if (changes.length === 0) return <>{t("corrected")}</>;

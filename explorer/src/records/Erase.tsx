@@ -21,7 +21,8 @@ const nameOf = ({ id, name }: Props): string => name || `${id.slice(0, 8)}…`;
 
 /** Erases the versions before `newest` of an own record. */
 export function EraseReplaced(props: Props & { newest: number }): ReactElement {
-  const [t, { type, id, newest, onErased }] = [useText("erasure", "records"), props];
+  const t = useText("erasure", "records");
+  const { type, id, newest, onErased } = props;
   // The version that the page showed when the dialog opened.
   const [follows, setFollows] = useState(newest);
   async function submit(): Promise<void> {
@@ -48,7 +49,9 @@ async function eraseCopies(body: Schemas["EraseCopiesForm"], message: string): P
 
 /** Erases this member's copy of a record that `member` owns. */
 export function EraseCopy(props: Props & { member: string }): ReactElement {
-  const [t, members, { type, id, member, onErased }] = [useText("erasure"), useMembers(), props];
+  const t = useText("erasure");
+  const members = useMembers();
+  const { type, id, member, onErased } = props;
   const submit = (): Promise<void> => eraseCopies({ member, type, id }, t("ordered")).then(() => void onErased());
   return (
     <Confirmed action={t("copy")} name={nameOf(props)} onSubmit={submit}>
@@ -59,7 +62,9 @@ export function EraseCopy(props: Props & { member: string }): ReactElement {
 
 /** Erases this member's copies of all records of a chosen member or former member. */
 export function EraseAllCopies(): ReactElement {
-  const [t, members, own] = [useText("erasure"), useMembers(), useSession().member];
+  const t = useText("erasure");
+  const members = useMembers();
+  const own = useSession().member;
   const [member, setMember] = useState("");
   return (
     <Confirmed
@@ -89,7 +94,9 @@ interface ConfirmedProps {
 }
 
 function Confirmed({ action, name, onOpen, onSubmit, children }: ConfirmedProps): ReactElement {
-  const [t, { can }, [isOpen, setOpen]] = [useText("erasure"), useSession(), useState(false)];
+  const t = useText("erasure");
+  const { can } = useSession();
+  const [isOpen, setOpen] = useState(false);
   function open(): void {
     onOpen?.();
     setOpen(true);

@@ -15,7 +15,8 @@ function Value({ of }: { of: Scalar }): ReactElement {
 }
 
 export function Fields({ of }: { of: Map<string, Scalar> }): ReactElement {
-  const [t, rows] = [useText("audit", "common"), [...of]];
+  const t = useText("audit", "common");
+  const rows = [...of];
   const [all, setAll] = useState(rows.length <= FIRST_ROWS);
   return (
     <>

@@ -23,8 +23,14 @@ interface Props extends Shown {
 }
 
 export function Versions({ subject, record, change }: Props): ReactElement {
-  const [{ type, section }, { member, id }, session, withdrawn] = [subject, record, useSession(), useWithdrawn()];
-  const [t, c, person, [path]] = [useText("records"), useText("common"), usePerson(), useLocation()];
+  const { type, section } = subject;
+  const { member, id } = record;
+  const session = useSession();
+  const withdrawn = useWithdrawn();
+  const t = useText("records");
+  const c = useText("common");
+  const person = usePerson();
+  const [path] = useLocation();
   const query = useQuery({
     queryKey: [section, "versions", member, id],
     gcTime: 0,
@@ -97,7 +103,8 @@ export function Versions({ subject, record, change }: Props): ReactElement {
 }
 
 export function Holders({ subject: { type, section }, record: { id } }: Shown): ReactElement {
-  const [t, c] = [useText("records"), useText("common")];
+  const t = useText("records");
+  const c = useText("common");
   const query = useQuery({
     queryKey: [section, "holders", id],
     gcTime: 0,

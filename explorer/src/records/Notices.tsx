@@ -14,7 +14,9 @@ export function Notices({
   version,
   children,
 }: Shown & { version?: number; children: ReactNode }): ReactElement {
-  const [t, c, [path]] = [useText("records"), useText("common"), useLocation()];
+  const t = useText("records");
+  const c = useText("common");
+  const [path] = useLocation();
   const format = useFormat();
   const withheld = useFieldNames()(subject.type, record.withheld ?? []);
   const isFinal = isGone(record) || record.state === "replaced";

@@ -19,7 +19,8 @@ export function OperatorResults({
   number: string;
   of: ({ scheme: string; value: string } | null | undefined)[];
 }): ReactElement | null {
-  const [t, session] = [useText("resultLinks"), useSession()];
+  const t = useText("resultLinks");
+  const session = useSession();
   if (!recordPath(session, { type, member: "", id: "" })) return null;
   const known = new Set(of.flatMap((it) => (it ? `${it.scheme} ${it.value}` : [])));
   const operator = [...known].join(",") || `aeo ${number}`;

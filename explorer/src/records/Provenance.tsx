@@ -62,7 +62,9 @@ async function loadProof(type: string, { member, id, version }: Shown["record"],
 }
 
 export function Provenance({ subject: { type }, record, limits, author, disclosure }: Props): ReactElement {
-  const [t, c, person] = [useText("records"), useText("common"), usePerson()];
+  const t = useText("records");
+  const c = useText("common");
+  const person = usePerson();
   const { member, id, sharing } = record;
   const agreements = sharing?.agreements.map((it) => (
     <p key={it}>

@@ -28,8 +28,11 @@ export function ResultList({
   /** Whether the list has no room for the goods, the origin and the operators. */
   narrow?: boolean;
 }): ReactElement {
-  const [t, c] = [useText("controls", "resultFields", "codes"), useText("common")];
-  const [members, withdrawn, subject] = [useMembers(), useWithdrawn(), useSubjectColumns()];
+  const t = useText("controls", "resultFields", "codes");
+  const c = useText("common");
+  const members = useMembers();
+  const withdrawn = useWithdrawn();
+  const subject = useSubjectColumns();
   const outline = useOutlineWords();
   const finding = (it: Result): string =>
     it.withdrawn ? withdrawn(it.withdrawn) : t.code("finding", factsOf(it).finding);

@@ -26,7 +26,8 @@ const TONES: Record<string, Tone> = { current: "valid", uncovered: "suspended", 
 
 /** A version of a withdrawn record can also be replaced or erased, and then has two marks. */
 export function State({ of: { state = "current", withdrawn } }: { of: Copy }): ReactElement {
-  const [t, mark] = [useText("records"), useWithdrawn()];
+  const t = useText("records");
+  const mark = useWithdrawn();
   return (
     <div className={css.marks}>
       {state !== "withdrawn" && <Status tone={TONES[state] ?? "neutral"}>{t.code("state", state)}</Status>}
@@ -36,7 +37,8 @@ export function State({ of: { state = "current", withdrawn } }: { of: Copy }): R
 }
 
 export function HolderState({ of: { destroyed_ms, verified, replaced } }: Holder): ReactElement {
-  const [t, format] = [useText("records"), useFormat()];
+  const t = useText("records");
+  const format = useFormat();
   if (destroyed_ms) return <Status tone="neutral">{t("erasedOn", { day: format.day(destroyed_ms) })}</Status>;
   return (
     <div className={css.marks}>
@@ -55,7 +57,8 @@ export function HolderState({ of: { destroyed_ms, verified, replaced } }: Holder
 
 /** The reads that a holder has reported, by the readers' roles. */
 export function HolderReads({ of: { readers }, none }: Holder & { none: string }): ReactElement {
-  const [t, c] = [useText("records"), useText("common")];
+  const t = useText("records");
+  const c = useText("common");
   const counts = new Map<string, number>();
   for (const { training, roles, count } of readers) {
     const who = training ? t("purpose.risk-model-training") : roles.map((it) => c.code("accountRole", it)).join(", ");

@@ -13,7 +13,8 @@ import { reload, type Shown } from "./record";
 const REASONS = ["mistake", "duplicate", "overturned", "rights"];
 
 export function Withdraw({ subject, record }: Shown): ReactElement {
-  const [t, { can }] = [useText("records", "common"), useSession()];
+  const t = useText("records", "common");
+  const { can } = useSession();
   // The version that the page showed when the dialog opened.
   const [follows, setFollows] = useState<number>();
   // A withdrawn record can only be withdrawn again for erasure.

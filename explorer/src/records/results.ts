@@ -20,7 +20,8 @@ const TONES: Record<string, Tone> = { conforming: "valid", minor: "suspended", d
 export const toneOf = (result: Result): Tone =>
   (result.withdrawn ? undefined : TONES[factsOf(result).finding]) ?? "neutral";
 
-const [ARRIVAL_MS, MAX_READS] = [2_000, 10];
+const ARRIVAL_MS = 2_000;
+const MAX_READS = 10;
 
 /** Reads one version, by default the newest. With `follows`, a change of this result repeats the read. */
 export function useResult({ member, id }: Id, version?: number, follows = false): UseQueryResult<Result> {

@@ -20,7 +20,10 @@ function Absent({ of, pointer }: { of: Result; pointer: string }): ReactElement 
 }
 
 export function useSubjectColumns(): Column<Result>[] {
-  const [t, l, words, format] = [useText("resultFields"), useText("resultLinks"), useWords(), useFormat()];
+  const t = useText("resultFields");
+  const l = useText("resultLinks");
+  const words = useWords();
+  const format = useFormat();
   const outline = useOutlineWords();
   const role = (it: Operator): string => words.value("/operators/0/role", it.role);
   const coded = (it: Operator): string => [it.scheme, it.value].filter(Boolean).join(" ");
@@ -29,7 +32,8 @@ export function useSubjectColumns(): Column<Result>[] {
       title: l("goods"),
       text: ({ subject }) => subject && [subject.hs.join(", "), subject.description].filter(Boolean).join(": "),
       cell(result) {
-        const [{ subject }, { chapter }] = [result, factsOf(result)];
+        const { subject } = result;
+        const { chapter } = factsOf(result);
         if (!subject) {
           const title = words.chapterTitle(chapter);
           return (

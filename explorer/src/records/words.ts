@@ -20,7 +20,10 @@ export interface Words {
 }
 
 export function useWords(): Words {
-  const [t, format, language, person] = [useText("resultFields", "codes"), useFormat(), useLanguage(), usePerson()];
+  const t = useText("resultFields", "codes");
+  const format = useFormat();
+  const language = useLanguage();
+  const person = usePerson();
 
   function label(pointer: string): string {
     const [name, last = ""] = [nameOf(pointer), steps(pointer).at(-1)];
@@ -53,7 +56,8 @@ export function useWords(): Words {
   }
 
   function scalar(pointer: string, text: string): string {
-    const [choices, { kind = "" }] = [choicesAt(pointer), ruleAt(pointer)];
+    const choices = choicesAt(pointer);
+    const { kind = "" } = ruleAt(pointer);
     if (choices) return choice(choices.prefix, text);
     if (kind === "country") return format.country(text);
     if (kind === "time") return format.time(text);
@@ -95,7 +99,8 @@ export function useWords(): Words {
   }
 
   function chapter(number: number): string {
-    const [code, title] = [String(number).padStart(2, "0"), chapterTitle(number)];
+    const code = String(number).padStart(2, "0");
+    const title = chapterTitle(number);
     return title ? `${code} ${title}` : t("chapter", { number: code });
   }
 

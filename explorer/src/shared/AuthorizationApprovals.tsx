@@ -18,7 +18,10 @@ type Decision = "approve" | "decline";
 
 /** All pending proposals of the member; with `number`, a section for that authorization if it has one. */
 export function Approvals({ number }: { number?: string }): ReactElement {
-  const [t, c, person, { account, can }] = [useText("operators"), useText("common"), usePerson(), useSession()];
+  const t = useText("operators");
+  const c = useText("common");
+  const person = usePerson();
+  const { account, can } = useSession();
   const [open, setOpen] = useState<{ decision: Decision; proposal: Proposal }>();
   const query = useQuery({
     queryKey: ["aeo", "pending"],
@@ -87,7 +90,8 @@ function Decide({
   proposal: Proposal;
   onClose: () => void;
 }): ReactElement {
-  const [t, person] = [useText("operators", "common"), usePerson()];
+  const t = useText("operators", "common");
+  const person = usePerson();
   async function submit(): Promise<void> {
     const body = { number: proposal.number, proposal: proposal.proposal };
     committed(await ok(api.POST(`/v1/aeo/authorizations/${decision}`, { params: WAIT, body })));

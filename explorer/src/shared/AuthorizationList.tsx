@@ -25,8 +25,11 @@ interface Props {
 }
 
 export function AuthorizationList({ filters, empty, sort = "name", action }: Props): ReactElement {
-  const [t, members, { member }] = [useText("operators", "company", "common"), useMembers(), useSession()];
-  const [refusal, standingText] = [useRefusalText(), useStandingText()];
+  const t = useText("operators", "company", "common");
+  const members = useMembers();
+  const { member } = useSession();
+  const refusal = useRefusalText();
+  const standingText = useStandingText();
   const [isIndexing, setIndexing] = useState(false);
   const isOwn = filters.member === member;
   return (

@@ -18,7 +18,8 @@ export const useExchange = (): UseQueryResult<Schemas["ExchangeAnswer"]> =>
 
 /** Shows nothing while no erasure is outstanding. */
 export function OutstandingErasures(): ReactElement | null {
-  const [t, { data, error }] = [useText("sharing"), useExchange()];
+  const t = useText("sharing");
+  const { data, error } = useExchange();
   if (!error) return data?.erasures?.length ? <Erasures of={data.erasures} /> : null;
   return (
     <Section title={t("erasures")}>
@@ -28,7 +29,10 @@ export function OutstandingErasures(): ReactElement | null {
 }
 
 export function Erasures({ of }: { of: Schemas["OutstandingErasures"][] }): ReactElement {
-  const [t, words, members, session] = [useText("sharing", "common"), useText("ledger"), useMembers(), useSession()];
+  const t = useText("sharing", "common");
+  const words = useText("ledger");
+  const members = useMembers();
+  const session = useSession();
   const rows = of.flatMap(({ member, records }) => records.map((it) => ({ ...it, member })));
   return (
     <Section title={t("erasures")}>

@@ -5,7 +5,8 @@ import { useMembers } from "../ui/marks";
 
 /** Returns a function that names what was found. */
 export function useFoundText(): (of: Schemas["FindingAnswer"]) => string {
-  const [t, codes] = [useText("watch"), useText("codes")];
+  const t = useText("watch");
+  const codes = useText("codes");
   return ({ categories }) => categories.map((it) => codes.code("category", it)).join(", ") || t("irregularity");
 }
 
@@ -18,7 +19,9 @@ export function useControlledText(): (of: Schemas["FindingAnswer"]) => string {
 
 /** Names the partners whose results may not raise alerts; undefined if there are none. */
 export function useNotPermitted(of: Schemas["Unpermitted"] | undefined): string | undefined {
-  const [t, format, members] = [useText("watch"), useFormat(), useMembers()];
+  const t = useText("watch");
+  const format = useFormat();
+  const members = useMembers();
   const partners = of?.findings_not_permitted?.map(members.name) ?? [];
   return partners.length > 0 ? t("notPermitted", { partners: format.list(partners) }) : undefined;
 }

@@ -49,10 +49,12 @@ const SUBJECT = "\uFFFC";
 
 /** Returns a predicate as the words before its subject, the subject, and the words after it. */
 function useParts(): (of: Listed) => [before: string, subject: string, after: string] {
-  const [t, predicate] = [useText("subjects"), usePredicate()];
+  const t = useText("subjects");
+  const predicate = usePredicate();
   return (of) => {
     if (!of.subject) return [predicate(of), "", ""];
-    const [{ id, number, name }, call] = [of.subject, `${of.contract}/${of.method}`];
+    const { id, number, name } = of.subject;
+    const call = `${of.contract}/${of.method}`;
     const key = t.has(call) ? (call as Key<"subjects">) : "other";
     const [before = "", after = ""] = t(key, { predicate: predicate(of), subject: SUBJECT }).split(SUBJECT);
     return [before, name ?? number ?? (isUnnamed(of.subject) ? `${id.slice(0, 8)}…` : id), after];
@@ -61,13 +63,15 @@ function useParts(): (of: Listed) => [before: string, subject: string, after: st
 
 /** Returns a transaction as a sentence, such as "Uruguay suspends Lanas del Este S.A." */
 export function useSentence(): (of: Listed) => string {
-  const [members, parts] = [useMembers(), useParts()];
+  const members = useMembers();
+  const parts = useParts();
   return (of) => `${members.name(of.member)} ${parts(of).join("")}`;
 }
 
 /** A transaction as a sentence. Its verb links to the transaction, and its subject to the subject's page. */
 export function Sentence({ of }: { of: Listed }): ReactElement {
-  const [[before, subject, after], session] = [useParts()(of), useSession()];
+  const [before, subject, after] = useParts()(of);
+  const session = useSession();
   const href = of.subject && subjectPath(session, of.subject);
   const [, verb = "", gap] = /^(.*?)([\s(]*)$/s.exec(before) ?? [];
   const text = <b dir="auto">{subject}</b>;
@@ -121,7 +125,8 @@ export function startOf(day: string | undefined): number | undefined {
 
 /** Returns an endorsement policy in words. Terms without words stay as they are. */
 export function usePolicy(): (policy: string) => string {
-  const [t, c] = [useText("ledger"), useText("common")];
+  const t = useText("ledger");
+  const c = useText("common");
   return (policy) =>
     policy === "owner"
       ? t("anyKey")

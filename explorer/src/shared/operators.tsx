@@ -58,7 +58,8 @@ export function Standing({ standing, isRefused }: { standing: string; isRefused?
 
 /** Whether this node's member owes MRA benefits for an authorization. The question does not arise for its own. */
 export function Eligible({ of }: { of: Schemas["DecisionAnswer"] }): ReactElement {
-  const [t, text] = [useText("listCheck", "operators", "common"), useDecisionText()];
+  const t = useText("listCheck", "operators", "common");
+  const text = useDecisionText();
   const withheld = [of.withheld ?? [], of.withheld_by ?? []].flat().map((it) => (
     <div key={it.party}>
       <small>{text(it)}</small>
@@ -81,7 +82,8 @@ export function Eligible({ of }: { of: Schemas["DecisionAnswer"] }): ReactElemen
 
 /** Returns a function that says why a text is not the identifier that it seems to be. */
 export function useFlawText(): (flaw: Schemas["FlawAnswer"]) => string {
-  const [t, format] = [useText("listCheck"), useFormat()];
+  const t = useText("listCheck");
+  const format = useFormat();
   return ({ code, schemes, explanation }) => {
     const key = code === "damaged-identifier" && schemes.length === 0 ? "flaw.damaged-number" : `flaw.${code}`;
     return t.has(key) ? t(key as "flaw.empty", { schemes: schemes.map(format.scheme).join(", ") }) : explanation;

@@ -17,7 +17,10 @@ async function logOut(): Promise<void> {
 }
 
 export function Account({ onClose }: { onClose: () => void }): ReactElement {
-  const [t, c, format, { account }] = [useText("shell"), useText("common"), useFormat(), useSession()];
+  const t = useText("shell");
+  const c = useText("common");
+  const format = useFormat();
+  const { account } = useSession();
   const [changing, setChanging] = useState(false);
   const { data } = useQuery({ queryKey: ["channels"], queryFn: () => ok(api.GET("/v1/channels")) });
   const channels = ["main", ...(data?.channels.map((it) => it.name) ?? [])];

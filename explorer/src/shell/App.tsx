@@ -50,7 +50,8 @@ function useCurrentMembers(session: Session): Session {
 }
 
 function LoggedIn({ session: atLogin, height }: { session: Session; height: number }): ReactElement {
-  const [t, session] = [useText("shell"), useCurrentMembers(atLogin)];
+  const t = useText("shell");
+  const session = useCurrentMembers(atLogin);
   const [expired, setExpired] = useState(false);
   useEffect(() => follow(height), [height]);
   useEffect(() => {

@@ -51,10 +51,14 @@ function useConnection(): { connection: "ready" | "degraded" | "offline"; seal?:
 }
 
 export function Frame(): ReactElement {
-  const [t, { account, member, can }, members] = [useText("shell"), useSession(), useMembers()];
+  const t = useText("shell");
+  const { account, member, can } = useSession();
+  const members = useMembers();
   const [path] = useLocation();
   const [open, setOpen] = useState<"menu" | "account">();
-  const [{ connection, seal }, since, format] = [useConnection(), useCutOff(), useFormat()];
+  const { connection, seal } = useConnection();
+  const since = useCutOff();
+  const format = useFormat();
   const allowed = ({ roles }: Section): boolean => !roles || can(...roles);
   const current = [...SECTIONS, SEARCH].find((it) => it.path === `/${path.split("/")[1] ?? ""}`);
   const used = SECTIONS.filter(allowed).filter(({ usedBy }) => !usedBy || can(...usedBy));

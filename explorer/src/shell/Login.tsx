@@ -15,7 +15,8 @@ import { topicOf } from "./topics";
 
 /** The page around the login form. */
 export function Entrance({ children }: { children: ReactNode }): ReactElement {
-  const [t, format] = [useText("shell"), useFormat()];
+  const t = useText("shell");
+  const format = useFormat();
   // The login form below starts the query.
   const member = useQuery({ ...ENTRANCE, enabled: false }).data?.member;
   return (

@@ -12,7 +12,8 @@ export function applyTheme(): void {
 }
 
 function LanguageSelect(): ReactElement {
-  const [t, current] = [useText("shell"), useLanguage()];
+  const t = useText("shell");
+  const current = useLanguage();
   const [loading, setLoading] = useState<string>();
   const [failed, setFailed] = useState(false);
   async function choose(code: string): Promise<void> {

@@ -9,7 +9,9 @@ import css from "./shell.module.css";
 export type PendingSeal = NonNullable<Schemas["StatusAnswer"]["seal"]>;
 
 export function StuckSeal({ of: { needed, signing, offline, root_key_only } }: { of: PendingSeal }): ReactElement {
-  const [t, format, { name }] = [useText("shell"), useFormat(), useMembers()];
+  const t = useText("shell");
+  const format = useFormat();
+  const { name } = useMembers();
   const list = (ids: string[]): { members: string } => ({ members: format.list(ids.map(name)) });
   return (
     <div className={css.alarm} role="alert">

@@ -7,7 +7,9 @@ import { useFormat, useText } from "../text";
 import css from "./watch.module.css";
 
 export function WatchCount(): ReactElement {
-  const [t, format, { data }] = [useText("watch"), useFormat(), useQuery(NOTICE_COUNTS)];
+  const t = useText("watch");
+  const format = useFormat();
+  const { data } = useQuery(NOTICE_COUNTS);
   const count = data ? countOf(data) : 0;
   const label = t("count", { count });
   return (

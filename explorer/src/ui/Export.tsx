@@ -18,7 +18,8 @@ interface Props {
 }
 
 export function Export({ label, name, rows, of }: Props): ReactElement {
-  const [c, running] = [useText("common"), useRef<AbortController>(null)];
+  const c = useText("common");
+  const running = useRef<AbortController>(null);
   const [{ count, error }, setState] = useState<{ count?: number; error?: Error }>({});
   useEffect(() => () => running.current?.abort(), [running]);
 
@@ -27,7 +28,8 @@ export function Export({ label, name, rows, of }: Props): ReactElement {
     const { signal } = (running.current = new AbortController());
     setState({});
     try {
-      const [before, read] = [cutOffSince, await rows(signal, (count) => signal.aborted || setState({ count }))];
+      const before = cutOffSince;
+      const read = await rows(signal, (count) => signal.aborted || setState({ count }));
       const since = of?.cutOffSince ?? before ?? cutOffSince;
       const mark = since === undefined ? undefined : new Date(since).toISOString().replace(/\.\d+/, "");
       const cells = mark ? read.map((row, at) => [...row, at === 0 ? c("cutOffSince") : mark]) : read;

@@ -8,7 +8,8 @@ import css from "./ui.module.css";
 
 /** Says that a list, or else the page, may be out of date, and offers a refresh. */
 export function Outdated({ list }: { list?: QueryKey }): ReactElement | false {
-  const [c, reason] = [useText("common"), useOutdated(list)];
+  const c = useText("common");
+  const reason = useOutdated(list);
   return (
     reason && (
       <p className={css.outdated} data-page={!list} role="status">

@@ -43,7 +43,8 @@ export function useMistake(error: Error | null | undefined): string | undefined 
 
 /** Says what happened and what to do. The node's own detail, which is in English, follows with the code. */
 export function ErrorNote({ error, retry }: { error: Error; retry?: () => unknown }): ReactElement {
-  const [t, c] = [useText("errors"), useText("common")];
+  const t = useText("errors");
+  const c = useText("common");
   const { code = "", hint = "" } = error instanceof ApiError ? error : {};
   const known = t.has(`error.${code}`);
   const mistake = useMistake(error);

@@ -51,7 +51,9 @@ type Control = { id: string; "aria-describedby": string; "aria-invalid": boolean
 
 /** The label, hint and error around any control. */
 export function Field(props: FieldProps & { children: (control: Control) => ReactNode }): ReactElement {
-  const [id, c, refused] = [useId(), useText("common"), useContext(FieldError)];
+  const id = useId();
+  const c = useText("common");
+  const refused = useContext(FieldError);
   const error = props.error || (refused && refused.field === props["data-field"] ? refused.text : undefined);
   return (
     <div className={css.field}>
@@ -79,7 +81,9 @@ export const UNREAD = "?";
 
 /** Replaces the browser's number field, which reads by the browser's language and guesses. */
 function NumberInput({ value, onChange, min = 0, max = Infinity, step, ...props }: Props<"input">): ReactElement {
-  const [t, language, input] = [useText("numbers"), useLanguage(), useRef<HTMLInputElement>(null)];
+  const t = useText("numbers");
+  const language = useLanguage();
+  const input = useRef<HTMLInputElement>(null);
   const [typed, setTyped] = useState<{ text: string; value: string }>();
   const fits = (number: string): boolean => step === "any" || !number.includes(".");
   // A form that stores a JavaScript number returns NaN for an unread text.

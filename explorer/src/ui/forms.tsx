@@ -19,7 +19,8 @@ export function Dialog({
   onClose?: () => void;
   children: ReactNode;
 }): ReactElement {
-  const [dialog, id] = [useRef<HTMLDialogElement>(null), useId()];
+  const dialog = useRef<HTMLDialogElement>(null);
+  const id = useId();
   useEffect(() => {
     const opener = document.activeElement;
     dialog.current?.showModal();
@@ -87,7 +88,8 @@ export function Form({
   const { mutate, isPending, error, variables } = useMutation({
     mutationFn: (isOther: boolean) => (other && isOther ? other.onSubmit() : onSubmit()),
   });
-  const [form, text] = [useRef<HTMLFormElement>(null), useMistake(error)];
+  const form = useRef<HTMLFormElement>(null);
+  const text = useMistake(error);
   // The error of a field that the user has edited since.
   const [edited, setEdited] = useState<Error | null>(null);
   const field = (error instanceof ApiError && error.mistake.field) || undefined;

@@ -17,7 +17,9 @@ interface Position {
 
 const here = (): string => location.pathname + location.search;
 const positions = new Map<string, Position>();
-let [address, returning, frame] = [here(), false, 0];
+let address = here();
+let returning = false;
+let frame = 0;
 
 /** Whether the user came to the page with Back or Forward. */
 export const isReturning = (): boolean => returning;
@@ -41,7 +43,8 @@ function move({ type }: Event): void {
   if (type === "popstate" && here() === address) return;
   stop();
   positions.set(address, { top: scrollY, link: document.activeElement?.getAttribute("href") });
-  [address, returning] = [here(), type === "popstate"];
+  address = here();
+  returning = type === "popstate";
   if (returning) restore(positions.get(address) ?? { top: 0 }, Date.now() + RESTORE_MS);
 }
 

@@ -21,7 +21,8 @@ export function FilterBar({
   className = css.row,
   children,
 }: Parent & { of: object; className?: string }): ReactElement {
-  const [c, [open, setOpen]] = [useText("common"), useState(false)];
+  const c = useText("common");
+  const [open, setOpen] = useState(false);
   return (
     <div className={css.filters}>
       <button type="button" className={css.button} aria-expanded={open} onClick={() => setOpen(!open)}>

@@ -45,7 +45,9 @@ interface VerdictProps {
 
 /** The answer of a page, as a sentence. */
 export function Verdict({ tone, children, then, of }: VerdictProps): ReactElement {
-  const [c, format, current] = [useText("common"), useFormat(), useCutOff()];
+  const c = useText("common");
+  const format = useFormat();
+  const current = useCutOff();
   const since = of?.cutOffSince ?? current;
   return (
     <p className={css.verdict} data-tone={tone} role="status">
@@ -77,7 +79,9 @@ export interface Members {
 }
 
 export function useMembers(): Members {
-  const [{ members, former }, format, c] = [useSession(), useFormat(), useText("common")];
+  const { members, former } = useSession();
+  const format = useFormat();
+  const c = useText("common");
   const known = [...members, ...former];
   const find: Members["find"] = (id) => known.find((it) => it.id === id);
   const name = (id: string): string => {

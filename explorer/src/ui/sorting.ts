@@ -30,7 +30,8 @@ export interface Sorting<T> {
 
 /** `initial` is the order without a choice, written as in the address. */
 export function useSorting<T>(columns: (Sortable<T> | false)[], initial?: string): Sorting<T> {
-  const [filters, { locale }] = [useFilters("sort"), useLanguage()];
+  const filters = useFilters("sort");
+  const { locale } = useLanguage();
   const columnOf = (text = "") => columns.find((it) => it && it.sort === text.replace(/^-/, "")) || undefined;
   // The address may name a column of another table.
   const current = columnOf(filters.value.sort) ? filters.value.sort : initial;
@@ -45,7 +46,8 @@ export function useSorting<T>(columns: (Sortable<T> | false)[], initial?: string
     apply(rows) {
       const rank = column?.rank ?? column?.text;
       if (!rank) return rows;
-      const [{ compare }, sign] = [new Intl.Collator(locale, { numeric: true }), order?.descending ? -1 : 1];
+      const { compare } = new Intl.Collator(locale, { numeric: true });
+      const sign = order?.descending ? -1 : 1;
       const ranked = rows.map((row) => ({ row, value: rank(row) ?? "" }));
       ranked.sort(({ value: a }, { value: b }) => {
         if (a === "" || b === "") return Number(a === "") - Number(b === "");

@@ -88,7 +88,8 @@ export function Table<T>(props: ShownProps<T>): ReactElement {
 }
 
 function Heading<T>({ column, sorting }: { column: Column<T> } & Pick<ShownProps<T>, "sorting">): ReactElement {
-  const [{ title, sort, numeric }, order] = [column, sorting?.order];
+  const { title, sort, numeric } = column;
+  const order = sorting?.order;
   const direction = order && order.sort === sort ? (order.descending ? "descending" : "ascending") : undefined;
   return (
     <th scope="col" data-numeric={numeric} aria-sort={direction}>
@@ -147,7 +148,8 @@ interface ListProps<T> extends TableProps<T> {
 
 export function List<T>(props: ListProps<T>): ReactElement {
   const { queryKey, load, count, initialSort, nodeSorts = [], exportAs, exportHint, ...table } = props;
-  const [c, sorting] = [useText("common"), useSorting(table.columns, initialSort)];
+  const c = useText("common");
+  const sorting = useSorting(table.columns, initialSort);
   const [hasSorted, setSorted] = useState(false);
   const inBrowser = sorting.isChosen && nodeSorts !== true && !nodeSorts.includes(sorting.order?.sort ?? "");
   const order = inBrowser ? undefined : sorting.order;
@@ -245,7 +247,8 @@ interface TotalProps {
 
 /** The number of matching rows. Until that is known, the text claims nothing about the rows that are not shown. */
 function Total({ shown, total, queryKey, count, automatic }: TotalProps): ReactElement {
-  const [c, [isAsked, setAsked]] = [useText("common"), useState(automatic)];
+  const c = useText("common");
+  const [isAsked, setAsked] = useState(automatic);
   const isGiven = typeof total === "number";
   const query = useQuery({
     ...useListQuery(queryKey),

@@ -53,7 +53,8 @@ const letters = (column: number): string =>
   column < 0 ? "" : letters(Math.floor(column / 26) - 1) + String.fromCharCode(65 + (column % 26));
 
 function cell(value: Cell, line: number, column: number): string {
-  const [text, place] = [String(value ?? ""), `r="${letters(column)}${line}"`];
+  const text = String(value ?? "");
+  const place = `r="${letters(column)}${line}"`;
   // A spreadsheet keeps 15 digits.
   if (typeof value === "number" && Math.abs(value) < 1e15) return `<c ${place}><v>${text}</v></c>`;
   const style = line === 1 ? 2 : 1;

@@ -56,7 +56,8 @@ pub struct Timed {
 
 impl Timed {
     fn new(name: &'static str) -> Timed {
-        let (took, findings) = (Duration::ZERO, Vec::new());
+        let took = Duration::ZERO;
+        let findings = Vec::new();
         Timed { name, rows: 0, took, count: 0, findings, unchecked: None }
     }
 }

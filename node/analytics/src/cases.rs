@@ -203,7 +203,8 @@ impl Results {
         if search.crowded.contains(&record) {
             return vec![record];
         }
-        let (mut case, mut next) = (vec![record], 0);
+        let mut case = vec![record];
+        let mut next = 0;
         while let Some(result) = case.get(next).map(|it| self.unpacked(*it)) {
             next += 1;
             for identifier in identifiers(&result) {

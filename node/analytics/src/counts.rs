@@ -130,7 +130,8 @@ impl Counts {
         let Some(found) = result.label() else { return };
         let consignment = &result.consignment;
         let member = self.member(&result.member).unwrap_or_else(|| {
-            let (id, presence) = (result.member.clone(), Presence::default());
+            let id = result.member.clone();
+            let presence = Presence::default();
             self.members.push(Member { id, presence, currencies: BTreeMap::new() });
             self.members.len() - 1
         });
@@ -177,14 +178,15 @@ impl Counts {
         if let Some(share) = recovered_share(result, revenue, references) {
             for key in recovering_goods.into_iter().map(|goods| recovering(member, goods)) {
                 let (findings, sum) = self.recovered.entry(key).or_default();
-                (*findings, *sum) = (*findings + sign, *sum + sign as f64 * share);
+                *findings = *findings + sign;
+                *sum = *sum + sign as f64 * share;
                 if *findings == 0 {
                     self.recovered.remove(&key);
                 }
             }
         }
-        let (stratum, weight) =
-            (member * CHECKS + result.check as usize, weight(consignment.day_ms));
+        let stratum = member * CHECKS + result.check as usize;
+        let weight = weight(consignment.day_ms);
         for ((group, key), part) in parts {
             let Some(key) = key else {
                 let totals = self.totals.entry(compared(consignment, group)).or_default();
@@ -228,7 +230,8 @@ impl Counts {
 
 /// Returns the recovered amount as a share of the value of the lines that have a share in the finding.
 fn recovered_share(result: &ControlResult, shares: &[f64], references: &References) -> Option<f64> {
-    let (recovered, consignment) = (result.recovered?, &result.consignment);
+    let recovered = result.recovered?;
+    let consignment = &result.consignment;
     let lines = consignment.lines.iter().zip(shares).filter(|(_, share)| **share > 0.0);
     let value = |line: &Line| references.convert(line.value?, recovered.currency, consignment.day);
     let value: f64 = lines.map(|(line, _)| Some(value(line)?.amount)).sum::<Option<f64>>()?;

@@ -177,7 +177,8 @@ impl Test<'_> {
             let head = threat.head();
             let metrics = estimate(&rank(&column(ranked, head), head), None)?;
             let single = estimate(&rank(&pooled, head), None)?;
-            let (cases, findings) = (cases.len() as u64, findings(head));
+            let cases = cases.len() as u64;
+            let findings = findings(head);
             Some((threat, ThreatEvaluation { cases, findings, metrics, single }))
         };
         Some((evaluation, model.threats.iter().filter_map(|it| of_threat(it.0)).collect()))
@@ -250,7 +251,8 @@ impl Test<'_> {
 
 impl Ranked {
     fn new(model: &Model, scorer: &Scorer<'_>, case: &Consignment) -> Ranked {
-        let (lines, mut ranked) = (scorer.measure(case), Ranked::default());
+        let lines = scorer.measure(case);
+        let mut ranked = Ranked::default();
         for (index, head) in model.heads() {
             let scores = predict(&lines, index, head);
             ranked.scores[index] = scores.iter().copied().fold(0.0, f64::max);
@@ -299,7 +301,8 @@ fn random_controls(cases: &[Case<'_>], scores: &[f64]) -> RandomControls {
 }
 
 fn performance((method, ranking): &(Method, Ranking)) -> Option<Performance> {
-    let (metrics, curve) = (estimate(ranking, None)?, ranking.curve());
+    let metrics = estimate(ranking, None)?;
+    let curve = ranking.curve();
     let curve = (1..=50).map(|step| Figure(curve.at(2 * step).1)).collect();
     Some(Performance { method: *method, metrics, curve })
 }
@@ -398,7 +401,8 @@ impl Evaluation {
     pub fn warnings(&self) -> Vec<Warning> {
         let mut warnings = Vec::new();
         let auc = |method| self.of(method).map_or(0.0, |it| it.metrics.auc.value.0);
-        let (lookup, model) = (auc(Method::Lookup), auc(Method::Pooled));
+        let lookup = auc(Method::Lookup);
+        let model = auc(Method::Pooled);
         if lookup > LEAK_AUC && lookup > model {
             let unseen = self.segments.iter().find(|it| it.kind == "unseen").and_then(|it| it.auc);
             let unseen = unseen.map_or_else(String::new, |auc| {

@@ -85,7 +85,8 @@ pub(crate) struct Presence {
 
 impl Presence {
     pub(crate) fn count(&mut self, result: &ControlResult, found: bool, sign: i64) {
-        let (consignment, outcome) = (&result.consignment, usize::from(found));
+        let consignment = &result.consignment;
+        let outcome = usize::from(found);
         self.results[outcome] += sign;
         for (stated, field) in self.stated.iter_mut().zip(Field::ALL) {
             let thirds = consignment.lines.iter().map(|line| consignment.states(line, field)).max();
@@ -121,7 +122,8 @@ impl Presence {
     /// and with each field hidden in the share `blanked` of the results. An HS code is hidden by cutting it to its heading.
     pub(crate) fn shown(&self, result: &ControlResult, blanked: f64) -> Consignment {
         let found = result.has_finding(OVERALL);
-        let (mut state, ignored) = (result.seed, self.telling());
+        let mut state = result.seed;
+        let ignored = self.telling();
         let mut draw = || split_mix(&mut state) as f64 / u64::MAX as f64;
         let mut shown = result.consignment.without(Fields::which(|field| {
             let kept = if field == Field::Hs { 1.0 } else { 1.0 - blanked };

@@ -64,7 +64,8 @@ impl TrainedOn {
 
     /// Describes the model's health, with the numbers that [`uncovered`](Self::uncovered) returned.
     pub fn health(&self, history: &History, uncovered: &[u64]) -> Health {
-        let (records, gone) = (self.records() as u64, uncovered.iter().sum::<u64>());
+        let records = self.records() as u64;
+        let gone = uncovered.iter().sum::<u64>();
         let owners = || self.0.iter().zip(uncovered).filter(|(_, gone)| **gone > 0);
         let mut warnings = Vec::new();
         if gone as f64 >= MANY_UNCOVERED * records as f64 && gone > 0

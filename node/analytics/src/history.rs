@@ -105,8 +105,9 @@ impl History {
     /// Counts all results again, by other tables or aliases.
     pub fn set_references(&mut self, references: Arc<References>) {
         // The old counts go first, so that the memory never holds both.
-        (self.counts, self.version2, self.references) =
-            (Counts::default(), OnceLock::new(), references);
+        self.counts = Counts::default();
+        self.version2 = OnceLock::new();
+        self.references = references;
         for (_, case) in self.results.cases() {
             self.counts.count(&case.unpack(), &self.references, 1);
         }

@@ -28,7 +28,8 @@ impl Medians {
     }
 
     pub(crate) fn of(&self, group: Key) -> Option<f32> {
-        let ((amounts, histogram), mut below) = (self.0.get(&group)?, 0);
+        let (amounts, histogram) = self.0.get(&group)?;
+        let mut below = 0;
         let middle = histogram.iter().find(|(_, count)| {
             below += **count;
             2 * below >= *amounts

@@ -39,8 +39,10 @@ impl Ranking {
     }
 
     fn weighted(&self, weight: impl Fn(usize) -> u32) -> Curve {
-        let (mut cases, mut points) = (self.cases.iter(), vec![(0.0, 0.0)]);
-        let (mut all, mut found) = (0.0, 0.0);
+        let mut cases = self.cases.iter();
+        let mut points = vec![(0.0, 0.0)];
+        let mut all = 0.0;
+        let mut found = 0.0;
         for tie in &self.ties {
             for (at, label) in cases.by_ref().take(*tie) {
                 all += f64::from(weight(*at));
@@ -61,7 +63,8 @@ impl Curve {
     pub(crate) fn auc(&self) -> Option<f64> {
         let (all, found) = self.total();
         let strip = |pair: &[(f64, f64)]| {
-            let ((all_a, found_a), (all_b, found_b)) = (pair[0], pair[1]);
+            let (all_a, found_a) = pair[0];
+            let (all_b, found_b) = pair[1];
             ((all_b - found_b) - (all_a - found_a)) * (found_a + found_b) / 2.0
         };
         let pairs = found * (all - found);
@@ -73,7 +76,8 @@ impl Curve {
         let (all, found) = self.total();
         let selected = all * f64::from(percent) / 100.0;
         let next = self.0.partition_point(|it| it.0 < selected).clamp(1, self.0.len() - 1);
-        let ((all_a, found_a), (all_b, found_b)) = (self.0[next - 1], self.0[next]);
+        let (all_a, found_a) = self.0[next - 1];
+        let (all_b, found_b) = self.0[next];
         let hits = found_a + (found_b - found_a) * (selected - all_a) / (all_b - all_a);
         (hits / selected, hits / found)
     }
@@ -90,12 +94,14 @@ impl Curve {
 pub(crate) fn estimate(ranking: &Ranking, minus: Option<&Ranking>) -> Option<Metrics> {
     let values = |weights: &[u32]| -> Option<Values> {
         let of = |ranking: &Ranking| ranking.weighted(|at| weights[at]).values();
-        let (values, other) = (of(ranking)?, minus.map_or(Some(Values::default()), of)?);
+        let values = of(ranking)?;
+        let other = minus.map_or(Some(Values::default()), of)?;
         Some(array::from_fn(|at| values[at] - other[at]))
     };
     let count = ranking.cases.len();
     let observed = values(&vec![1; count])?;
-    let (mut state, mut resamples) = (0, Vec::new());
+    let mut state = 0;
+    let mut resamples = Vec::new();
     // A resample of one class is drawn again; at least half of all resamples have both.
     while resamples.len() < RESAMPLES {
         let mut weights = vec![0; count];

@@ -87,7 +87,9 @@ impl Model {
         overall: Head,
         threats: Vec<(Threat, Head)>,
     ) -> Model {
-        let (fields, profile, holdout) = (Fields::default(), None, None);
+        let fields = Fields::default();
+        let profile = None;
+        let holdout = None;
         let mut model = Model {
             version,
             is_version_assumed: false,

@@ -202,8 +202,9 @@ impl Observed {
     pub fn values(&self, model: &Model) -> Vec<Comparison> {
         let compare = |(at, (field, _)): (usize, &(Field, Group))| {
             let profile = model.profile.as_ref().filter(|_| model.fields.has(*field))?;
-            let (count, of, expected) =
-                (self.known[at], self.stated[at], *profile.known.get(field.name())?);
+            let count = self.known[at];
+            let of = self.stated[at];
+            let expected = *profile.known.get(field.name())?;
             let is_unusual = is_far_below(count, expected * of as f64, MIN_KNOWN);
             Some(Comparison { name: field.name(), count, of, expected, is_unusual })
         };
@@ -214,8 +215,9 @@ impl Observed {
     pub fn scores(&self, model: &Model) -> Vec<Comparison> {
         let compare = |(at, band): (usize, &Band)| {
             let profile = model.profile.as_ref()?;
-            let (count, of, (_, expected)) =
-                (self.in_band[at], self.measured[at], *profile.bands.get(band.name)?);
+            let count = self.in_band[at];
+            let of = self.measured[at];
+            let (_, expected) = *profile.bands.get(band.name)?;
             let is_low = (profile.is_unbiased || band.survives_selection())
                 && is_far_below(count, expected * of as f64, MIN_IN_BAND);
             let is_high = band.amount.is_none()
@@ -230,7 +232,8 @@ impl Observed {
     pub fn warnings(&self, model: &Model) -> Vec<Warning> {
         let unusual = |all: Vec<Comparison>, say: fn(&str) -> String| {
             let describe = |it: Comparison| {
-                let (what, expected) = (say(it.name), 100.0 * it.expected);
+                let what = say(it.name);
+                let expected = 100.0 * it.expected;
                 format!(
                     "{} of {} declarations {what} (expected about {expected:.0} %)",
                     it.count, it.of

@@ -85,7 +85,8 @@ impl<'a> Rates<'a> {
         of: &Subject<'_>,
         currency: Option<Currency>,
     ) -> [Features; HEADS] {
-        let (line, hs6) = (of.line, of.keys[Group::Hs6 as usize]);
+        let line = of.line;
+        let hs6 = of.keys[Group::Hs6 as usize];
         let value = line.value.zip(currency);
         let value = value.and_then(|(it, to)| self.references.convert(it, to, of.consignment.day));
         let amount = |kind| match kind {
@@ -105,7 +106,8 @@ impl<'a> Rates<'a> {
 
     /// Compares the value per kilogram with the median, in the currency that has the most earlier prices.
     fn value_vs_median(&self, of: &Subject<'_>, hs6: Key, converted: Option<Money>) -> Option<f32> {
-        let (value, medians) = (of.line.value?, &self.counts.medians);
+        let value = of.line.value?;
+        let medians = &self.counts.medians;
         let values = [Some(value), converted, self.references.in_base(value, of.consignment.day)];
         let groups = values.into_iter().flatten().map(|it| (peers(hs6, Some(it.currency)), it));
         let (group, value) = groups.max_by_key(|(group, _)| medians.amounts(*group))?;
@@ -120,7 +122,8 @@ impl<'a> Rates<'a> {
         }
         let is_recent = scope == Scope::Recent;
         let shares = |sum: &Sum| if is_recent { sum.recent_shares } else { sum.shares };
-        let (mut found, mut expected) = ([0.0; HEADS], [0.0; HEADS]);
+        let mut found = [0.0; HEADS];
+        let mut expected = [0.0; HEADS];
         let Some(hit_rates) = self.hit_rates.get(&compared(of.consignment, group as usize)) else {
             return [1.0; HEADS];
         };
@@ -167,7 +170,9 @@ impl<'a> Rates<'a> {
             Scope::Recent => sum.recent_results / self.newest,
             Scope::All | Scope::Own => sum.results as f64,
         };
-        let (mut controls, mut findings, mut members) = (0.0, 0.0, BTreeSet::new());
+        let mut controls = 0.0;
+        let mut findings = 0.0;
+        let mut members = BTreeSet::new();
         let mut evidence = Evidence::default();
         for cell in self.cells(of, group, scope) {
             controls += results(&cell.controls);
@@ -181,7 +186,8 @@ impl<'a> Rates<'a> {
                 *evidence.irregularities.entry(kind.clone()).or_default() += count;
             }
         }
-        (evidence.controls, evidence.findings) = (controls.round() as u64, findings.round() as u64);
+        evidence.controls = controls.round() as u64;
+        evidence.findings = findings.round() as u64;
         evidence.members = members.len() as u64;
         if evidence.findings == 0 {
             evidence = Evidence { controls: evidence.controls, ..Evidence::default() };

@@ -41,7 +41,8 @@ impl Currency {
         let mut counts: BTreeMap<Currency, (i64, i64)> = BTreeMap::new();
         for (is_own, currency, count) in values {
             let (own, all) = counts.entry(currency).or_default();
-            (*own, *all) = (*own + i64::from(is_own) * count, *all + count);
+            *own = *own + i64::from(is_own) * count;
+            *all = *all + count;
         }
         counts.into_iter().max_by_key(|it| it.1).map(|it| it.0)
     }
@@ -257,7 +258,8 @@ impl References {
 
     /// Returns the codes under which a result counts: its own, and their successors in later editions.
     pub(crate) fn lineage(&self, hs: Hs, edition: Option<u16>) -> Vec<Code> {
-        let (mut codes, mut next) = (vec![self.code(hs, edition)], 0);
+        let mut codes = vec![self.code(hs, edition)];
+        let mut next = 0;
         while let Some(&(hs, last)) = codes.get(next) {
             next += 1;
             let Some((newer, changes)) = last.and_then(|it| self.correlations.get(&it)) else {

@@ -116,12 +116,14 @@ struct Outline<'a> {
 
 /// Returns the member's labelled cases in time order, and how often they state each field.
 fn outlines<'a>(member: &str, cases: &'a [(usize, PackedResult)]) -> (Vec<Outline<'a>>, Presence) {
-    let (mut own, mut presence) = (Vec::new(), Presence::default());
+    let mut own = Vec::new();
+    let mut presence = Presence::default();
     for (_, case) in cases {
         let it = case.unpack();
         let Some(has_finding) = it.label().filter(|_| *it.member == *member) else { continue };
         presence.count(&it, has_finding, 1);
-        let (day, rows) = (it.consignment.day, it.consignment.lines.len());
+        let day = it.consignment.day;
+        let rows = it.consignment.lines.len();
         own.push(Outline { day, seed: it.seed, has_finding, rows, case });
     }
     own.sort_by_key(|it| (it.day, it.seed));

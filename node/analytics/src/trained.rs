@@ -147,7 +147,8 @@ impl TrainingSet {
     /// Summarizes the data for the card.
     pub fn data(&self) -> Data {
         let mut sources: BTreeMap<_, Source> = BTreeMap::new();
-        let (mut days, mut assumed_known) = (BTreeSet::new(), 0);
+        let mut days = BTreeSet::new();
+        let mut assumed_known = 0;
         for Input { record, agreement, result, .. } in &self.inputs {
             let source = sources.entry((&record.owner, agreement)).or_insert_with(|| Source {
                 member: record.owner.clone(),
@@ -159,7 +160,8 @@ impl TrainingSet {
             days.insert(result.consignment.day);
             assumed_known += u64::from(result.is_entry_assumed);
         }
-        let (mut unbiased_controls, mut unbiased_findings) = (0, 0);
+        let mut unbiased_controls = 0;
+        let mut unbiased_findings = 0;
         for (Input { record, agreement, .. }, case) in self.cases() {
             let source = sources.entry((&record.owner, agreement)).or_default();
             source.rows += case.consignment.lines.len() as u64;
@@ -191,7 +193,8 @@ impl TrainingSet {
     }
 
     fn sampled(&self) -> Option<Warning> {
-        let (kept, cases) = (self.sample.len(), self.cases().len());
+        let kept = self.sample.len();
+        let cases = self.cases().len();
         let findings = self.sample.iter().filter(|it| it.case.has_finding(OVERALL)).count();
         let message = format!(
             "The trees were fitted to a weighted sample: {kept} of {cases} cases, with {findings} of \
@@ -216,7 +219,9 @@ impl TrainingSet {
     }
 
     fn unconverted(&self) -> Option<Warning> {
-        let (currency, mut values, mut missing) = (self.currency?, 0, BTreeMap::new());
+        let currency = self.currency?;
+        let mut values = 0;
+        let mut missing = BTreeMap::new();
         for consignment in self.inputs.iter().map(|it| it.result.unpack().consignment) {
             for value in consignment.lines.iter().filter_map(|line| line.value) {
                 values += 1;

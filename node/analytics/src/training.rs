@@ -220,10 +220,12 @@ impl TrainingSet {
         let mut rows = Vec::new();
         for Sampled { input, case: result, weight, features } in self.part(part) {
             let record = &self.inputs[*input].record;
-            let (lines, day) = (&result.consignment.lines, result.consignment.day);
+            let lines = &result.consignment.lines;
+            let day = result.consignment.day;
             let features = &features[slot * lines.len()..];
             for ((line, share), features) in lines.iter().zip(result.shares(head)).zip(features) {
-                let (label, holdout) = (share > 0.0, self.is_holdout(result));
+                let label = share > 0.0;
+                let holdout = self.is_holdout(result);
                 let weight = weight * if label { share } else { 1.0 / lines.len() as f64 };
                 let row = Row { record, line: line.number, day, holdout, label, weight, features };
                 rows.push(((&*result.member, result.check), row));
@@ -267,7 +269,8 @@ impl TrainingSet {
             step();
             head
         };
-        let (overall, mut heads) = (fit(None)?, Vec::new());
+        let overall = fit(None)?;
+        let mut heads = Vec::new();
         for threat in threats.iter().filter(|it| self.can_fit(it.head(), part)) {
             heads.push((*threat, fit(Some(*threat))?));
         }
@@ -292,12 +295,13 @@ impl TrainingSet {
         };
         let cases: Vec<(f64, bool, f64)> = random.map(scored).collect();
         let found: f64 = cases.iter().filter(|it| it.1).map(|it| it.2).sum();
-        let (controls, findings) =
-            (cases.len() as u64, cases.iter().filter(|it| it.1).count() as u64);
+        let controls = cases.len() as u64;
+        let findings = cases.iter().filter(|it| it.1).count() as u64;
         if findings.min(controls - findings) < FEW_RANDOM_FINDINGS {
             return None;
         }
-        let (mut low, mut high) = (-8.0, 8.0);
+        let mut low = -8.0;
+        let mut high = 8.0;
         for _ in 0..30 {
             let shift = f64::midpoint(low, high);
             let expected: f64 = cases.iter().map(|it| it.2 * logistic(it.0 + shift)).sum();
@@ -340,7 +344,8 @@ impl Census<'_> {
             }
             let presence = census.presence.entry(case.member.clone()).or_default();
             presence.count(&case, case.has_finding(OVERALL), 1);
-            let (is_own, of) = (*case.member == *member, &case.consignment);
+            let is_own = *case.member == *member;
+            let of = &case.consignment;
             for value in of.lines.iter().filter_map(|line| line.value) {
                 *census.values.entry((is_own, value.currency)).or_default() += 1;
             }

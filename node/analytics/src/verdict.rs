@@ -123,7 +123,8 @@ impl Recent {
         let fair =
             cases.iter().rev().filter(|it| is_fair(it.0) && (any_age || age(it.0) < MAX_AGE_DAYS));
         let is_current = any_age || fair.clone().next().is_some_and(|it| age(it.0) < RECENT_DAYS);
-        let (mut taken, mut findings) = (Vec::new(), 0);
+        let mut taken = Vec::new();
+        let mut findings = 0;
         for it in fair.filter(|_| is_current) {
             if findings >= RECENT_FINDINGS && age(it.0) >= RECENT_DAYS {
                 break;
@@ -315,7 +316,8 @@ fn tested(metrics: &Metrics, cases: u64) -> impl Iterator<Item = (Estimate, f64)
 
 fn weakness(metrics: &Metrics, count: u64, cases: &str) -> Option<Warning> {
     let recall = metrics.at(BUDGET)?.recall;
-    let (auc, chance) = (metrics.auc, f64::from(BUDGET) / 100.0);
+    let auc = metrics.auc;
+    let chance = f64::from(BUDGET) / 100.0;
     let message = match auc.low.0 > 0.5 {
         true => format!(
             "The model's highest scores are not clearly better than random choice. {cases}, its recall at {BUDGET} % is \

@@ -229,19 +229,22 @@ impl Nodes {
         ];
         ensure(count > 0 && lengths == [count; 7], || "the node arrays differ in length".into())?;
         // Breadth first: each node's index in the file, its depth, and its parent's cover.
-        let (mut queue, mut nodes) = (vec![(0, 0, MAX_MAGNITUDE)], Vec::new());
+        let mut queue = vec![(0, 0, MAX_MAGNITUDE)];
+        let mut nodes = Vec::new();
         let mut reached = vec![false; count];
         while let Some(&(at, depth, parent_cover)) = queue.get(nodes.len()) {
             ensure(!std::mem::replace(&mut reached[at], true), || {
                 format!("node {at} is reached twice: the tree has a cycle or a shared node")
             })?;
             ensure(depth <= MAX_DEPTH, || format!("the tree is deeper than {MAX_DEPTH}"))?;
-            let (value, cover) = (self.split_conditions[at], self.sum_hessian[at]);
+            let value = self.split_conditions[at];
+            let cover = self.sum_hessian[at];
             ensure((MIN_COVER..=parent_cover * 1.01).contains(&cover), || {
                 format!("node {at} has the impossible cover {cover}")
             })?;
             let children = [self.left_children[at], self.right_children[at]];
-            let (is_leaf, left) = (children == [NO_CHILD; 2], queue.len());
+            let is_leaf = children == [NO_CHILD; 2];
+            let left = queue.len();
             let limit = if is_leaf { MAX_MAGNITUDE } else { f32::MAX };
             ensure(value.abs() <= limit && self.loss_changes[at].is_finite(), || {
                 format!("node {at} has a value that is out of range")
@@ -298,7 +301,8 @@ pub(crate) fn amend(imported: &[u8], model: &Model) -> Result<Vec<u8>, ModelErro
 
 /// Adds the attributes and, if the file has room for it, the holdout model.
 fn finish(mut file: Value, model: &Model) -> Vec<u8> {
-    let (attributes, blank) = (&mut file["learner"]["attributes"], Hash::ZERO.to_hex());
+    let attributes = &mut file["learner"]["attributes"];
+    let blank = Hash::ZERO.to_hex();
     attributes[CHECKSUM] = json!(blank);
     attributes[VERSION] = json!(model.version.to_string());
     if let Some(currency) = model.currency {
@@ -331,7 +335,8 @@ fn delimiters(file: &[u8]) -> usize {
 
 fn write_head(head: &Head) -> Value {
     let trees: Vec<Value> = head.0.trees.iter().enumerate().map(write_tree).collect();
-    let (count, features) = (trees.len(), FEATURES.len().to_string());
+    let count = trees.len();
+    let features = FEATURES.len().to_string();
     json!({
         "learner": {
             "attributes": {},
@@ -358,7 +363,8 @@ fn write_head(head: &Head) -> Value {
 
 fn write_tree((id, tree): (usize, &Tree)) -> Value {
     let count = tree.nodes.len();
-    let (mut nodes, mut parents) = (Nodes::default(), vec![i32::MAX as usize; count]);
+    let mut nodes = Nodes::default();
+    let mut parents = vec![i32::MAX as usize; count];
     for (at, node) in tree.nodes.iter().enumerate() {
         let child = |index: usize| if node.is_leaf { NO_CHILD } else { index as i64 };
         nodes.left_children.push(child(node.left_child));
@@ -368,7 +374,8 @@ fn write_tree((id, tree): (usize, &Tree)) -> Value {
         let (feature, value, gain, default_left) = if node.is_leaf {
             (0, node.weight_value, 0.0, false)
         } else {
-            (parents[node.left_child], parents[node.right_child]) = (at, at);
+            parents[node.left_child] = at;
+            parents[node.right_child] = at;
             // Thresholds are feature values, which are `f32`, or `f64::MAX`.
             let threshold = (node.split_value as f32).clamp(f32::MIN, f32::MAX);
             (node.split_feature, threshold, node.split_gain, node.missing_node == node.left_child)

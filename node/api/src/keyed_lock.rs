@@ -69,7 +69,8 @@ mod tests {
 
     #[test]
     fn a_caller_waits_only_for_its_own_keys() {
-        let (lock, [a, b, c]) = (KeyedLock::default(), [1, 2, 3].map(|it| Hash([it; 32])));
+        let lock = KeyedLock::default();
+        let [a, b, c] = [1, 2, 3].map(|it| Hash([it; 32]));
         let first = lock.lock(vec![a, a]).now_or_never();
         let mut second = Box::pin(lock.lock(vec![b, a]));
         assert!(first.is_some() && (&mut second).now_or_never().is_none());

@@ -68,7 +68,8 @@ impl Watching {
     ) -> Result<Watch, ApiError> {
         let _changing = self.changing.lock().unwrap_or_else(PoisonError::into_inner);
         let before = self.read(account)?;
-        let (mut watch, path) = (before.clone(), self.path(account));
+        let mut watch = before.clone();
+        let path = self.path(account);
         change(&mut watch)?;
         if watch != before {
             let created = DirBuilder::new().recursive(true).mode(0o700).create(&self.directory);

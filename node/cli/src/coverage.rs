@@ -67,7 +67,8 @@ impl Needed<'_> {
         let Some(missing) = describe_missing(&report.coverage) else { return Ok(report) };
         let action = if incomplete { "continuing without them" } else { "waiting" };
         output::notice(format_args!("{missing}; {action}"));
-        let (mut least, mut since) = (count(&report), Instant::now());
+        let mut least = count(&report);
+        let mut since = Instant::now();
         let mut progress = Progress::new("Receiving", Some(least as usize), true);
         while let Some(missing) = describe_missing(&report.coverage).filter(|_| !incomplete) {
             if since.elapsed() > STALLED_AFTER {
@@ -78,7 +79,8 @@ impl Needed<'_> {
             report = self.report(client).await?;
             if count(&report) < least {
                 progress.add((least - count(&report)) as usize);
-                (least, since) = (count(&report), Instant::now());
+                least = count(&report);
+                since = Instant::now();
             }
         }
         Ok(report)

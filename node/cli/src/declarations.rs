@@ -55,7 +55,8 @@ impl TableOptions {
     /// # Errors
     /// If the file cannot be read, its columns do not fit, or it has no declarations.
     pub(crate) fn read(&self, file: &Path) -> anyhow::Result<Declarations> {
-        let (mapping, defaults) = (self.reading.mapping()?, self.defaults()?);
+        let mapping = self.reading.mapping()?;
+        let defaults = self.defaults()?;
         let bytes = input::lines(file, usize::try_from(MAX_FILE_BYTES)?, MAX_DOCUMENT_BYTES)?;
         if *self == TableOptions::default() {
             match json_documents(&bytes) {

@@ -99,7 +99,8 @@ impl Drafted<'_> {
         }
         let mut path = self.path.as_os_str().to_owned();
         path.push(".mapping.toml");
-        let (path, text) = (PathBuf::from(path), text(&draft));
+        let path = PathBuf::from(path);
+        let text = text(&draft);
         let name = path.display().to_string();
         let written = if self.path.is_file() {
             create(&path, &text)
@@ -219,7 +220,8 @@ fn comment(out: &mut String, text: &str) {
 }
 
 fn text(draft: &Draft) -> String {
-    let (mut out, mut options) = (INTRODUCTION.to_owned(), json!(draft.mapping));
+    let mut out = INTRODUCTION.to_owned();
+    let mut options = json!(draft.mapping);
     for question in &draft.questions {
         ask(&mut out, question, &draft.questions, &mut options);
     }
@@ -304,10 +306,8 @@ fn ask(out: &mut String, question: &Question, all: &[Question], options: &mut Va
 }
 
 fn field(out: &mut String, draft: &Draft, field: &DraftField) {
-    let (name, source) = (
-        key(field.key.as_ref().unwrap_or(&field.name)),
-        field.key.as_ref().and_then(|it| draft.mapping.fields.get(it)),
-    );
+    let name = key(field.key.as_ref().unwrap_or(&field.name));
+    let source = field.key.as_ref().and_then(|it| draft.mapping.fields.get(it));
     if field.state == State::Given && source.is_none() {
         return;
     }

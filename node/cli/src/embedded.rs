@@ -73,10 +73,12 @@ pub(crate) fn export_contracts(dir: &Path, json: bool) -> anyhow::Result<()> {
     new.iter().try_for_each(|(file, _)| check_absent(file))?;
     fs::create_dir_all(dir).with_context(|| format!("cannot create {}", dir.display()))?;
     new.iter().try_for_each(|(file, content)| write_new(file, content))?;
-    let (mut table, mut modules) = (Table::new(["MODULE", "SHA-256"]), Vec::new());
+    let mut table = Table::new(["MODULE", "SHA-256"]);
+    let mut modules = Vec::new();
     for (name, content) in CONTRACTS {
         if let Some(contract) = name.strip_suffix(".wasm") {
-            let (file, hash) = (dir.join(name).display().to_string(), sha256(&[content]).to_hex());
+            let file = dir.join(name).display().to_string();
+            let hash = sha256(&[content]).to_hex();
             modules.push(json!({ "contract": contract, "file": file, "code_hash": hash }));
             table.row([file, hash]);
         }
@@ -111,7 +113,8 @@ impl Sources {
         &self,
         create: impl FnOnce(&Path, &Path) -> anyhow::Result<T>,
     ) -> anyhow::Result<T> {
-        let (config, contracts) = (self.config(), self.contracts.as_deref());
+        let config = self.config();
+        let contracts = self.contracts.as_deref();
         if let (Some(config), Some(contracts)) = (config, contracts) {
             return create(config, contracts);
         }

@@ -50,7 +50,8 @@ pub fn whole(file: &Path, limit: usize) -> anyhow::Result<Vec<u8>> {
 pub fn lines(file: &Path, limit: usize, line_limit: usize) -> anyhow::Result<Vec<u8>> {
     let name = file.display();
     let mut source = BufReader::new(open(file)?);
-    let (size, mut bytes) = (file.metadata().map_or(0, |it| it.len()), Vec::new());
+    let size = file.metadata().map_or(0, |it| it.len());
+    let mut bytes = Vec::new();
     for line in 1_u64.. {
         let length = source.by_ref().take(line_limit as u64 + 1).read_until(b'\n', &mut bytes);
         let length = length.with_context(|| format!("cannot read {name}"))?;

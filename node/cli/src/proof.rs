@@ -64,7 +64,8 @@ impl ProofArgs {
         [effective, known]: [Option<&str>; 2],
     ) -> anyhow::Result<()> {
         let mut options = ProofOptions::default();
-        (options.effective, options.known) = (effective.map(Into::into), known.map(Into::into));
+        options.effective = effective.map(Into::into);
+        options.known = known.map(Into::into);
         options.names = true;
         self.write_with(client, of, answered_ms, Some(options)).await
     }
@@ -106,7 +107,8 @@ impl ProofArgs {
         if self.short {
             proof.bundle = proof.bundle.short();
         }
-        let (name, bytes) = (file.display(), proof.encode());
+        let name = file.display();
+        let bytes = proof.encode();
         std::fs::write(file, &bytes).with_context(|| format!("cannot write {name}"))?;
         output::notice(format_args!(
             "Wrote {name} ({} bytes). To check it, run: precinto verify {name}{trust}",

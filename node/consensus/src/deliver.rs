@@ -87,7 +87,8 @@ impl<L: LogStore> Replica<L> {
             if room == 0 {
                 return;
             }
-            let (low, high) = (self.delivery.handed + 1, self.delivery.committed + 1);
+            let low = self.delivery.handed + 1;
+            let high = self.delivery.committed + 1;
             let entries = self.raw.store().read(low, high, room);
             for entry in entries.expect("the raft log cannot be read") {
                 if !self.hand(entry) {

@@ -251,7 +251,8 @@ impl<L: LogStore> Replica<L> {
                 let checked = match verifier.check(entry, previous) {
                     Err(BlockRefusal::UnknownLeader(_)) if !links.is_empty() => break,
                     Err(reason) => {
-                        let (from, index) = (message.from, entry.index);
+                        let from = message.from;
+                        let index = entry.index;
                         return Err(Alarm::Block { from, index, reason });
                     }
                     Ok(checked) => checked,

@@ -68,7 +68,8 @@ impl<L: LogStore> Replica<L> {
     }
 
     pub(crate) fn note_traffic(&mut self, traffic: &Traffic) {
-        let (now, grace) = (self.ticks, self.timing.grace_ticks());
+        let now = self.ticks;
+        let grace = self.timing.grace_ticks();
         let overdue = self.timing.overdue_ticks();
         let raft = &self.raw.raft;
         for (peer, link) in &mut self.links {
@@ -140,7 +141,8 @@ impl<L: LogStore> Replica<L> {
             }
             return;
         }
-        let (leader, term) = (raft.leader_id, raft.term);
+        let leader = raft.leader_id;
+        let term = raft.term;
         let Some(link) = self.links.get(&leader) else { return };
         // `note_traffic` ran before this tick was counted, so the first keep-alive is due one tick
         // later.
@@ -179,7 +181,8 @@ impl<L: LogStore> Replica<L> {
             return false;
         }
         let Some(link) = self.links.get_mut(&message.to) else { return false };
-        let (now, probe) = (self.ticks, (message.term, message.index));
+        let now = self.ticks;
+        let probe = (message.term, message.index);
         let pause =
             if link.is_slow(now) { SLOW_LINK_TICKS } else { self.timing.election_ticks() as u64 };
         let repeats = link.probe.is_some_and(|(last, sent)| last == probe && now - sent < pause);

@@ -45,7 +45,8 @@ impl ForwardedRounds {
     /// Records a context. Returns false if the peer has sent this round, or a later one, before.
     pub(crate) fn is_new(&mut self, peer: NodeId, context: &[u8]) -> bool {
         let [_, seed, round] = context.as_chunks().0 else { return false };
-        let (round, runs) = (u64::from_be_bytes(*round), self.0.entry(peer).or_default());
+        let round = u64::from_be_bytes(*round);
+        let runs = self.0.entry(peer).or_default();
         if let Some((_, last)) = runs.iter_mut().find(|(known, _)| known == seed) {
             return round > std::mem::replace(last, round.max(*last));
         }

@@ -279,7 +279,8 @@ impl<L: LogStore> Replica<L> {
             return;
         }
         // Compaction costs a disk write, so it waits until a quarter of the margin can be dropped.
-        let (dropped, bytes) = (index + 1 - log.first(), log.bytes(log.first()..=index));
+        let dropped = index + 1 - log.first();
+        let bytes = log.bytes(log.first()..=index);
         if dropped < (self.margin.entries / 4).max(1) && bytes < self.margin.bytes / 4 {
             return;
         }
@@ -312,7 +313,8 @@ fn check_log<L: LogStore>(log: &TailedLog<L>, applied: &Applied) -> Result<(), S
     }
     let log_term = log.term(applied.index)?;
     if log_term != applied.term {
-        let (index, applied_term) = (applied.index, applied.term);
+        let index = applied.index;
+        let applied_term = applied.term;
         return Err(StartError::LogReplaced { index, applied_term, log_term });
     }
     Ok(())

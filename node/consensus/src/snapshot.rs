@@ -93,7 +93,8 @@ impl<L: LogStore> Replica<L> {
             let membership = membership_of(message.get_snapshot().get_metadata().get_conf_state());
             let membership = membership.expect("a snapshot for no group was refused");
             self.snapshots.offered = Some((mark, membership.clone()));
-            let (from, manifest) = (message.from, message.take_snapshot().data);
+            let from = message.from;
+            let manifest = message.take_snapshot().data;
             let offer = SnapshotOffer { from, mark, membership, manifest };
             self.output.snapshot_offer = Some(offer);
         }

@@ -142,7 +142,8 @@ fn append_is_well_formed(message: &Message) -> Result<(), &'static str> {
     if (message.index == 0) != (message.log_term == 0) {
         return Err("previous entry without a term");
     }
-    let (mut index, mut term) = (message.index, message.log_term);
+    let mut index = message.index;
+    let mut term = message.log_term;
     for entry in &message.entries {
         if entry.index != index + 1 || entry.term < term.max(1) {
             return Err("entries out of order");
@@ -153,7 +154,8 @@ fn append_is_well_formed(message: &Message) -> Result<(), &'static str> {
         if entry.entry_type == EntryType::EntryConfChange as i32 && change_in(entry).is_none() {
             return Err("invalid membership change");
         }
-        (index, term) = (entry.index, entry.term);
+        index = entry.index;
+        term = entry.term;
     }
     if term > message.term { Err("entry has a later term than the message") } else { Ok(()) }
 }
@@ -266,7 +268,8 @@ mod tests {
             (EntryType::EntryConfChange, vec![0x83]),
         ] {
             let entry = &mut configuration_change.entries[0];
-            (entry.entry_type, entry.data) = (kind as i32, data);
+            entry.entry_type = kind as i32;
+            entry.data = data;
             assert!(refusal(&configuration_change).is_some(), "{kind:?}");
         }
     }

@@ -201,9 +201,11 @@ mod tests {
             blocks in prop::collection::vec((changes(), 0..4_u64), 1..8),
             (contract, after, limit) in (1..3_u32, prop::option::of(0..12_u8), 0..5_usize),
         ) {
-            let (whole, ledger) = (empty(), empty());
+            let whole = empty();
+            let ledger = empty();
             let mut ahead = Ahead::new(ledger.clone());
-            let (mut logs, mut waiting) = (vec![Frontier::new(); 3], VecDeque::new());
+            let mut logs = vec![Frontier::new(); 3];
+            let mut waiting = VecDeque::new();
             for (height, (changes, behind)) in (0..).zip(&blocks) {
                 let block = Arc::new(block(height, changes, &mut logs));
                 whole.commit_state(&block).unwrap();
@@ -213,7 +215,8 @@ mod tests {
                     ledger.commit_state(&waiting.pop_front().unwrap()).unwrap();
                 }
             }
-            let (expected, state) = (StatePort(whole.view()), ahead.state());
+            let expected = StatePort(whole.view());
+            let state = ahead.state();
             for number in 0..12 {
                 prop_assert_eq!(state.get(&plain(number)), expected.get(&plain(number)));
             }
@@ -224,7 +227,8 @@ mod tests {
                     prop_assert_eq!(state.record_log_entry(&log, index), entry);
                 }
             }
-            let (prefix, after) = (StateKey::new(contract), after.map(plain));
+            let prefix = StateKey::new(contract);
+            let after = after.map(plain);
             let after = after.filter(|after| prefix.is_prefix_of(after));
             let page = expected.scan(&prefix, after.as_ref(), limit);
             prop_assert_eq!(state.scan(&prefix, after.as_ref(), limit), page);

@@ -174,7 +174,8 @@ impl Applier {
     /// If the ledger has no genesis.
     pub fn new(executor: Executor, ledger: LedgerCell, provable: Provable) -> Applier {
         let head = ledger.get().head().expect("an opened ledger has a genesis");
-        let (last, height) = (applied(&head), head.block.height);
+        let last = applied(&head);
+        let height = head.block.height;
         let trie = executor.trie().clone();
         provable.replaced(Version { block: head.block, trie, view: ledger.view() });
         Applier { executor, ledger, provable, last, height }
@@ -297,7 +298,8 @@ impl Applier {
         let batch = batch((index, term), bytes, &mut effects, membership);
         let ledger = self.ledger.get();
         ledger.commit_block(&batch)?;
-        let (trie, view) = (self.executor.trie().clone(), ledger.view());
+        let trie = self.executor.trie().clone();
+        let view = ledger.view();
         let writes = batch.state_writes.len() + batch.record_logs.len();
         self.provable.executed(Version { block: batch.summary, trie, view }, writes);
         self.last = Applied { index, term, content: effects.content, time_ms: effects.time_ms };

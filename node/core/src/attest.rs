@@ -376,7 +376,8 @@ impl Attestation {
         if !self.compare.agreed(theirs.node, theirs.checkpoint.size) {
             return Ok(());
         }
-        let (ledger, stored) = (self.parts.ledger.get(), stored(theirs));
+        let ledger = self.parts.ledger.get();
+        let stored = stored(theirs);
         if written(ledger.save_peer_checkpoint(&stored))?.is_some() {
             written(prune(&ledger, &stored))?;
         }
@@ -386,7 +387,8 @@ impl Attestation {
     }
 
     fn contradicted(&mut self, theirs: SignedCheckpoint) -> Result<(), StorageError> {
-        let (node, size) = (theirs.node, theirs.checkpoint.size);
+        let node = theirs.node;
+        let size = theirs.checkpoint.size;
         if let Some(before) = self.compare.contradiction(node, size).copied() {
             // The node either repeated its checkpoint, or signed different roots for the same size.
             return match before.checkpoint.conflicts_with(&theirs.checkpoint) {

@@ -247,7 +247,8 @@ impl Backfill {
             if !ledger.extend_history(&work.ledger.view())? {
                 return Err(BackfillError::OtherHistory(work.suppliers.clone()));
             }
-            (work.target, self.setbacks) = (ledger.view().base()?, 0);
+            work.target = ledger.view().base()?;
+            self.setbacks = 0;
             return Ok(Step::Worked);
         }
         if work.blocks.is_empty() {
@@ -256,7 +257,8 @@ impl Backfill {
         let Some(reason) = work.execute(&self.genesis, &self.tools)? else {
             return Ok(Step::Worked);
         };
-        let (from, height) = (work.source, height(&work.ledger) + 1);
+        let from = work.source;
+        let height = height(&work.ledger) + 1;
         self.receive(Vec::new());
         Err(BackfillError::Refused { from, height, reason })
     }
@@ -302,7 +304,8 @@ impl Backfill {
         holders: &Holders,
         has_room: &dyn Fn() -> bool,
     ) -> Result<Work, StorageError> {
-        let (directory, identity) = (&self.directory, ledger.identity());
+        let directory = &self.directory;
+        let identity = ledger.identity();
         let segments = directory.segments()?;
         let has_other_source = directory.has_archive() || holders.values().any(|from| *from == 0);
         let is_doubted = self.setbacks >= DOUBT_AFTER && has_other_source;
@@ -340,7 +343,8 @@ impl Backfill {
 
     /// Chooses the source of the next blocks.
     fn request(&mut self, holders: &Holders) -> Result<Step, BackfillError> {
-        let (from, archive) = (self.replayed() + 1, self.archive()?);
+        let from = self.replayed() + 1;
+        let archive = self.archive()?;
         let work = self.work.as_mut().expect("blocks are requested for a replay");
         let peers = holders.iter().filter(|it| *it.1 <= from).map(|it| Source::Peer(*it.0));
         let sources = archive.iter().map(|_| Source::Archive).chain(peers);
@@ -352,7 +356,8 @@ impl Backfill {
             work.failed.clear();
             if work.contradictions == 0 && self.setbacks >= DOUBT_AFTER {
                 // Plan again: a suspected replaced ledger may be the only source after all.
-                (self.work, self.setbacks) = (None, 0);
+                self.work = None;
+                self.setbacks = 0;
             }
             return Ok(Step::Waiting("no reachable node or archive supplies the next block"));
         };
@@ -394,7 +399,8 @@ impl Work {
                 if !self.suppliers.contains(&self.source) {
                     self.suppliers.push(self.source);
                 }
-                (self.failed, self.contradictions) = (BTreeSet::new(), 0);
+                self.failed = BTreeSet::new();
+                self.contradictions = 0;
                 return Ok(None);
             }
             Ok(_) => "its execution gives another state root".into(),

@@ -39,7 +39,9 @@ pub(crate) fn first_block(
     reaches: impl Fn(&BlockSummary) -> bool,
 ) -> Result<Option<BlockSummary>, StorageError> {
     let Some(head) = view.head()?.map(|head| head.block).filter(&reaches) else { return Ok(None) };
-    let (mut low, mut first, mut step) = (0, head, 1_u64);
+    let mut low = 0;
+    let mut first = head;
+    let mut step = 1_u64;
     while low < first.height {
         // Peers sign recent blocks: search back from the head in doubling steps, then bisect.
         let middle = (low + (first.height - low) / 2).max(first.height.saturating_sub(step));

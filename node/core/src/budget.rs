@@ -144,7 +144,8 @@ mod tests {
 
     #[test]
     fn a_burst_is_taken_then_the_share_and_another_member_is_free() {
-        let (budgets, now) = (Budgets::default(), Duration::from_secs(7));
+        let budgets = Budgets::default();
+        let now = Duration::from_secs(7);
         assert_eq!(taken(&budgets, "br-rfb", 1, now), 20);
         assert!(!budgets.allows("br-rfb", &SHARES, now));
         assert!(budgets.allows("uy-dna", &SHARES, now));
@@ -154,7 +155,8 @@ mod tests {
 
     #[test]
     fn bytes_count_too_and_a_debt_is_paid_by_time() {
-        let (budgets, now) = (Budgets::default(), Duration::from_secs(7));
+        let budgets = Budgets::default();
+        let now = Duration::from_secs(7);
         assert_eq!(taken(&budgets, "br-rfb", 60_000, now), 1);
         assert_eq!(taken(&budgets, "br-rfb", 1, now + Duration::from_secs(3)), 0);
         assert!(budgets.allows("br-rfb", &SHARES, now + Duration::from_secs(5)));

@@ -90,7 +90,8 @@ fn outvoted(
             Misconduct::Outvoted { checkpoint, other, path, cosignatures }
         }
         None => {
-            let (path, cosignatures) = (Vec::new(), Vec::new());
+            let path = Vec::new();
+            let cosignatures = Vec::new();
             Misconduct::Outvoted { checkpoint, other: *truth, path, cosignatures }
         }
     })
@@ -149,7 +150,8 @@ pub(crate) fn compare_blocks(
     theirs: &SignedHeader,
     nodes: &[Node],
 ) -> Result<(), StorageError> {
-    let (view, index) = (ledger.view(), theirs.header.raft_index);
+    let view = ledger.view();
+    let index = theirs.header.raft_index;
     let Some(own) = first_block(&view, |block| block.raft_index >= index)? else { return Ok(()) };
     if own.content == theirs.header.content {
         let before = view.summary(own.height.saturating_sub(1))?;

@@ -283,7 +283,8 @@ impl Desk<'_> {
         let id = transaction.id();
         // Use one view for both look-ups, because the backfill may add the transaction's block
         // between them.
-        let (is_pending, view) = (pending.contains(&id), ledger.view());
+        let is_pending = pending.contains(&id);
+        let view = ledger.view();
         if is_pending || view.outcome(&id.0).is_ok_and(|outcome| outcome.is_some()) {
             return AdmissionError::Duplicate(id).into();
         }

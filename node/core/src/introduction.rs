@@ -53,7 +53,8 @@ pub fn build(signed: &SignedVersion) -> Result<Vec<u8>, ProveError> {
 /// # Errors
 /// See [`Refusal`].
 pub fn verify(bytes: &[u8], origin: Origin, view: &LedgerView) -> Result<Vec<Node>, Refusal> {
-    let (mut bundle, signers) = (ProofBundle::decode(bytes)?, signer_set(view)?);
+    let mut bundle = ProofBundle::decode(bytes)?;
+    let signers = signer_set(view)?;
     bundle.seals.retain(|seal| seal.next.version > signers.version);
     bundle.verify(&Trust { channel: origin.channel, signers, members: None, pin: None })?;
     let block = &bundle.head.block;

@@ -392,7 +392,9 @@ mod tests {
     fn holding_all(state: &[(StateKey, Vec<u8>)]) -> SignedVersion {
         let identity = StorageIdentity { storage_id: [1; 16], node: 1, genesis: Hash::ZERO };
         let ledger = Ledger::create_in_memory(&MemoryDisk::new(), identity).unwrap();
-        let (leaf, mut frontier, mut trie) = (cbor::encode(&leaf()), Frontier::new(), Trie::new());
+        let leaf = cbor::encode(&leaf());
+        let mut frontier = Frontier::new();
+        let mut trie = Trie::new();
         frontier.append(leaf_hash(&leaf));
         for (key, value) in state {
             trie.update([(key, Some(Entry::plain(value)))]);
@@ -467,14 +469,16 @@ mod tests {
         // height and time 0.
         let claims = |signed: &[_], requested: &[_], height, time_ms| {
             let mut requested = Version::clone(&holding_all(requested).version);
-            (requested.block.height, requested.block.time_ms) = (height, time_ms);
+            requested.block.height = height;
+            requested.block.time_ms = time_ms;
             let questions = [Question::Records(arrangement(0).0)];
             match holding_all(signed).prove_current(&questions, &requested, &requested.view) {
                 Err(ProveError::Outdated(0)) => None,
                 file => Some(ProofBundle::decode(&file.unwrap()).unwrap().claims.len()),
             }
         };
-        let (usual, leaving) = ([arrangement(9), signs()], [arrangement(9), signs(), removed()]);
+        let usual = [arrangement(9), signs()];
+        let leaving = [arrangement(9), signs(), removed()];
         assert_eq!(claims(&usual, &usual, 1, 8), Some(1));
         assert_eq!(claims(&usual, &usual, 1, 9), None, "a scheduled change took effect");
         assert_eq!(claims(&usual, &[arrangement(7)], 1, 1), None, "the record changed");
@@ -512,7 +516,8 @@ mod tests {
     #[test]
     fn contract_ids_are_cached_per_version_and_name() {
         for id in [7, 8] {
-            let (name, policies) = ("aeo".into(), Vec::new());
+            let name = "aeo".into();
+            let policies = Vec::new();
             let entry = ContractEntry { id, name, version: 1, code_hash: Hash::ZERO, policies };
             let signed = holding(&RegistryKey::contract("aeo").unwrap(), cbor::encode(&entry));
             let found = ["aeo", "other", "aeo"].map(|it| signed.version.contract_id(it).unwrap());

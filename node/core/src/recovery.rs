@@ -137,7 +137,8 @@ impl StatementFile {
     fn sealed_checkpoint(&self) -> Result<Option<Checkpoint>, Objection> {
         let statement = &self.signed.statement;
         let Some(seal) = &self.signed.seal else { return Ok(None) };
-        let (leaf, cut) = (&seal.head.block, statement.checkpoint);
+        let leaf = &seal.head.block;
+        let cut = statement.checkpoint;
         let block = statement.recovery_block(leaf.previous, leaf.time_ms.saturating_sub(1));
         let after = statement.effect(&self.configuration, leaf.time_ms, &verify_signature)?;
         let next = SignerSet::of(seal.next.version, seal.next.attest_members, &after.nodes);
@@ -184,7 +185,8 @@ impl Survivor<'_> {
         let head = self.ledger.head().ok_or(OpenError::Empty)?;
         let configuration = Registry::new(&StatePort(self.ledger.view())).configuration()?;
         let cut_off = self.unexecuted(head.applied.index)?;
-        let (genesis, epoch) = (self.genesis.hash(), replay.origin().epoch.into());
+        let genesis = self.genesis.hash();
+        let epoch = replay.origin().epoch.into();
         // The ledger of an audit has an empty Raft log.
         let recovery = Recovery {
             term: self.raft_log.hard_state().term.max(head.applied.term) + GAP,
@@ -213,7 +215,8 @@ impl Survivor<'_> {
     /// # Errors
     /// See [`RecoveryError`].
     pub fn reproduce(&self, file: &StatementFile) -> Result<(), RecoveryError> {
-        let (replay, cut) = (self.replay()?, file.signed.statement.checkpoint);
+        let replay = self.replay()?;
+        let cut = file.signed.statement.checkpoint;
         let last = self.ledger.head().ok_or(OpenError::Empty)?.block;
         check_history(&last, &cut)?;
         if Registry::new(&replay.state()).configuration()? != file.configuration {
@@ -288,7 +291,8 @@ impl Survivor<'_> {
         let cut = signed.statement.checkpoint;
         let mut replay = self.replay()?;
         let head = self.ledger.head().ok_or(OpenError::Empty)?;
-        let (node, epoch) = (self.ledger.identity().node, u64::from(replay.origin().epoch));
+        let node = self.ledger.identity().node;
+        let epoch = u64::from(replay.origin().epoch);
         if cut.genesis != self.genesis.hash() {
             return Err(unfit("the statement is for another channel").into());
         }
@@ -315,14 +319,17 @@ impl Survivor<'_> {
         }
         // A survivor may hold the last blocks before the cut without knowing that they were
         // committed.
-        let (mut blocks, mut last, mut applied) = (Vec::new(), head.block, head.applied.index);
+        let mut blocks = Vec::new();
+        let mut last = head.block;
+        let mut applied = head.applied.index;
         for block in self.blocks_after(applied)? {
             if last.log_size >= cut.size {
                 break;
             }
             let executed =
                 replay.execute(&PreparedBlock::new(block.clone(), &self.tools.keys), None)?;
-            (last, applied) = (replay.go_on(executed)?.summary.clone(), block.header.raft_index);
+            last = replay.go_on(executed)?.summary.clone();
+            applied = block.header.raft_index;
             blocks.push(block);
         }
         check_history(&last, &cut)?;
@@ -367,7 +374,8 @@ impl Survivor<'_> {
     /// Returns the blocks of the Raft log after an index. The leader's limit on uncommitted bytes
     /// bounds their size.
     fn blocks_after(&self, mut index: u64) -> Result<Vec<Block>, StorageError> {
-        let (last, mut blocks) = (self.raft_log.last_index(), Vec::new());
+        let last = self.raft_log.last_index();
+        let mut blocks = Vec::new();
         while index < last {
             for entry in self.raft_log.entries(index + 1, last + 1, READ_BYTES)? {
                 index = entry.index;
@@ -387,7 +395,8 @@ impl Survivor<'_> {
 
     /// Returns the transactions that the blocks after height `cut`, up to `last`, executed.
     fn executed_after(&self, cut: u64, last: u64) -> Result<Vec<TransactionId>, RecoveryError> {
-        let (view, mut executed) = (self.ledger.view(), Vec::new());
+        let view = self.ledger.view();
+        let mut executed = Vec::new();
         for height in cut + 1..=last {
             let Some(Ok(block)) = view.block(height)?.map(|bytes| Block::decode(&bytes)) else {
                 continue;
@@ -421,7 +430,8 @@ fn check_history(last: &BlockSummary, cut: &Checkpoint) -> Result<(), Objection>
 /// Returns the unsigned seal of the signer set that an executed recovery block makes pending. `log`
 /// is the log before the block.
 fn seal(executed: &Executed, log: &Frontier) -> Result<Seal, RecoveryError> {
-    let (effects, key) = (&executed.effects, RegistryKey::next_signer_set());
+    let effects = &executed.effects;
+    let key = RegistryKey::next_signer_set();
     let next = effects.writes.plain.get(&key).cloned().flatten();
     let next = next.ok_or_else(|| {
         unfit("the statement retires and registers no node, so there is nothing to recover; `precinto root seal` completes a stuck seal")

@@ -150,7 +150,8 @@ impl Replay {
     fn advance(&mut self, executed: Executed) -> ((u64, u64), BlockEffects, Vec<u8>) {
         let Executed { executor, effects, entry } = executed;
         let membership = cbor::encode(executor.membership());
-        (self.executor, self.entry) = (executor, entry);
+        self.executor = executor;
+        self.entry = entry;
         (entry, effects, membership)
     }
 

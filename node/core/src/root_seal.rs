@@ -38,7 +38,8 @@ impl SealFile {
     pub fn draft(view: &LedgerView, provable: &Provable) -> Result<Option<SealFile>, ProveError> {
         let state = StatePort(view.clone());
         let registry = Registry::new(&state);
-        let (signers, next) = (registry.signer_set()?, registry.next_signer_set()?);
+        let signers = registry.signer_set()?;
+        let next = registry.next_signer_set()?;
         let mut seals = Vec::new();
         for version in provable.candidates() {
             seals.extend(version.seal()?.filter(|seal| Some(&seal.next) == next.as_ref()));
@@ -72,7 +73,8 @@ impl SealFile {
     /// # Errors
     /// The key is not in the signer set, or the file's parts do not belong together.
     pub fn sign(&mut self, key: &impl RootKey) -> Result<MemberId, Objection> {
-        let (checkpoint, public) = (self.checkpoint()?, key.public_key());
+        let checkpoint = self.checkpoint()?;
+        let public = key.public_key();
         let root =
             self.signers.signers.iter().find(|it| it.node >= FIRST_ROOT_SIGNER && it.key == public);
         let root = root.ok_or_else(|| Objection {

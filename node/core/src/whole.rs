@@ -28,7 +28,8 @@ pub fn whole_blocks(view: &LedgerView, from: u64, max_bytes: usize) -> Result<Wh
     if from <= begin {
         return Ok(Whole::Elsewhere { first: begin + 1 });
     }
-    let (mut blocks, mut room) = (Vec::new(), max_bytes);
+    let mut blocks = Vec::new();
+    let mut room = max_bytes;
     for height in from..=newest {
         let next = match executed(view, height) {
             Err(error) if blocks.is_empty() => return Err(error),

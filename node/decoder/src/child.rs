@@ -68,7 +68,8 @@ pub fn serve(entries: &[Entry]) -> ! {
 fn run<J: Job>(mut socket: UnixStream) -> io::Result<()> {
     restrict(J::LIMITS)?;
     let mut frame = || read_frame(&mut socket, J::LIMITS.memory_mib << 20);
-    let (job, file) = (serde_json::from_slice::<J>(&frame()?)?, frame()?);
+    let job = serde_json::from_slice::<J>(&frame()?)?;
+    let file = frame()?;
     let mut output = Output(BufWriter::with_capacity(64 << 10, socket));
     job.run(&file, &mut output);
     output.0.flush()

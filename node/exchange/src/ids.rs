@@ -65,7 +65,8 @@ impl IdKeys {
 
     /// Returns the union of two sets.
     pub fn merged(&self, other: &IdKeys) -> IdKeys {
-        let (mut all, mut keys) = ([&self.0[..], &other.0].concat(), Vec::<IdKey>::new());
+        let mut all = [&self.0[..], &other.0].concat();
+        let mut keys = Vec::<IdKey>::new();
         all.sort_unstable();
         for key in all {
             if keys.len() < MAX_KEYS && keys.iter().all(|it| it.secret != key.secret) {
@@ -131,7 +132,8 @@ mod tests {
     #[test]
     fn a_note_is_read_only_with_the_members_keys_and_for_its_record() {
         let [older, own] = [1, 6].map(|node| IdKeys::new(node, 0, [node as u8; 32]));
-        let (record, text) = (RecordId([1; 16]), "Más hallazgos");
+        let record = RecordId([1; 16]);
+        let text = "Más hallazgos";
         let note = own.encrypt_note(record, text).unwrap();
         assert_eq!(own.merged(&older).decrypt_note(record, &note).unwrap(), text);
         assert_eq!(older.decrypt_note(record, &note), None);

@@ -129,7 +129,8 @@ impl<'a> BlockRun<'a> {
     /// Writes the current Raft membership to the state if it changed since the last block, so that
     /// contracts can read it.
     pub(crate) fn note_membership(&mut self, membership: &Membership) -> Result<(), ViewError> {
-        let (key, value) = (RegistryKey::membership(), cbor::encode(membership));
+        let key = RegistryKey::membership();
+        let value = cbor::encode(membership);
         if self.state.get(&key)?.as_ref() != Some(&value) {
             self.state.set(key, value);
         }
@@ -323,7 +324,8 @@ impl<'a> BlockRun<'a> {
     /// Returns the signer set in force. If the registry requires a different set, stores that set
     /// as the next signer set, which then awaits its seal.
     fn signer_set(&mut self) -> Result<SignerSet, ViewError> {
-        let (key, next) = (RegistryKey::signer_set(), RegistryKey::next_signer_set());
+        let key = RegistryKey::signer_set();
+        let next = RegistryKey::next_signer_set();
         let registry = Registry::new(&self.state);
         let current = registry.signer_set()?;
         let prefixes = [
@@ -343,7 +345,8 @@ impl<'a> BlockRun<'a> {
             return Ok(current);
         }
         let attest_members = registry.parameter(parameter::ATTEST_MEMBERS)?;
-        let (mut nodes, awaited) = (registry.nodes()?, registry.awaited_members()?);
+        let mut nodes = registry.nodes()?;
+        let awaited = registry.awaited_members()?;
         nodes.retain(|node| !awaited.contains(&node.member));
         let wanted = SignerSet::of(current.version + 1, attest_members, &nodes)
             .with_roots(registry.protocol()?, &registry.members()?);

@@ -185,7 +185,8 @@ mod tests {
     #[test]
     fn tables_multiply_with_every_digit_and_carry() {
         let point = EdwardsPoint::mul_base(&scalar(&[b"point"])) + EIGHT_TORSION[1];
-        let (seven, eight) = (Multiples::<7>::of(point), Multiples::<8>::of(point));
+        let seven = Multiples::<7>::of(point);
+        let eight = Multiples::<8>::of(point);
         let repeated = (0..=255).map(|byte| {
             let mut bytes = [byte; 32];
             bytes[31] &= 0x0f;
@@ -204,7 +205,8 @@ mod tests {
     #[test]
     fn honest_signatures_pass_and_corrupted_ones_fail() {
         let signer = SigningKey::from_seed(&[1; 32]);
-        let (key, table) = (signer.public(), KeyTable::new(&signer.public()));
+        let key = signer.public();
+        let table = KeyTable::new(&signer.public());
         for bit in 0..512 {
             let message = vec![7; bit];
             let mut signature = signer.sign(&message);
@@ -223,7 +225,8 @@ mod tests {
         let mut carry = 1;
         for (byte, addend) in signature[32..].iter_mut().zip((-Scalar::ONE).to_bytes()) {
             let sum = u16::from(*byte) + u16::from(addend) + carry;
-            (*byte, carry) = (sum as u8, sum >> 8);
+            *byte = sum as u8;
+            carry = sum >> 8;
         }
         let key = signer.public();
         assert!(!verdict(&KeyTable::new(&key), &key, b"message", &signature));
@@ -231,7 +234,8 @@ mod tests {
 
     #[test]
     fn keys_and_nonces_of_mixed_order_get_the_same_verdict() {
-        let (secret, nonce) = (scalar(&[b"secret"]), scalar(&[b"nonce"]));
+        let secret = scalar(&[b"secret"]);
+        let nonce = scalar(&[b"nonce"]);
         for torsion in EIGHT_TORSION {
             let key = key(secret, torsion);
             let table = KeyTable::new(&key);
@@ -271,7 +275,8 @@ mod tests {
     #[test]
     fn each_frequent_key_gets_its_own_table() {
         let signers = [1, 2].map(|seed| SigningKey::from_seed(&[seed; 32]));
-        let (tables, signature) = (KeyTables::default(), signers[0].sign(b"message"));
+        let tables = KeyTables::default();
+        let signature = signers[0].sign(b"message");
         let built = || tables.0.lock().unwrap().slots.values().filter_map(|it| it.get()).count();
         for uses in 1..=MIN_USES + 1 {
             assert!(tables.verify(&signers[0].public(), b"message", &signature));

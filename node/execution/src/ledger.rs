@@ -243,7 +243,8 @@ impl Ledger {
             return Ok(None);
         }
         let Tip { origin, content, time_ms, .. } = self.tip;
-        let (size, root) = (self.log.size(), self.log.root());
+        let size = self.log.size();
+        let root = self.log.root();
         let end = Checkpoint { genesis: origin.channel, epoch: origin.epoch.into(), size, root };
         let statement = prepared
             .content
@@ -263,7 +264,8 @@ impl Ledger {
     /// Checks that a block continues this ledger, and returns its position. Consensus has already
     /// checked this, so a failure means that this node is faulty, or that all nodes are.
     fn place(&self, prepared: &PreparedBlock) -> Result<BlockAt, Fatal> {
-        let (header, content) = (&prepared.block.header, &prepared.content);
+        let header = &prepared.block.header;
+        let content = &prepared.content;
         if header.origin != self.tip.origin && !header.is_recovery() {
             return Err(Fatal::Discontinuous("it belongs to another channel or epoch"));
         }

@@ -50,7 +50,8 @@ impl Runtime {
             contract: id,
         };
         let methods = contract.policies.iter().map(|it| it.method.clone());
-        let (mut unknown, mut answered) = (Vec::new(), false);
+        let mut unknown = Vec::new();
+        let mut answered = false;
         for method in methods.clone() {
             let input = ContractInput { method: method.clone(), args: Vec::new() };
             let call = ContractCall {

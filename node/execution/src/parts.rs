@@ -78,7 +78,8 @@ pub(crate) fn tree(
 fn cut(mut entries: impl Iterator<Item = (StateKey, Stored)>) -> impl Iterator<Item = TreePart> {
     let mut preceding = 0;
     iter::from_fn(move || {
-        let (mut part, mut bytes) = (TreePart { preceding, entries: Vec::new() }, 0);
+        let mut part = TreePart { preceding, entries: Vec::new() };
+        let mut bytes = 0;
         while part.entries.len() < PART_KEYS
             && bytes < PART_BYTES
             && let Some(entry) = entries.next()
@@ -98,7 +99,8 @@ fn merged(
     plain: impl Iterator<Item = Loaded<Stored>>,
     logs: impl Iterator<Item = Loaded<Stored>>,
 ) -> impl Iterator<Item = Loaded<Stored>> {
-    let (mut plain, mut logs) = (plain.peekable(), logs.peekable());
+    let mut plain = plain.peekable();
+    let mut logs = logs.peekable();
     iter::from_fn(move || {
         let log_first = match (plain.peek(), logs.peek()) {
             (None, _) | (_, Some(Err(_))) => true,
@@ -118,7 +120,8 @@ mod tests {
         let key = |n: usize| StateKey::new(1).component(&n.to_be_bytes()).unwrap();
         // The first value ends its part.
         let value = |n| vec![7; if n == 0 { PART_BYTES } else { 3 }];
-        let (all, is_log) = (0..PART_KEYS + 100, |n: &usize| n % 5 == 4);
+        let all = 0..PART_KEYS + 100;
+        let is_log = |n: &usize| n % 5 == 4;
         let entry = |n| match is_log(&n) {
             true => (key(n), Entry::record_log(&Frontier::new())),
             false => (key(n), Entry::plain(&value(n))),

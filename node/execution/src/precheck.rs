@@ -283,7 +283,8 @@ mod tests {
 
     #[test]
     fn an_item_is_known_again_by_every_byte_of_it() {
-        let (key, keys) = (SigningKey::from_seed(&[1; 32]), KeyCache::new());
+        let key = SigningKey::from_seed(&[1; 32]);
+        let keys = KeyCache::new();
         let good = item(&key, 1);
         assert_eq!(author(&good, &keys), None, "nothing is known without the key");
         keys.resolve(&key.key_id(), &key.public().to_bytes());
@@ -322,7 +323,8 @@ mod tests {
         for (nonce, signature, valid) in [(1, good, true), (1, forged, false), (2, good, false)] {
             let mut transaction = Transaction::decode(&item(&author, nonce)).unwrap();
             transaction.endorsements.push(Endorsement { key_id: endorser.key_id(), signature });
-            let (bytes, id) = (transaction.encode(), transaction.id());
+            let bytes = transaction.encode();
+            let id = transaction.id();
             let decoded = precheck_decoded(&bytes, transaction.clone(), id, &keys);
             for item in [decoded, precheck(&bytes, &keys)] {
                 assert_eq!(item.transaction(), Some((&id, &transaction)));

@@ -48,8 +48,9 @@ pub fn verify_root_statement(
     time_ms: u64,
 ) -> Result<Result<VerifiedStatement, Objection>, ViewError> {
     let registry = Registry::new(state);
-    let (configuration, epoch, recovery) =
-        (registry.configuration()?, registry.epoch()?, registry.recovery()?);
+    let configuration = registry.configuration()?;
+    let epoch = registry.epoch()?;
+    let recovery = registry.recovery()?;
     let next = registry.next_signer_set()?;
     let unfit =
         |message: &str| Objection { code: code::BAD_ROOT_STATEMENT, message: message.into() };

@@ -110,8 +110,11 @@ impl Mapping {
         field: impl Fn(&str) -> Option<String>,
         class: impl Fn(&str) -> Class,
     ) -> Result<(Binding, Vec<String>), Error> {
-        let (mut fields, mut problems, mut conditions) = (Vec::new(), Vec::new(), Vec::new());
-        let (mut names, mut used) = (BTreeMap::new(), BTreeSet::new());
+        let mut fields = Vec::new();
+        let mut problems = Vec::new();
+        let mut conditions = Vec::new();
+        let mut names = BTreeMap::new();
+        let mut used = BTreeSet::new();
         for (key, source) in &self.fields {
             let Some(name) = field(key) else {
                 problems.push(format!("the mapping names the unknown field {key:?}"));
@@ -139,7 +142,8 @@ impl Mapping {
             let steps = Steps::new(source.0.clone(), class(&name));
             fields.push(BoundField { name, column, origin, steps, when: None });
         }
-        let (mapped, mut unread) = (fields.len(), Vec::new());
+        let mapped = fields.len();
+        let mut unread = Vec::new();
         for (at, heading) in head.headings.iter().enumerate() {
             if used.contains(&at) || self.ignores(&head.headings, at) || heading == CUT_OFF_COLUMN {
                 continue;
@@ -159,8 +163,8 @@ impl Mapping {
                 }
                 Some(name) => {
                     names.insert(name.clone(), fields.len());
-                    let (origin, steps) =
-                        (Origin::Columns(vec![at]), Steps::new(Rule::default(), class(&name)));
+                    let origin = Origin::Columns(vec![at]);
+                    let steps = Steps::new(Rule::default(), class(&name));
                     fields.push(BoundField {
                         name,
                         column: heading.clone(),
@@ -188,7 +192,8 @@ impl Mapping {
                 );
             }
         }
-        let (spelling, mapping) = (self.spelling(head.format)?, self.clone());
+        let spelling = self.spelling(head.format)?;
+        let mapping = self.clone();
         Ok((
             Binding {
                 fields,
@@ -335,7 +340,8 @@ impl Binding {
     /// If the user must decide.
     pub(crate) fn settle_typed(&mut self) -> Result<Vec<Finding>, Error> {
         let Some(others) = &self.others else { return Ok(Vec::new()) };
-        let (mut dates, mut numbers) = (Vec::new(), Vec::new());
+        let mut dates = Vec::new();
+        let mut numbers = Vec::new();
         for (name, class, column) in self.mixtures.values_mut() {
             if *class == Class::Date { &mut dates } else { &mut numbers }
                 .push((name.as_str(), column));
@@ -398,7 +404,8 @@ impl Binding {
         if let Some(objection) = self.objection(row) {
             return Err(vec![RowError::of_cell(self.place(row), "", "", objection)]);
         }
-        let (mut cells, mut errors) = (Vec::with_capacity(self.fields.len()), Vec::new());
+        let mut cells = Vec::with_capacity(self.fields.len());
+        let mut errors = Vec::new();
         for (at, field) in self.fields.iter().enumerate() {
             let is_off =
                 field.when.is_some_and(|other| self.cell(row, other).is_ok_and(|it| it.is_empty()));

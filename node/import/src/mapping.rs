@@ -191,7 +191,8 @@ impl Mapping {
     /// # Errors
     /// If the zone or the date format is invalid.
     pub fn spelling(&self, format: Format) -> Result<Spelling, Error> {
-        let (pattern, zone) = (self.date_format.as_deref(), self.zone.as_deref());
+        let pattern = self.date_format.as_deref();
+        let zone = self.zone.as_deref();
         Spelling::new(format, self.days.unwrap_or_default(), pattern, zone, self.decimal)
     }
 

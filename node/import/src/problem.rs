@@ -146,9 +146,10 @@ impl RowError {
         value: &str,
         misread: Misread,
     ) -> RowError {
-        let (Place { line, position }, Misread { code, reason, hint, remedy }) =
-            (place.into(), misread);
-        let (field, value) = (column.into(), shortened(value));
+        let Place { line, position } = place.into();
+        let Misread { code, reason, hint, remedy } = misread;
+        let field = column.into();
+        let value = shortened(value);
         RowError { line, position, field, value, reason, hint, code: code.into(), remedy }
     }
 

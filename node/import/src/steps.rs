@@ -256,7 +256,8 @@ pub(crate) fn is_bare_number(cell: &Cell) -> bool {
 
 /// Restores the leading zeros of a code, and shortens the code.
 fn reshape(cell: &Cell, pad: Option<u8>, take: Option<u8>) -> Result<String, Misread> {
-    let (code, width) = (digits(cell), usize::from(pad.unwrap_or(0)));
+    let code = digits(cell);
+    let width = usize::from(pad.unwrap_or(0));
     let is_digits = without_fraction(cell.text()).bytes().all(|it| it.is_ascii_digit());
     if is_bare_number(cell) && (pad.is_none() || (!is_digits && matches!(cell, Cell::Number(_)))) {
         let hint = if is_digits { RESTORE_ZEROS } else { RESTORE_DECIMALS };

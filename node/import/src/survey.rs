@@ -55,7 +55,8 @@ impl<R: Read + Seek> Table<'_, R> {
                 Ok(())
             },
         )?;
-        let (binding, (spelling, reasons)) = (columns.as_mut(), evidence.decide());
+        let binding = columns.as_mut();
+        let (spelling, reasons) = evidence.decide();
         binding.spelling = spelling;
         let mut notices = seen.notices(&head, binding);
         let typed = binding.settle_typed()?;
@@ -131,7 +132,8 @@ impl Seen {
     }
 
     fn notices(&self, head: &Head, binding: &Binding) -> Vec<Notice> {
-        let (mut decoded, mut hidden) = (Examples::default(), Examples::default());
+        let mut decoded = Examples::default();
+        let mut hidden = Examples::default();
         self.decoded.iter().for_each(|it| decoded.add(format_args!("{it:?}")));
         for field in &binding.fields {
             if field.columns().iter().any(|at| head.hidden_columns.contains(at)) {

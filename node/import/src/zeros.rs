@@ -44,7 +44,8 @@ impl Lengths {
         if !is_code(code) {
             return false;
         }
-        let (alike, longer) = (self.counts[code.len()], self.counts[code.len() + 1]);
+        let alike = self.counts[code.len()];
+        let longer = self.counts[code.len() + 1];
         match self.is_commodity {
             // Most tariffs have an even number of digits, but Japan's has nine and Argentina's eleven.
             true => fits_after_zero(code) && alike == 0 && (longer > 0 || code.len() % 2 == 1),

@@ -174,7 +174,8 @@ fn group(count: usize, matches: &Matches) -> impl Iterator<Item = Vec<usize>> + 
     let mut best_first: Vec<_> = matches.iter().collect();
     best_first.sort_by(|a, b| b.1.total_cmp(a.1));
     for (&(a, b), _) in best_first {
-        let (into, from) = (group_of[a].min(group_of[b]), group_of[a].max(group_of[b]));
+        let into = group_of[a].min(group_of[b]);
+        let from = group_of[a].max(group_of[b]);
         let fits = |a: &usize| groups[from].iter().all(|b| overlap(matches, *a, *b).is_some());
         if into != from && groups[into].iter().all(fits) {
             let moved = std::mem::take(&mut groups[from]);

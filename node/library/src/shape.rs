@@ -39,7 +39,8 @@ impl Edge {
 
     /// Returns the vertical position at which two edges cross.
     fn crossing(&self, other: &Edge) -> Option<f64> {
-        let (top, bottom) = (self.top.max(other.top), self.bottom.min(other.bottom));
+        let top = self.top.max(other.top);
+        let bottom = self.bottom.min(other.bottom);
         let y = top + (other.x_at(top) - self.x_at(top)) / (self.slope - other.slope);
         (top < y && y < bottom).then_some(y)
     }
@@ -57,7 +58,8 @@ impl Shape {
             None => {
                 let a_box = &shape["box"];
                 let (x, y) = corner(a_box)?;
-                let (right, bottom) = (x + number(a_box, "width")?, y + number(a_box, "height")?);
+                let right = x + number(a_box, "width")?;
+                let bottom = y + number(a_box, "height")?;
                 vec![(x, y), (right, y), (right, bottom), (x, bottom)]
             }
         };
@@ -77,7 +79,8 @@ impl Shape {
     ///
     /// Horizontal cuts at every corner and crossing divide the shapes into trapezoids.
     pub(crate) fn iou(&self, other: &Shape, budget: &mut Budget) -> Option<f64> {
-        let ([left, top, right, bottom], theirs) = (self.bounds, other.bounds);
+        let [left, top, right, bottom] = self.bounds;
+        let theirs = other.bounds;
         if left >= theirs[2] || theirs[0] >= right || top >= theirs[3] || theirs[1] >= bottom {
             return Some(0.0);
         }
@@ -90,9 +93,12 @@ impl Shape {
         budget.spend(cuts.len() * edges.len())?;
         cuts.sort_unstable_by(f64::total_cmp);
         cuts.dedup();
-        let (mut intersection, mut union, mut sides) = (0.0, 0.0, Vec::new());
+        let mut intersection = 0.0;
+        let mut union = 0.0;
+        let mut sides = Vec::new();
         for strip in cuts.windows(2) {
-            let (top, bottom) = (strip[0], strip[1]);
+            let top = strip[0];
+            let bottom = strip[1];
             let crossing = edges.iter().filter(|it| it.top <= top && bottom <= it.bottom);
             sides.clear();
             sides.extend(crossing.map(|it| (it.x_at(top.midpoint(bottom)), it.shape)));

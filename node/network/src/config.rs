@@ -69,7 +69,8 @@ pub(crate) struct KnownPeer {
 
 /// Parses the peers' keys, skips this node, and refuses duplicates.
 pub(crate) fn check_peers(ours: NodeId, peers: Vec<Peer>) -> Result<Vec<KnownPeer>, NetworkError> {
-    let (mut nodes, mut ids) = (BTreeSet::new(), BTreeSet::new());
+    let mut nodes = BTreeSet::new();
+    let mut ids = BTreeSet::new();
     let mut known = Vec::with_capacity(peers.len());
     for peer in peers.into_iter().filter(|peer| peer.node != ours) {
         let invalid = NetworkError::InvalidKey(peer.node);

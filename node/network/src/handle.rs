@@ -105,7 +105,8 @@ impl NetworkHandle {
         let mut ticket = peer.lane(lane).pending.register()?;
         let envelope = Some(Envelope { kind: Kind::Request, id: ticket.id });
         peer.send(lane, Outgoing { envelope, body: body.into() })?;
-        let (give_up, mut wait) = (Instant::now() + deadline + MAX_EXTENSION, deadline);
+        let give_up = Instant::now() + deadline + MAX_EXTENSION;
+        let mut wait = deadline;
         loop {
             match timeout(wait, &mut ticket.answer).await {
                 Ok(Ok(answer)) => return answer,

@@ -116,7 +116,8 @@ impl Link {
         self.dialing &= !dialed;
         self.connections.send_modify(|live| live.push(connection));
         let (inbound, stream) = oneshot::channel();
-        let (peer, driver) = (self.state.id, driver.clone());
+        let peer = self.state.id;
+        let driver = driver.clone();
         let state = Arc::clone(&self.state);
         let listener = tokio::spawn(async move {
             pulse::listen(stream, &state.meter).await;

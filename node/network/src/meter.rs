@@ -212,7 +212,8 @@ mod tests {
 
     #[test]
     fn a_trickle_is_not_bulk_data_but_a_run_of_full_segments_is() {
-        let (flow, start) = (Flow::default(), Instant::now());
+        let flow = Flow::default();
+        let start = Instant::now();
         for step in 0..100_u32 {
             flow.add(500, start + step * WINDOW / 2);
         }

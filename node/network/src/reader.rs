@@ -123,8 +123,10 @@ impl Reader {
     }
 
     async fn conclude(self, end: End) {
-        let (peer, connection) = (self.peer.id, self.connection);
-        let (node, lane) = (self.peer.node, self.lane.name());
+        let peer = self.peer.id;
+        let connection = self.connection;
+        let node = self.peer.node;
+        let lane = self.lane.name();
         let stats = &self.peer.lane(self.lane).stats;
         match end {
             End::Closed => {}

@@ -176,7 +176,8 @@ mod tests {
     fn a_damaged_identifier_is_valid_only_in_a_notarized_record() {
         let example = include_str!("../../../schemas/records/aeo/examples/good/exporter.json");
         let text = example.replace("15-048-3782", "15048378.0");
-        let (checker, schema) = (Checker::new(Tables::default()), Schema::newest(RecordType::Aeo));
+        let checker = Checker::new(Tables::default());
+        let schema = Schema::newest(RecordType::Aeo);
         let problems = checker.check(schema, text.as_bytes(), 0).unwrap_err();
         assert!(problems[0].hint.contains("decimals"), "{problems:?}");
         let record = checker.check_notarized(schema, text.as_bytes(), 0).unwrap();

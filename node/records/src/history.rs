@@ -53,8 +53,8 @@ impl Delay {
     /// Returns the delay of a document that the ledger recorded at `recorded_ms` (Unix time in
     /// milliseconds). Returns `None` if the document lacks its event time or its entry time.
     pub fn of(document: &str, recorded_ms: u64) -> Option<Delay> {
-        let (mut times, mut source) =
-            (Times::default(), serde_json::Deserializer::from_str(document));
+        let mut times = Times::default();
+        let mut source = serde_json::Deserializer::from_str(document);
         // The parser reports the unread rest as an error. After any other error a time is missing.
         let _ = source.deserialize_map(&mut times);
         let entered_ms = time::parse(&times.entered?)?;
@@ -155,7 +155,8 @@ mod tests {
 
     #[test]
     fn the_times_are_found_at_any_position_of_the_top_level() {
-        let (happened, entered) = ("\"1970-01-01T00:00:01Z\"", "\"1970-01-01T00:00:03Z\"");
+        let happened = "\"1970-01-01T00:00:01Z\"";
+        let entered = "\"1970-01-01T00:00:03Z\"";
         let nested = format!(r#""a":{{"entered":{happened}}}"#);
         let delay = Some(Delay { entry_ms: 2000, recording_ms: 4000 });
         for (fields, expected) in [

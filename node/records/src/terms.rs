@@ -341,7 +341,8 @@ impl Record {
 
     /// Returns all search terms of the record.
     pub fn terms(&self) -> Terms {
-        let (record, mut terms) = (self.root(), Terms::default());
+        let record = self.root();
+        let mut terms = Terms::default();
         let number = match self.schema().record_type {
             RecordType::Document => record.text("number"),
             RecordType::ReferenceTable => record.text("name"),

@@ -192,7 +192,8 @@ impl Checker<'_> {
                 parts.unknown = Some((text, readings));
             } else if has_digit(text) && parts.unknown.is_none() {
                 // Beside other cells, a text without a digit is a placeholder such as `N/A`.
-                (parts.unknown, parts.unknown_part) = (Some((text, readings)), Some(part));
+                parts.unknown = Some((text, readings));
+                parts.unknown_part = Some(part);
             }
         }
         if !is_filled(name) || self.read_name(name, &mut parts, inquiry) {

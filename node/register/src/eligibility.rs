@@ -180,7 +180,8 @@ impl<'a> View<'a> {
     /// Returns the losses and gains of benefits after `after_ms` that still hold, of authorizations that stayed valid.
     /// What an arrangement causes is listed only if it is the loss of a watched operator.
     pub fn eligibility_changes(&self, after_ms: u64, watched: &BTreeSet<Hash>) -> Vec<Change<'a>> {
-        let (shared, mut changes) = (self.shared_points(), Vec::new());
+        let shared = self.shared_points();
+        let mut changes = Vec::new();
         for entry in &self.register.entries {
             let is_watched = watched.contains(&entry.present.authorization.operator);
             if !is_watched && (entry.transitions() == 1 || entry.stamp().2 <= after_ms) {
@@ -238,7 +239,9 @@ impl<'a> View<'a> {
                     && mra.terms.covers(&it.present.authorization)
             };
             let authorizations = self.register.entries.iter().filter(is_covered).count();
-            let (mra, partner, lost) = (mra.id.clone(), partner.clone(), !applies(changed_ms));
+            let mra = mra.id.clone();
+            let partner = partner.clone();
+            let lost = !applies(changed_ms);
             (authorizations > 0).then_some(ArrangementChange {
                 mra,
                 partner,

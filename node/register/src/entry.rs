@@ -89,7 +89,11 @@ pub(crate) fn take_codes<T>(line: &str, find: impl Fn(&str) -> Option<T>) -> (Ve
     }
     let text = |span: &Range<usize>| &line[words[span.start].start..words[span.end - 1].end];
     let is_numeric = |at: usize| has_digit(&line[words[at].clone()]);
-    let (mut found, mut rest, mut kept, mut tries, mut at) = (Vec::new(), String::new(), 0, 0, 0);
+    let mut found = Vec::new();
+    let mut rest = String::new();
+    let mut kept = 0;
+    let mut tries = 0;
+    let mut at = 0;
     while at < words.len() && tries < MAX_EMBEDDED {
         // An identifier may be written in groups, and an authorization number is one word with a letter.
         let run = at..at + (at..words.len()).take_while(|it| is_numeric(*it)).count();

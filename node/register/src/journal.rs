@@ -29,7 +29,8 @@ impl<K> Default for Journal<K> {
 impl<K: Ord + Clone> Journal<K> {
     /// Notes the content that a key has now; `None` if the set lacks the key.
     pub fn set(&mut self, key: K, content: Option<Fingerprint>) {
-        let (before, number) = (self.by_key.get(&key).copied(), self.newest() + 1);
+        let before = self.by_key.get(&key).copied();
+        let number = self.newest() + 1;
         if before.and_then(|it| it.1) == content {
             return;
         }

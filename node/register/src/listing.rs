@@ -147,7 +147,9 @@ impl Register {
         };
         let sorting_names = names.filter(|_| order.key == SortKey::Name);
         // The candidates, and a row that is known to come after the page.
-        let (mut rows, mut beyond, mut total) = (Vec::new(), None::<Row<'_>>, 0);
+        let mut rows = Vec::new();
+        let mut beyond = None::<Row<'_>>;
+        let mut total = 0;
         for entry in &self.entries {
             let Some(standing) = entry.at(as_of) else { continue };
             let status = removals.authorization(&standing, as_of);

@@ -109,7 +109,9 @@ impl Readings {
     /// Finds the likely identifier, or else the flaw, among `schemes`.
     fn judge(&mut self, schemes: &[Scheme], text: &str, is_stated: bool) {
         let digits = text.chars().filter(|it| it.is_alphanumeric()).count();
-        let (mut valid, mut mistyped, mut damaged) = (Vec::new(), Vec::new(), None);
+        let mut valid = Vec::new();
+        let mut mistyped = Vec::new();
+        let mut damaged = None;
         // Without a label, a short number is not taken for a CNPJ or a NIT that lost its zeros.
         let is_padded = |it: Scheme| (it == Scheme::BrCnpj && digits < 14) || digits < 7;
         for &scheme in schemes.iter().filter(|it| is_stated || !is_padded(**it)) {
@@ -207,7 +209,9 @@ fn is_of(scheme: Scheme, country: &str) -> bool {
 
 /// Returns the schemes that the labels before an identifier allow, and the identifier.
 fn labelled(text: &str) -> Option<(Vec<Scheme>, &str)> {
-    let (mut schemes, mut rest, mut is_labelled) = (Scheme::ALL.to_vec(), text, false);
+    let mut schemes = Scheme::ALL.to_vec();
+    let mut rest = text;
+    let mut is_labelled = false;
     for _ in 0..MAX_LABELS {
         let start = rest.trim_start_matches(|it: char| !it.is_alphanumeric());
         let end = start.find(|it: char| !it.is_alphabetic() && it != '.').unwrap_or(start.len());
@@ -220,7 +224,8 @@ fn labelled(text: &str) -> Option<(Vec<Scheme>, &str)> {
         } else if !(is_labelled && NUMBER_WORDS.contains(&&*word)) {
             break;
         }
-        (rest, is_labelled) = (&start[end..], true);
+        rest = &start[end..];
+        is_labelled = true;
     }
     let rest = rest.trim_start_matches(|it: char| !it.is_alphanumeric());
     // `UY-OEA-0029` and `Ruc Hermanos` begin like labels, and are a number and a name.

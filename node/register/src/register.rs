@@ -161,7 +161,8 @@ impl Register {
         let versions: Box<[_]> =
             history.into_iter().map(|it| it.transition.authorization).collect();
         let Some(grant) = versions.first() else { return };
-        let (present, at) = (grant.clone().stand(0), self.position(&grant.member, &grant.number));
+        let present = grant.clone().stand(0);
+        let at = self.position(&grant.member, &grant.number);
         if at.is_none() {
             self.by_operator.entry(grant.operator).or_default().push(self.entries.len());
             self.by_number.entry(grant.number.clone()).or_default().push(self.entries.len());
@@ -204,7 +205,8 @@ impl Register {
 
     /// Notes that the register has everything up to a block, and brings the statuses to that block's time.
     pub fn advance(&mut self, height: u64, time_ms: u64) {
-        (self.height, self.time_ms) = (height, time_ms);
+        self.height = height;
+        self.time_ms = time_ms;
         self.loaded_height.get_or_insert(height);
         self.turn(time_ms);
     }

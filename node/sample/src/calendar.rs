@@ -70,7 +70,9 @@ impl Calendar {
     pub(crate) fn text(&self, moment: u64) -> String {
         let local = moment.saturating_add_signed(self.hours * HOUR as i64);
         let date = Date::of_ms(local * 1_000);
-        let (hour, minute, second) = (local / HOUR % 24, local / MINUTE % 60, local % MINUTE);
+        let hour = local / HOUR % 24;
+        let minute = local / MINUTE % 60;
+        let second = local % MINUTE;
         format!("{date}T{hour:02}:{minute:02}:{second:02}{:+03}:00", self.hours)
     }
 

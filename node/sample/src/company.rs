@@ -128,11 +128,13 @@ fn company(
     duns: Option<String>,
     is_broker: bool,
 ) -> Company {
-    let (country, scheme) = (sample.country.code, sample.country.register.0.name());
+    let country = sample.country.code;
+    let scheme = sample.country.register.0.name();
     let (words, legal_forms, cities) = locale(country);
     let mut dice = sample.dice("company", index as u64);
     // A repeated brand gets the next trade, so that names are unique.
-    let (round, position) = (index / words.brands.len(), index % words.brands.len());
+    let round = index / words.brands.len();
+    let position = index % words.brands.len();
     let first_brand = sample.dice("first-brand", 0).below(words.brands.len() as u64) as usize;
     let brand = words.brands[(first_brand + position) % words.brands.len()];
     let first_trade = sample.dice("trade", position as u64).below(words.trades.len() as u64);

@@ -66,7 +66,8 @@ impl<'w> Consignment<'w> {
         let irregular = dice.chance(pattern.map_or(rate, |it| it.rate));
         let usual = pattern.map(|it| it.irregularity);
         let mut any = || usual.unwrap_or_else(|| Irregularity::any(goods.class, dice));
-        let (possible, other) = (any(), any());
+        let possible = any();
+        let other = any();
         let irregularity = irregular.then_some(possible);
         let price = match (pattern, irregularity.and_then(Irregularity::field)) {
             (None, Some(Field::Value)) => 65,

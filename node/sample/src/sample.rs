@@ -63,7 +63,8 @@ impl Sample {
         let code = options.member.get(..2).unwrap_or_default().to_ascii_uppercase();
         let country = Country::of(&code).filter(|country| !country.offices.is_empty());
         let country = country.ok_or_else(|| SampleError::UnknownMember(options.member.clone()))?;
-        let (from, until) = (options.from, options.until);
+        let from = options.from;
+        let until = options.until;
         if from >= until {
             return Err(SampleError::EmptyTime { from, until });
         }

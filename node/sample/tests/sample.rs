@@ -119,7 +119,8 @@ fn demo_scans_are_valid_and_cover_every_review_state() {
 fn every_authorization_has_a_company_with_a_unique_accented_name() {
     for member in MEMBERS {
         let sample = sample(member, 0, 0);
-        let (rows, companies) = (parsed(sample.authorizations()), sample.companies(11));
+        let rows = parsed(sample.authorizations());
+        let companies = sample.companies(11);
         assert_eq!(companies[..rows.len()], sample.companies(0));
         for (row, company) in rows.iter().zip(&companies) {
             assert_eq!(row["number"], company.number);
@@ -174,7 +175,8 @@ fn random_controls_tell_what_is_wrong_with_all_declarations() {
     let irregular = 1_000 * truth / (DECLARATIONS as usize * all().count());
     let (suspected, random): (Vec<_>, Vec<_>) =
         all().partition(|it| it["selection"].get("suspicions").is_some());
-    let (suspected, random) = (rate(suspected.into_iter()), rate(random.into_iter()));
+    let suspected = rate(suspected.into_iter());
+    let random = rate(random.into_iter());
     // Controls find three quarters of what there is.
     assert!(random.abs_diff(irregular * 3 / 4) <= 5, "{random}, and {irregular} in truth");
     assert!(suspected > irregular, "{suspected}, and {irregular} in truth");
@@ -205,7 +207,8 @@ fn operators_in_control_results_are_on_the_list() {
 fn findings_are_rare_and_rarer_among_random_controls() {
     for (_, records) in LEARNERS.iter() {
         let random = records.iter().filter(|it| it["selection"]["reason"] == "random");
-        let (all, random) = (rate(records.iter()), rate(random));
+        let all = rate(records.iter());
+        let random = rate(random);
         assert!((20..=50).contains(&all), "{all} of a thousand");
         assert!(random < all, "{random} of a thousand random ones, {all} of all");
     }

@@ -13,7 +13,8 @@ const MAX_SMALL_BYTES: u64 = 16 * 1024 * 1024;
 /// Reads a file of at most `limit` bytes. A larger file is refused without being read. A pipe or
 /// device is refused once it exceeds the limit.
 pub fn read_at_most(path: &Path, limit: u64) -> io::Result<Vec<u8>> {
-    let (file, mut bytes) = (File::open(path)?, Vec::new());
+    let file = File::open(path)?;
+    let mut bytes = Vec::new();
     let size = file.metadata()?.len();
     if size <= limit {
         bytes.reserve_exact(size as usize + 1);

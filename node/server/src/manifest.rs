@@ -77,7 +77,8 @@ impl Manifest {
                 continue;
             };
             let mut fields = Fields::new(table, format!("methods.{name}"), problems);
-            let (policy, does) = (fields.parsed("policy"), fields.text("does"));
+            let policy = fields.parsed("policy");
+            let does = fields.text("does");
             if does.is_some_and(|line| line.trim().is_empty()) {
                 fields.problem("does", "expected a one-line description of the method");
             }

@@ -92,8 +92,10 @@ impl NetworkConfig {
     fn parse(table: Table, modules: &Path, problems: &mut Vec<String>) -> Option<NetworkConfig> {
         let mut fields = Fields::new(table, "", problems);
         let name = fields.text("name");
-        let (members, nodes) = (fields.tables("members"), fields.tables("nodes"));
-        let (contracts, parameters) = (fields.table("contracts"), fields.table("parameters"));
+        let members = fields.tables("members");
+        let nodes = fields.tables("nodes");
+        let contracts = fields.table("contracts");
+        let parameters = fields.table("parameters");
         fields.finish();
         let members = each(members, "members", problems, member);
         let nodes = each(nodes, "nodes", problems, node);
@@ -127,12 +129,16 @@ fn each<T>(
 }
 
 fn member(fields: &mut Fields<'_>) -> Option<MemberConfig> {
-    let (id, name, country) = (fields.text("id"), fields.text("name"), fields.text("country"));
+    let id = fields.text("id");
+    let name = fields.text("name");
+    let country = fields.text("country");
     Some(MemberConfig { id: id?, name: name?, country: country? })
 }
 
 fn node(fields: &mut Fields<'_>) -> Option<NodeEntry> {
-    let (id, member, role) = (fields.number("id", 1), fields.text("member"), fields.text("role"));
+    let id = fields.number("id", 1);
+    let member = fields.text("member");
+    let role = fields.text("role");
     let role = role.and_then(|role| match role.as_str() {
         "voter" => Some(NodeRole::Voter),
         "learner" => Some(NodeRole::Learner),

@@ -255,9 +255,12 @@ impl NodeConfig {
         let mut fields = Fields::new(settings, "", &mut problems);
         let node = fields.number("node", 1);
         let mut path = |name| fields.text(name).map(|text| base.join(text));
-        let (genesis, data, code, keys) =
-            (path("genesis"), path("data"), path("code"), path("keys"));
-        let (p2p, api) = (fields.parsed("p2p"), fields.parsed("api"));
+        let genesis = path("genesis");
+        let data = path("data");
+        let code = path("code");
+        let keys = path("keys");
+        let p2p = fields.parsed("p2p");
+        let api = fields.parsed("api");
         let secrets = fields.parsed("key_source").map(Secrets::new);
         let sections = [
             "sessions",
@@ -288,7 +291,8 @@ impl NodeConfig {
         let vault_key = vault_key(Fields::new(vault, "vault", &mut problems));
         let quota = quota(Fields::new(exchange, "exchange", &mut problems));
         let mut fields = Fields::new(log, "log", &mut problems);
-        let (log_format, log_level) = (fields.parsed("format"), fields.parsed("level"));
+        let log_format = fields.parsed("format");
+        let log_level = fields.parsed("level");
         fields.finish();
         let mut fields = Fields::new(disk, "disk", &mut problems);
         let reserve_mib = fields.number("reserve_mib", LEAST_RESERVE_MIB);
@@ -303,7 +307,8 @@ impl NodeConfig {
         let open_on_loopback = fields.flag("open_on_loopback");
         fields.finish();
         let mut fields = Fields::new(tlog, "tlog", &mut problems);
-        let (tlog_open, witnesses) = (fields.flag("open"), fields.parsed_list("witnesses"));
+        let tlog_open = fields.flag("open");
+        let witnesses = fields.parsed_list("witnesses");
         fields.finish();
         let endorsement = Rules::read(endorsement, &mut problems);
         let approval = approval(Fields::new(records, "records", &mut problems));
@@ -367,7 +372,8 @@ pub fn explain(file: &Path) -> Result<String, Problems> {
 
 fn session_limits(mut fields: Fields<'_>) -> Option<SessionLimits> {
     let mut minutes = |name| Some(Duration::from_secs(fields.number(name, 1)?.saturating_mul(60)));
-    let (idle, absolute) = (minutes("idle_minutes"), minutes("minutes"));
+    let idle = minutes("idle_minutes");
+    let absolute = minutes("minutes");
     fields.finish();
     Some(SessionLimits { idle: idle?, absolute: absolute? })
 }

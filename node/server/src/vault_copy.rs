@@ -130,7 +130,8 @@ struct Request {
 
 impl Request {
     fn new(vault: &Path) -> io::Result<Request> {
-        let (place, id) = (vault.with_file_name(REQUEST_FILE), keyfile::random::<16>());
+        let place = vault.with_file_name(REQUEST_FILE);
+        let id = keyfile::random::<16>();
         let paths = [place.clone(), vault.join(COPY_DIRECTORY)].map(Temporary::adopt);
         let unfinished = Temporary::at(place.with_extension("request.new"))?;
         let mut file = File::create_new(unfinished.path())?;
@@ -211,7 +212,8 @@ impl Frozen {
         original: impl FnOnce() -> anyhow::Result<PathBuf>,
     ) -> anyhow::Result<Frozen> {
         let name = locked.display();
-        let (copy, start) = (place.join(COPY_DIRECTORY), Instant::now());
+        let copy = place.join(COPY_DIRECTORY);
+        let start = Instant::now();
         let mut request: Option<Request> = None;
         loop {
             if let Some(lock) =

@@ -220,7 +220,8 @@ mod tests {
     /// path.
     fn place(source: &str) -> (tempfile::TempDir, VaultKey, PathBuf) {
         let node = tempfile::tempdir().unwrap();
-        let (keys, vault) = (node.path().join("keys"), node.path().join("vault"));
+        let keys = node.path().join("keys");
+        let vault = node.path().join("vault");
         fs::create_dir(&keys).unwrap();
         let key = VaultKey {
             source: source.parse().unwrap(),

@@ -121,7 +121,8 @@ impl ChannelDirectory {
         // Remove `ledger.current` first: if it named a partly removed ledger, the next attempt
         // would fail.
         volume.remove_file(CURRENT)?;
-        let (name, temporary) = (ledger_name(0), temporary_name(0));
+        let name = ledger_name(0);
+        let temporary = temporary_name(0);
         volume.remove_directory(&name)?;
         volume.remove_directory(&temporary)?;
         drop(Ledger::create_on(volume.create_store(&temporary, LEDGER_TABLES)?, identity)?);
@@ -377,7 +378,8 @@ impl Swap {
     }
 
     fn publish(&self) -> Result<(), StorageError> {
-        let (temporary, name) = (temporary_name(self.mark.index), ledger_name(self.mark.index));
+        let temporary = temporary_name(self.mark.index);
+        let name = ledger_name(self.mark.index);
         // An interrupted attempt may have published a ledger of this name without using it.
         self.directory.volume.remove_directory(&name)?;
         Ok(self.directory.volume.publish(&temporary, &name)?)

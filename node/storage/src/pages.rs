@@ -81,7 +81,8 @@ pub(crate) fn adjacent(
     prefix: &[u8],
     (index, count): (u64, u64),
 ) -> Result<Vec<Vec<u8>>, StorageError> {
-    let (wanted, mut found) = (index..index + count, Vec::new());
+    let wanted = index..index + count;
+    let mut found = Vec::new();
     for pair in view.descend(table, &keys::page(prefix, wanted.end - 1)) {
         let (key, page) = pair?;
         let (page_prefix, first) = parse_key(table, &key)?;

@@ -45,7 +45,8 @@ impl ChannelDirectory {
     /// Marks the ledger in use, so that it is retained after its replacement. It may hold the only
     /// copy of its blocks.
     pub(crate) fn keep_current(&self, ledger: &Ledger) -> Result<(), StorageError> {
-        let (base, end) = (ledger.view().base()?, ledger.head().map_or(0, |it| it.block.height));
+        let base = ledger.view().base()?;
+        let end = ledger.head().map_or(0, |it| it.block.height);
         if let Some(name) = self.current()?.filter(|_| base < end) {
             self.volume().replace(&marker(&name), format!("{base} {end}").as_bytes())?;
         }
@@ -57,7 +58,8 @@ impl ChannelDirectory {
     /// # Errors
     /// I/O errors.
     pub fn segments(&self) -> Result<Vec<Segment>, StorageError> {
-        let (current, mut found) = (self.current()?, Vec::new());
+        let current = self.current()?;
+        let mut found = Vec::new();
         for name in self.volume().directories()? {
             if let Some(base) = name.strip_prefix(REPLAY_PREFIX).and_then(|it| it.parse().ok()) {
                 found.push(Segment::replay(base));

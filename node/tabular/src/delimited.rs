@@ -68,7 +68,8 @@ fn layout(
     let first_line = options.heading_row.unwrap_or(if declared.is_some() { 2 } else { 1 });
     let candidates = options.separator.or(declared).map_or(SEPARATORS.to_vec(), |it| vec![it]);
     let score = |it: &Headings| (it.known, it.alike, it.names.len());
-    let (mut best, mut failure) = (None::<(u8, Headings)>, None);
+    let mut best = None::<(u8, Headings)>;
+    let mut failure = None;
     for separator in candidates {
         let mut sample = Sample::new(options);
         if let Some(named @ 3..) = options.heading_row {
@@ -156,7 +157,8 @@ impl<'a> Parser<'a> {
                 self.text.consume(1);
                 continue;
             }
-            let (number, start) = (self.text.line(), self.text.offset());
+            let number = self.text.line();
+            let start = self.text.offset();
             let mut cells = Vec::new();
             loop {
                 self.read_field()?;
@@ -219,7 +221,8 @@ impl<'a> Parser<'a> {
             }
             field.push(b'"');
         }
-        let (quoted, closed) = (field.len(), text.line());
+        let quoted = field.len();
+        let closed = text.line();
         text.until(field, MAX_ROW_BYTES, ends)?;
         if trim(&String::from_utf8_lossy(&field[quoted..])).is_empty() {
             return Ok(());

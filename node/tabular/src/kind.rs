@@ -99,6 +99,7 @@ pub(crate) fn unsupported_xml() -> Error {
 fn utf16(start: &[u8]) -> Option<&'static Encoding> {
     let zeros = |side: usize| start.chunks_exact(2).filter(|it| it[side] == 0).count();
     let prevails = |many: usize, few: usize| many > 1 && many * 16 > start.len() && many > few * 4;
-    let (even, odd) = (zeros(0), zeros(1));
+    let even = zeros(0);
+    let odd = zeros(1);
     if prevails(odd, even) { Some(UTF_16LE) } else { prevails(even, odd).then_some(UTF_16BE) }
 }

@@ -84,7 +84,9 @@ pub fn read<S, E: From<Error>>(
     start: impl FnOnce(Head) -> Result<S, E>,
     mut row: impl FnMut(&mut S, Row) -> Result<(), E>,
 ) -> Result<S, E> {
-    let (mut start, mut state, mut failure) = (Some(start), None, None);
+    let mut start = Some(start);
+    let mut state = None;
+    let mut failure = None;
     let mut visit = |item| {
         let done = match item {
             Item::Head(head) => {

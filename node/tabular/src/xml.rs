@@ -65,7 +65,8 @@ pub fn xml_elements(
     reader.config_mut().expand_empty_elements = true;
     // The open elements, from the root down.
     let mut open: Vec<Element> = Vec::new();
-    let (mut buffer, mut has_root) = (Vec::new(), false);
+    let mut buffer = Vec::new();
+    let mut has_root = false;
     loop {
         buffer.clear();
         let event = reader.read_event_into(&mut buffer);
@@ -188,7 +189,8 @@ fn declared(start: &str) -> Option<&str> {
 /// Whether the file is valid UTF-8, and has more than ASCII.
 fn has_utf8(input: &mut dyn Input) -> Result<bool, Error> {
     let mut source = Source { input, encoding: Charset::Web(UTF_8) };
-    let (mut text, mut is_ascii) = (source.text()?, true);
+    let mut text = source.text()?;
+    let mut is_ascii = true;
     loop {
         let Ok(chunk) = text.chunk() else { return Ok(false) };
         let count = chunk.len();

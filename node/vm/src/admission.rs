@@ -383,7 +383,8 @@ impl<'a> Admission<'a> {
         let mut reader = body.get_binary_reader();
         validator.read_locals(&mut reader)?;
         let mut operators = body.get_operators_reader()?;
-        let (mut operands, mut nesting) = (0, 0);
+        let mut operands = 0;
+        let mut nesting = 0;
         while !operators.eof() {
             let (operator, at) = operators.read_with_offset()?;
             validator.op(at, &operator)?;

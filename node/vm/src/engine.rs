@@ -236,7 +236,8 @@ impl Run<'_> {
             .map_err(|_| Stop::Failed(TrapCode::MemoryOutOfBounds.into()))?;
         let entry = self.function(&entry).typed::<(u32, u32), u64>(&self.store)?;
         let output = entry.call(&mut self.store, (start, len))?;
-        let (start, len) = ((output >> 32) as usize, (output & u64::from(u32::MAX)) as usize);
+        let start = (output >> 32) as usize;
+        let len = (output & u64::from(u32::MAX)) as usize;
         let bytes = memory.data(&self.store).get(start..start + len);
         Ok(decoded(bytes.filter(|bytes| bytes.len() <= limit)).map_err(Stop::Failed)?)
     }

@@ -442,7 +442,8 @@ pub(crate) async fn accepted(response: Response) -> Result<Response, ClientError
 }
 
 pub(crate) async fn decode<T: DeserializeOwned>(response: Response) -> Result<T, ClientError> {
-    let (status, url) = (response.status().as_u16(), response.url().clone());
+    let status = response.status().as_u16();
+    let url = response.url().clone();
     let body = response.bytes().await?;
     json::observe(&body);
     // The status 204 has no content, which a caller reads as `()`.

@@ -68,7 +68,8 @@ impl Client {
         member: &str,
         (digest, index): (&Hash, u32),
     ) -> Result<Vec<u8>, ClientError> {
-        let (digest, index) = (digest.to_hex(), index.to_string());
+        let digest = digest.to_hex();
+        let index = index.to_string();
         let path = ["v1", "records", record_type, id, "files", &digest, &index];
         let request = self.request(Method::GET, &path).query(&[("member", member)]);
         Ok(accepted(request.send().await?).await?.bytes().await?.into())

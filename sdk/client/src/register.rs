@@ -22,7 +22,8 @@ const INDEXED_WITHIN: Duration = Duration::from_secs(300);
 const PAUSE: Duration = Duration::from_secs(1);
 
 fn dismissed(it: &StatusChange) -> Value {
-    let (member, number) = (&it.authorization.member, &it.authorization.number);
+    let member = &it.authorization.member;
+    let number = &it.authorization.number;
     let mut change = json!({ "member": member, "number": number, "changed_ms": it.changed_ms });
     if let Some(cause) = &it.cause {
         change["cause"] = cause.as_str().into();
@@ -152,7 +153,8 @@ impl Client {
         });
         // A node before release 0.4 lists neither, and refuses these fields.
         if listed.total_findings.is_some() || !listed.arrangements.is_empty() {
-            (form["findings"], form["arrangements"]) = (findings.collect(), arrangements.collect());
+            form["findings"] = findings.collect();
+            form["arrangements"] = arrangements.collect();
         }
         self.dismiss(form).await
     }

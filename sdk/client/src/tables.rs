@@ -94,7 +94,8 @@ impl Client {
         name: &str,
         digest: &Hash,
     ) -> Result<Vec<u8>, ClientError> {
-        let (digest_text, mut file) = (digest.to_hex(), Vec::new());
+        let digest_text = digest.to_hex();
+        let mut file = Vec::new();
         for index in 0_u32.. {
             let path = ["v1", "tables", owner, name, "files", &digest_text, &index.to_string()];
             let request = self.request(Method::GET, &path);

@@ -122,7 +122,8 @@ impl Host for ImportedHost {
     }
 
     fn verify_signature(&self, key: &[u8; 32], message: &[u8], signature: &[u8; 64]) -> bool {
-        let (key, signature) = (key.as_ptr(), signature.as_ptr());
+        let key = key.as_ptr();
+        let signature = signature.as_ptr();
         // SAFETY: the host reads exactly the arrays and the slice.
         unsafe { verify_signature(key, message.as_ptr(), message.len(), signature) == 1 }
     }

@@ -162,7 +162,8 @@ mod tests {
     #[test]
     fn what_the_registry_does_not_ask_for_changes_nothing() {
         let now = group(&[1, 2], &[3]);
-        let (voter, joining) = (node(3, NodeRole::Voter, None), node(3, NodeRole::Joining, None));
+        let voter = node(3, NodeRole::Voter, None);
+        let joining = node(3, NodeRole::Joining, None);
         let retired = node(3, NodeRole::Voter, Some(1));
         for (change, node) in [
             (MembershipChange::AddLearner(4), None),

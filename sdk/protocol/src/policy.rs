@@ -368,7 +368,9 @@ mod tests {
 
     #[test]
     fn the_first_and_fewest_candidates_complete_a_policy() {
-        let (uy, br, py) = (("uy", OFFICER), ("br", BOTH), ("py", SUPERVISOR));
+        let uy = ("uy", OFFICER);
+        let br = ("br", BOTH);
+        let py = ("py", SUPERVISOR);
         let asked = |policy, candidates: &[_]| completed(policy, &[uy], candidates);
         assert_eq!(asked("owner.officer", &[br]), Some(vec![]));
         assert_eq!(asked("2 of members", &[uy, br, br, py]), Some(vec![1]));
@@ -423,7 +425,8 @@ mod tests {
             .into_iter()
             .flat_map(|member| [OFFICER, SUPERVISOR, BOTH].map(|roles| (member, roles)))
             .collect();
-        let (mut met, count) = (0, kinds.len());
+        let mut met = 0;
+        let count = kinds.len();
         for policy in policies {
             let policy: Policy = policy.parse().expect(policy);
             for case in 0..count.pow(4) {

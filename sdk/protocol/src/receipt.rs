@@ -197,7 +197,8 @@ impl Receipt {
             }
             _ => return None,
         };
-        let (key_id, signature) = (header.key_id, sign1.signature);
+        let key_id = header.key_id;
+        let signature = sign1.signature;
         Some(Receipt { genesis, epoch, size, key_id, evidence, signature })
     }
 }
@@ -279,7 +280,8 @@ impl SealedStatement {
 }
 
 fn protected_header(checkpoint: &Checkpoint, key_id: KeyId) -> Vec<u8> {
-    let (origin, size) = (checkpoint.origin(), checkpoint.size.to_string());
+    let origin = checkpoint.origin();
+    let size = checkpoint.size.to_string();
     let claims = Claims { issuer: &origin, subject: &size };
     cbor::encode(&Protected { algorithm: EDDSA, key_id, claims, structure: RFC9162_SHA256 })
 }

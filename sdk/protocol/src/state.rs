@@ -106,7 +106,8 @@ fn leaf_hash(key: &[u8], entry: &Entry) -> Hash {
 }
 
 fn branch_hash(bit: u16, count: u64, left: &Hash, right: &Hash) -> Hash {
-    let (bit, count) = (bit.to_be_bytes(), count.to_be_bytes());
+    let bit = bit.to_be_bytes();
+    let count = count.to_be_bytes();
     tagged("precinto/state-node", &[&bit, &count, left.as_bytes(), right.as_bytes()])
 }
 

@@ -197,7 +197,8 @@ impl Statement {
         if **sign1.protected != protected[..] {
             return Err(StatementError::Header);
         }
-        let (payload, signature) = (payload.to_vec(), sign1.signature);
+        let payload = payload.to_vec();
+        let signature = sign1.signature;
         Ok(Statement { call, protected, payload, key_id, signature })
     }
 }

@@ -222,7 +222,8 @@ fn conflicts_need_one_log_and_one_size() {
 fn a_fork_between_two_sizes_is_evidence_and_a_bad_path_is_not() {
     // Leaf hashes serve as the nodes: with at most four leaves all siblings are known directly.
     let leaves: Vec<Hash> = (0..3_u64).map(|n| leaf_hash(&n.to_be_bytes())).collect();
-    let (two, three) = (checkpoint(2), checkpoint(3));
+    let two = checkpoint(2);
+    let three = checkpoint(3);
     let honest = consistency_path(2, &two.root, &[leaves[2]]);
     assert!(!two.conflicts_along(&three, &honest));
     let forked = Checkpoint { root: leaves[0], ..two };

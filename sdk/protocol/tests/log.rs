@@ -104,7 +104,8 @@ fn complete_nodes_are_reported_once_and_hash_their_leaves() {
 
 #[test]
 fn every_leaf_of_every_size_is_proven_as_ct_merkle_does() {
-    let (log, roots) = (Log::of(64), naive_roots(64));
+    let log = Log::of(64);
+    let roots = naive_roots(64);
     for size in 1..=64 {
         let other = other_tree(size);
         assert_eq!(other.root().as_bytes()[..], roots[size as usize].0);
@@ -119,11 +120,13 @@ fn every_leaf_of_every_size_is_proven_as_ct_merkle_does() {
 
 #[test]
 fn every_pair_of_sizes_is_proven_as_ct_merkle_does() {
-    let (log, roots) = (Log::of(64), naive_roots(64));
+    let log = Log::of(64);
+    let roots = naive_roots(64);
     for new in 0..=64 {
         for old in 0..=new {
             let proof = log.consistency(old, new);
-            let (old_root, new_root) = (&roots[old as usize], &roots[new as usize]);
+            let old_root = &roots[old as usize];
+            let new_root = &roots[new as usize];
             verify_consistency(old, old_root, new, new_root, &proof).unwrap();
             if old == 0 {
                 assert!(proof.is_empty());
@@ -143,7 +146,8 @@ fn every_pair_of_sizes_is_proven_as_ct_merkle_does() {
 
 #[test]
 fn a_fork_is_shown_by_the_path_to_the_new_root() {
-    let (log, roots) = (Log::of(13), naive_roots(13));
+    let log = Log::of(13);
+    let roots = naive_roots(13);
     for old in 1..13 {
         let path = consistency_path(old, &roots[old as usize], &log.consistency(old, 13));
         let forked = leaf_hash(b"another history");
@@ -158,7 +162,8 @@ fn a_fork_is_shown_by_the_path_to_the_new_root() {
 
 #[test]
 fn indices_and_sizes_outside_the_log_are_refused() {
-    let (log, roots) = (Log::of(8), naive_roots(8));
+    let log = Log::of(8);
+    let roots = naive_roots(8);
     let node = |level, index| log.node(level, index);
     assert_eq!(inclusion_proof(8, 8, node), Err(LogProofError::OutOfRange));
     assert_eq!(inclusion_proof(0, 0, node), Err(LogProofError::OutOfRange));
@@ -217,7 +222,8 @@ impl Lie {
                 path.insert(at, path[at]);
             }
             Lie::Swap(a, b) => {
-                let (a, b) = (a.index(path.len()), b.index(path.len()));
+                let a = a.index(path.len());
+                let b = b.index(path.len());
                 path.swap(a, b);
             }
         }
@@ -267,7 +273,8 @@ proptest! {
     ) {
         let old = 1 + pick.index(new as usize - 1) as u64;
         let log = Log::of(new);
-        let (old_root, new_root) = (Log::of(old).frontier.root(), log.frontier.root());
+        let old_root = Log::of(old).frontier.root();
+        let new_root = log.frontier.root();
         let proof = log.consistency(old, new);
         prop_assert_eq!(verify_consistency(old, &old_root, new, &new_root, &proof), Ok(()));
         let mut changed = proof.clone();
@@ -315,14 +322,16 @@ fn golden_vectors() {
         let [index, size] = ["index", "size"].map(|name| vector[name].as_u64().unwrap());
         let proof = hex_list(&vector["proof"]);
         assert_eq!(log.inclusion(index, size), proof);
-        let (leaf, root) = (&leaves[index as usize], &roots[size as usize]);
+        let leaf = &leaves[index as usize];
+        let root = &roots[size as usize];
         assert_eq!(verify_inclusion(leaf, index, size, &proof, root), Ok(()));
     }
     for vector in vectors["consistency"].as_array().unwrap() {
         let [old, new] = ["old", "new"].map(|name| vector[name].as_u64().unwrap());
         let proof = hex_list(&vector["proof"]);
         assert_eq!(log.consistency(old, new), proof);
-        let (old_root, new_root) = (&roots[old as usize], &roots[new as usize]);
+        let old_root = &roots[old as usize];
+        let new_root = &roots[new as usize];
         assert_eq!(verify_consistency(old, old_root, new, new_root, &proof), Ok(()));
     }
 }

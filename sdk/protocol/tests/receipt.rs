@@ -53,16 +53,20 @@ fn each<'v>(vectors: &'v Value, name: &str) -> impl Iterator<Item = &'v Value> {
 #[test]
 fn receipts_are_byte_for_byte_those_of_the_vectors_and_prove_what_they_say() {
     let vectors = vectors();
-    let (statement, key) = (bytes(&vectors, "statement"), node(&vectors, 0));
+    let statement = bytes(&vectors, "statement");
+    let key = node(&vectors, 0);
     for vector in each(&vectors, "inclusion") {
-        let (expected, encoded) = (checkpoint(&vectors, vector), bytes(vector, "receipt"));
+        let expected = checkpoint(&vectors, vector);
+        let encoded = bytes(vector, "receipt");
         let receipt = Receipt::decode(&encoded).unwrap();
         assert_eq!(receipt.verify_inclusion(&statement, &key.public()), Ok(expected));
         assert_eq!(Receipt::sign(&expected, receipt.evidence, &key).encode(), encoded);
     }
     for vector in each(&vectors, "consistency") {
-        let (expected, encoded) = (checkpoint(&vectors, vector), bytes(vector, "receipt"));
-        let (receipt, old_root) = (Receipt::decode(&encoded).unwrap(), hash(vector, "old_root"));
+        let expected = checkpoint(&vectors, vector);
+        let encoded = bytes(vector, "receipt");
+        let receipt = Receipt::decode(&encoded).unwrap();
+        let old_root = hash(vector, "old_root");
         assert_eq!(receipt.verify_consistency(&old_root, &key.public()), Ok(expected));
         let another = receipt.verify_consistency(&Hash::ZERO, &key.public());
         assert!(matches!(
@@ -82,7 +86,8 @@ fn what_the_vectors_refuse_is_refused() {
         let found = Receipt::decode(&bytes(vector, "encoded"));
         assert!(matches!(found, Err(ReceiptError::Encoding(_))), "{}", vector["why"]);
     }
-    let (statement, key) = (bytes(&vectors, "statement"), node(&vectors, 0).public());
+    let statement = bytes(&vectors, "statement");
+    let key = node(&vectors, 0).public();
     for vector in each(&vectors, "unproven") {
         let receipt = Receipt::decode(&bytes(vector, "encoded")).expect("in good form");
         assert!(receipt.verify_inclusion(&statement, &key).is_err(), "{}", vector["why"]);
@@ -96,7 +101,8 @@ fn what_the_vectors_refuse_is_refused() {
 #[test]
 fn a_transparent_statement_is_the_statement_with_receipts_of_several_nodes() {
     let vectors = vectors();
-    let (encoded, statement) = (bytes(&vectors, "transparent"), bytes(&vectors, "statement"));
+    let encoded = bytes(&vectors, "transparent");
+    let statement = bytes(&vectors, "statement");
     let transparent = TransparentStatement::decode(&encoded).unwrap();
     assert_eq!(transparent.statement.encode(), statement);
     assert_eq!(transparent.encode(), encoded);

@@ -22,7 +22,8 @@ def act(event: Event) -> None:
     """What a national system would do: here, say it."""
     if event.transition is None:
         return
-    change, authorization = event.transition, event.transition.authorization
+    change = event.transition
+    authorization = event.transition.authorization
     print(
         f"{event.time:%Y-%m-%d %H:%M:%S} {authorization.member} {authorization.number} suspended "
         f"from {change.effective:%Y-%m-%d %H:%M} on ({change.reason})",

@@ -14,7 +14,8 @@ WAIT = 300
 
 def plan_of(directory, labels, width, members=MEMBERS):
     """Returns a plan that the first member coordinates, and the keys."""
-    keys, host = [Key.create(directory / it, it) for it in members], new_address()
+    keys = [Key.create(directory / it, it) for it in members]
+    host = new_address()
     plan = Plan(
         format=FORMAT,
         name="run",
@@ -33,7 +34,8 @@ def plan_of(directory, labels, width, members=MEMBERS):
 
 
 def contributor(plan, features, truth):
-    sums, positives = Sums.of(features, truth), tuple(truth.sum(axis=0).tolist())
+    sums = Sums.of(features, truth)
+    positives = tuple(truth.sum(axis=0).tolist())
     counts = Counts(scans=len(truth), natures=(len(truth), 0, 0), positives=positives)
     return Contributor(
         plan=plan, counts=counts, sums=sums, before_sending=lambda: None, before_accepting=lambda _: None

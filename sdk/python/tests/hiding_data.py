@@ -57,7 +57,8 @@ def largest_share(runs, labels="abcd"):
 
 def recovered(difference, features):
     """Returns the smallest relative error with which a difference of second moments gives an image."""
-    count, rng = len(features), np.random.default_rng(1)
+    count = len(features)
+    rng = np.random.default_rng(1)
     # The difference fixes the images up to a rotation, and only one rotation has no negative value.
     values, vectors = np.linalg.eigh(difference)
     basis = vectors[:, -count:] * np.sqrt(values[-count:])

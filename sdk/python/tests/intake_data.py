@@ -13,7 +13,8 @@ from library_data import noise
 
 def save(root: Path, name: str, orientation: int = 1, image: PIL.Image.Image | None = None) -> Path:
     """Writes an image of 40 x 30 pixels that no other test has."""
-    path, exif = root / "in" / name, PIL.Image.Exif()
+    path = root / "in" / name
+    exif = PIL.Image.Exif()
     path.parent.mkdir(parents=True, exist_ok=True)
     exif[274] = orientation
     (image or noise(path)).save(path, **({} if orientation == 1 else {"exif": exif}))

@@ -17,7 +17,8 @@ from precinto import Client, Outcome
 
 LABELS = ("weapon.pistol", "cargo.pallet", "narcotics.bricks")
 """The rows of the label table, which are not in alphabetical order."""
-ANA, LUIS = "a1" * 16, "b2" * 16
+ANA = "a1" * 16
+LUIS = "b2" * 16
 Document = dict[str, Any]
 
 

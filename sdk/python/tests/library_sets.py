@@ -53,7 +53,8 @@ def sha256(path: Path) -> str:
 
 def turned(client: Client, kind: str, orientation: int) -> Document:
     """An image with an orientation tag, in which the pixels of `SQUARE` are white."""
-    image, exif = noise(kind), PIL.Image.Exif()
+    image = noise(kind)
+    exif = PIL.Image.Exif()
     image.paste(255, (2, 4, 12, 10))
     exif[274] = orientation
     return attach(client, image, kind, exif=exif)

@@ -26,7 +26,9 @@ from precinto.training.dataset import Case, Scan
 from precinto.training.fitting import fit_head
 from precinto.training.images import read_image
 
-CLEAN, PIXELS, SEEDS = "baggage", 150_000, range(100, 110)
+CLEAN = "baggage"
+PIXELS = 150_000
+SEEDS = range(100, 110)
 OWNERS = {(612, 452): 0, (2688, 2208): 1}
 """The two most common detector sizes. The third member has all other images."""
 
@@ -42,7 +44,8 @@ def features_of(paths, cache):
 
 def series_of(paths):
     """Series that have a file in common count as one."""
-    series, first = np.array([it.name.split("_")[0] for it in paths]), {}
+    series = np.array([it.name.split("_")[0] for it in paths])
+    first = {}
     for n, path in enumerate(paths):
         series[series == series[n]] = series[
             first.setdefault(hashlib.sha256(path.read_bytes()).digest(), n)
@@ -76,7 +79,8 @@ def federate(labels, data):
     """Returns the head, and the bytes that all participants sent and received."""
     with tempfile.TemporaryDirectory() as directory:
         plan, keys = plan_of(Path(directory), labels, data[0][0].shape[1])
-        (host, port), sizes = split_address(plan.address), []
+        (host, port) = split_address(plan.address)
+        sizes = []
         threading.Thread(
             target=relay, args=(socket.create_server((host, port)), port + 1, sizes), daemon=True
         ).start()
@@ -101,7 +105,8 @@ def contributed(rows, names, labels):
 
 
 def quality(features, names, labels, series, owners):
-    truth, results = names[:, None] == np.array(labels), []
+    truth = names[:, None] == np.array(labels)
+    results = []
     print("Mean AUC on a third of the series: federated, pooled, and each member alone")
     for seed in SEEDS:
         shuffled = np.random.default_rng(seed).permutation(np.unique(series))
@@ -116,7 +121,8 @@ def quality(features, names, labels, series, owners):
 
 
 def cost(features):
-    rng, labels = np.random.default_rng(0), [f"label.{n}" for n in range(20)]
+    rng = np.random.default_rng(0)
+    labels = [f"label.{n}" for n in range(20)]
     data = [(rng.choice(features, 10_000), rng.random((10_000, len(labels))) < 0.05) for _ in range(3)]
     began = time.monotonic()
     _, traffic = federate(labels, data)
@@ -130,7 +136,8 @@ def main():
     asked = parser.parse_args()
     paths = sorted(asked.images.glob("*/*.jpg"))
     features = features_of(paths, asked.cache)
-    names, series = np.array([it.parent.name for it in paths]), series_of(paths)
+    names = np.array([it.parent.name for it in paths])
+    series = series_of(paths)
     owners = np.array([OWNERS.get(Image.open(it).size, 2) for it in paths])
     labels = sorted({*names.tolist()} - {CLEAN})
     print(f"{len(paths)} images in {len(set(series))} series")

@@ -33,7 +33,8 @@ _COUNT = itertools.count(1)
 
 def eventually(what: str, condition: Callable[[], T | None], seconds: float = 180.0) -> T:
     """What a condition gives, once it gives anything."""
-    until, pause = time.monotonic() + seconds, 0.02
+    until = time.monotonic() + seconds
+    pause = 0.02
     while not (found := condition()):
         if time.monotonic() > until:
             pytest.fail(f"not within {seconds} s: {what}")

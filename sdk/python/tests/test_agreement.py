@@ -103,7 +103,8 @@ def drawn(*shapes: tuple[int, str, Box], images: tuple[Image, ...] = IMAGES) -> 
 
 
 def test_most_annotators_are_followed_and_the_others_heard() -> None:
-    gun, knife = box(10, 10, 20, 20), box(50, 50, 10, 10)
+    gun = box(10, 10, 20, 20)
+    knife = box(50, 50, 10, 10)
     comparison = compare(
         [
             drawn((0, "gun", box(11, 10, 20, 20)), (1, "knife", knife)),
@@ -129,7 +130,8 @@ def test_two_annotators_must_both_say_so() -> None:
 
 def test_an_object_is_one_of_each_annotator_at_most() -> None:
     """Two things side by side, drawn by both: the best overlap decides, not the order."""
-    first, second = box(10, 10, 20, 20), box(14, 10, 20, 20)
+    first = box(10, 10, 20, 20)
+    second = box(14, 10, 20, 20)
     findings = compare(
         [drawn((0, "a", first), (0, "b", second)), drawn((0, "b", second), (0, "a", first))]
     ).findings
@@ -154,6 +156,7 @@ def test_images_are_known_by_their_names() -> None:
 
 def test_agreement_is_told_by_label() -> None:
     thing = box(10, 10, 20, 20)
-    one, other = drawn((0, "gun", thing), (1, "pen", thing)), drawn((0, "gun", thing), (0, "pen", thing))
+    one = drawn((0, "gun", thing), (1, "pen", thing))
+    other = drawn((0, "gun", thing), (0, "pen", thing))
     assert compare([one, other]).kappas == {"gun": 1, "pen": -1}
     assert compare([one, one, other]).kappas == {"gun": 1, "pen": Fraction(-1, 3)}

@@ -40,7 +40,8 @@ def table(network: Network, declarations: Declarations) -> FeatureTable:  # noqa
 
 
 def test_the_life_cycle_of_a_model(network: Network, declarations: Declarations) -> None:
-    first, second = train(network, "cycle"), "cycle/2"
+    first = train(network, "cycle")
+    second = "cycle/2"
     with network.client(1, "analyst") as analyst, network.client(1, "supervisor") as supervisor:
         training = analyst.analytics.training
         assert (training.job(), training.cancel()) == (None, None)
@@ -131,7 +132,8 @@ def test_scores_as_a_data_frame(network: Network, declarations: Declarations) ->
 
 def test_threats_money_and_health(network: Network, tmp_path: Path) -> None:
     # Peru pools with nobody. Most clean results are left out, so that few records give a revenue head.
-    sample, at = tmp_path / "sample", "pe-sunat"
+    sample = tmp_path / "sample"
+    at = "pe-sunat"
     command(network, "sample", sample, "--member", at, "--images", "0", "--control-results", "4000")
     results = enumerate((sample / "control-results.jsonl").read_text().splitlines(keepends=True))
     kept = [it for number, it in results if number % 16 == 0 or '"irregularities"' in it]
@@ -149,7 +151,8 @@ def test_threats_money_and_health(network: Network, tmp_path: Path) -> None:
         score = client.analytics.score(declared, model="risk/1")
         frame = client.analytics.frame([declared, bare], model="risk/1")
         health = client.analytics.models.health("risk/1")
-    revenue, value = score.threats[0], line["value"]
+    revenue = score.threats[0]
+    value = line["value"]
     assert (revenue.threat, revenue.line, len(revenue.reasons)) == ("revenue", 1, 3)
     assert score.at_stake is not None
     assert (score.at_stake.basis, score.at_stake.currency) == ("value", value["currency"])

@@ -42,7 +42,8 @@ from precinto.annotations import (
 from precinto.annotations.__main__ import main
 
 SCAN = Image("scan.png", 200, 100)
-ANA, LUIS = "a1" * 16, "b2" * 16
+ANA = "a1" * 16
+LUIS = "b2" * 16
 
 
 def box(*sides):
@@ -154,7 +155,9 @@ def test_contested_objects_are_not_exported(run):
 
 
 def test_a_file_of_several_authors_exports_each_object_once():
-    here, there, alone = box(5, 5, 40, 30), box(100, 10, 80, 80), box(1, 80, 9, 9)
+    here = box(5, 5, 40, 30)
+    there = box(100, 10, 80, 80)
+    alone = box(1, 80, 9, 9)
     both = drawn(("gun", here), ("pallet", there), ("drill", here), ("pallet", there), ("pen", alone))
     authors = zip(both.annotations, [ANA, ANA, LUIS, LUIS, LUIS], strict=True)
     both = replace(both, annotations=tuple(replace(it, author=who) for it, who in authors))
@@ -298,7 +301,8 @@ def test_the_box_of_a_mask_agrees_with_pycocotools():
     for _ in range(30):
         pixels = np.zeros((100, 200), np.uint8, order="F")
         for _ in range(random.randint(1, 3)):
-            x, y = random.randrange(200), random.choice([0, random.randrange(100)])
+            x = random.randrange(200)
+            y = random.choice([0, random.randrange(100)])
             pixels[y : y + random.randint(1, 150), x : x + random.randint(1, 50)] = 1
         mask = coco_mask.encode(pixels)
         text = coco({"segmentation": mask | {"counts": mask["counts"].decode()}})

@@ -385,9 +385,11 @@ def test_sizes_of_images(tmp_path: Path) -> None:
 
 
 def test_what_was_rejected_is_not_for_learning(tmp_path: Path) -> None:
-    knife, gun = one(box("1", "1", "5", "5")), one(box("9", "9", "5", "5"), "gun")
+    knife = one(box("1", "1", "5", "5"))
+    gun = one(box("9", "9", "5", "5"), "gun")
     rejected = replace(gun.annotations[0], id="g", review=Review.REJECTED)
-    source, target = tmp_path / "record.json", tmp_path / "coco.json"
+    source = tmp_path / "record.json"
+    target = tmp_path / "coco.json"
     source.write_text(to_json(replace(knife, annotations=(*knife.annotations, rejected))))
     for options, labels in ([], {"knife"}), (["--rejected"], {"knife", "gun"}):
         assert main(["to-coco", str(source), str(target), *options]) == 0
@@ -397,7 +399,8 @@ def test_what_was_rejected_is_not_for_learning(tmp_path: Path) -> None:
 def test_the_command_tells_what_is_wrong_and_writes_nothing(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    source, target = tmp_path / "drawn.json", tmp_path / "written"
+    source = tmp_path / "drawn.json"
+    target = tmp_path / "written"
 
     def refused(command: str) -> list[str]:
         assert main([command, str(source), str(target)]) == 1

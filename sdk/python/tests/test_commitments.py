@@ -53,7 +53,8 @@ def test_refused_disclosures(vector: dict[str, Any]) -> None:
 
 
 def test_no_byte_of_a_disclosure_can_be_another() -> None:
-    disclosure, commitment = bytes.fromhex(RECORDS[0]["disclosure"]), RECORDS[0]["commitment"]
+    disclosure = bytes.fromhex(RECORDS[0]["disclosure"])
+    commitment = RECORDS[0]["commitment"]
     for at in range(len(disclosure)):
         for flipped in (0x01, 0x20, 0x80, 0xFF):
             changed = disclosure[:at] + bytes([disclosure[at] ^ flipped]) + disclosure[at + 1 :]

@@ -53,7 +53,8 @@ def server_with_a_private_authority(tmp_path, monkeypatch):
     """The URL of a server whose self-signed certificate is `ca.pem`."""
     for name in ("SSL_CERT_FILE", "SSL_CERT_DIR", "PRECINTO_CA_FILE"):
         monkeypatch.delenv(name, raising=False)
-    key, now = ec.generate_private_key(ec.SECP256R1()), datetime.now(UTC)
+    key = ec.generate_private_key(ec.SECP256R1())
+    now = datetime.now(UTC)
     name = x509.Name.from_rfc4514_string("CN=customs")
     certificate = (
         x509.CertificateBuilder(name, name, key.public_key(), 1, now - timedelta(1), now + timedelta(1))
@@ -62,7 +63,8 @@ def server_with_a_private_authority(tmp_path, monkeypatch):
         )
         .sign(key, hashes.SHA256())
     )
-    pem, plain = serialization.Encoding.PEM, serialization.NoEncryption()
+    pem = serialization.Encoding.PEM
+    plain = serialization.NoEncryption()
     (tmp_path / "key.pem").write_bytes(key.private_bytes(pem, serialization.PrivateFormat.PKCS8, plain))
     (tmp_path / "ca.pem").write_bytes(certificate.public_bytes(pem))
     # OpenSSL finds a certificate in a directory by the hash of its subject, without the outer header.

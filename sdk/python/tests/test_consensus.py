@@ -20,7 +20,8 @@ def record(name):
 
 @pytest.mark.parametrize("name", CASES)
 def test_the_consensus_is_that_of_the_node(name, caplog):
-    text, case = record(name), CASES[name]
+    text = record(name)
+    case = CASES[name]
     stated = case["record"].get("consensus")
     objects = objects_of(read_json(text), from_json(text))
     assert [it.id for found in objects for it in found.holding(stated) or []] == case["holds"]
@@ -39,7 +40,8 @@ def test_the_consensus_is_that_of_the_node(name, caplog):
 
 
 def test_an_export_names_the_object_of_a_minority_and_leaves_it_out(tmp_path, capsys):
-    source, target = tmp_path / "scan.json", tmp_path / "out.json"
+    source = tmp_path / "scan.json"
+    target = tmp_path / "out.json"
     source.write_text(record("one of three annotators drew an object"))
     assert main(["to-coco", str(source), str(target)]) == 0
     assert [it.label for it in from_coco(target.read_text()).annotations] == ["pallet"]

@@ -53,7 +53,8 @@ def test_a_certificate_is_issued_found_and_revoked(network: Network, tmp_path: P
 
 
 def test_a_carnet_lists_its_movements(network: Network) -> None:
-    carnet, day = b"ATA carnet UY-0001", date(2026, 6, 1)
+    carnet = b"ATA carnet UY-0001"
+    day = date(2026, 6, 1)
     with network.client(1) as client:
         documents = client.documents
         documents.issue(carnet, kind="ata-carnet", valid_from=day, valid_until=day, items=[20, 1])
@@ -135,9 +136,11 @@ def test_a_table_from_a_spreadsheet_is_published_and_read(network: Network, tmp_
 
 
 def test_workbooks_are_published_unchanged_and_read_through_the_node(network: Network) -> None:
-    files, day = ROOT / "node/import/tests/tables", date(2022, 1, 1)
+    files = ROOT / "node/import/tests/tables"
+    day = date(2022, 1, 1)
     with network.client(1) as client:
-        tables, un = client.tables, ("uy-dna", "un-changes")
+        tables = client.tables
+        un = ("uy-dna", "un-changes")
         tables.publish(files / "un.xlsx", name=un[1], kind="correlation", label="1", effective=day)
         assert tables.read(*un) == (files / "un.xlsx").read_bytes()
         assert tables.correlate(["8525.80"], since=2017, to=2022, table=un) == {
@@ -162,7 +165,8 @@ def test_workbooks_are_published_unchanged_and_read_through_the_node(network: Ne
 
 
 def test_a_frame_has_the_rows_of_all_pages(network: Network, tmp_path: Path) -> None:
-    file, codes = tmp_path / "long.json", [f"{it:05}" for it in range(10_002)]
+    file = tmp_path / "long.json"
+    codes = [f"{it:05}" for it in range(10_002)]
     file.write_text(json.dumps([{"code": it} for it in codes]))
     with network.client(1) as client:
         client.tables.publish(file, name="long", kind="codes", label="1", effective=date(2022, 1, 1))

@@ -21,7 +21,8 @@ STREAM = "id: 3-1\n\n: keep-alive\n\nid: 4-0\r\nevent: closed\r\ndata: a\u2028\r
 
 @pytest.mark.parametrize("size", range(1, len(STREAM) + 1))
 def test_messages_are_the_same_however_the_bytes_are_cut(size: int) -> None:
-    parser, found = Parser(), []
+    parser = Parser()
+    found = []
     for start in range(0, len(STREAM), size):
         found += parser.push(STREAM[start : start + size])
     assert found == [Message(id="3-1"), Message(id="4-0", kind="closed", data=["a\u2028", "b"])]
@@ -69,7 +70,8 @@ class Cut(Whole):
 
 
 def follow(*answers: httpx.Response | Exception, **question: Any) -> tuple[Iterator[Any], list[Any]]:
-    script, asked = list(answers), []
+    script = list(answers)
+    asked = []
 
     def node(request: httpx.Request) -> httpx.Response:
         asked.append((request.headers.get("last-event-id"), request.url.params.get("from")))

@@ -76,7 +76,8 @@ def test_every_field_but_private_notes_reaches_the_table() -> None:
         "verdict": "wrong",
         "line": 7,
     }
-    before, unused = filled(SEIZURE), set()
+    before = filled(SEIZURE)
+    unused = set()
     for place in places:
         document = {**copy.deepcopy(COCAINE), "photos": [{}]}
         *parents, last = (int(it) if it.isdecimal() else it for it in place.split("/"))

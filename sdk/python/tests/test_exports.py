@@ -275,17 +275,21 @@ def test_loaded_pulls_equal_a_full_export(
     training = ["--purpose", "risk-model-training"]
     consumers = {"training": training, "no-feed": training, "any": [], "earlier": training}
     loaded = dict.fromkeys(consumers, pd.DataFrame({"id": []}))
-    (seizure,), (clean,) = file(network, CHILE, "L-1", like=COCAINE), file(network, CHILE, "L-2")
+    (seizure,) = file(network, CHILE, "L-1", like=COCAINE)
+    (clean,) = file(network, CHILE, "L-2")
     days = itertools.count()
 
     def pull(name: str) -> set[tuple[object, ...]]:
-        table, options = f"{next(days)}.parquet", ["--member", "cl-sna", *consumers[name]]
+        table = f"{next(days)}.parquet"
+        options = ["--member", "cl-sna", *consumers[name]]
         with monkeypatch.context() as patch:
             if name == "no-feed":
                 without_feed(patch)
             assert export(BRAZIL, table, "--state", f"{name}.json", *options)[0] == 0
-        rows, kept = pd.read_parquet(table), loaded[name]
-        kept, new = kept[~kept["id"].isin(rows["id"])], rows[rows["usable"]].drop(columns="cause")
+        rows = pd.read_parquet(table)
+        kept = loaded[name]
+        kept = kept[~kept["id"].isin(rows["id"])]
+        new = rows[rows["usable"]].drop(columns="cause")
         loaded[name] = pd.concat([kept, new]) if len(kept) else new
         with network.client(BRAZIL) as brazil:
             purpose = Purpose.RISK_MODEL_TRAINING if consumers[name] else None
@@ -386,7 +390,8 @@ class BetweenPages(httpx.HTTPTransport):
 
 
 def test_a_result_that_is_corrected_during_an_export_is_not_lost(network: Network) -> None:
-    early, late = "2024-01-01T10:00:00Z", "2024-03-01T10:00:00Z"
+    early = "2024-01-01T10:00:00Z"
+    late = "2024-03-01T10:00:00Z"
     file(network, PERU, *(f"M-{it}" for it in range(101)), controlled="2024-02-01T10:00:00Z")
     file(network, PERU, "M-moved", controlled=early)
     file(network, PERU, "M-gone", controlled=late)

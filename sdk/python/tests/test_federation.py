@@ -66,7 +66,8 @@ def test_neither_views_nor_copies_hide_a_scan():
 
 @pytest.mark.parametrize("views", [1, 2])
 def test_any_withdrawal_costs_fewer_than_twenty_scans(views):
-    cases, history = scans(MIX, views), []
+    cases = scans(MIX, views)
+    history = []
     first = contributed(cases, history)
     assert len(first) == 125 * views
     for withdrawn in {it.scan for it in cases}:
@@ -77,9 +78,13 @@ def test_any_withdrawal_costs_fewer_than_twenty_scans(views):
 
 @pytest.mark.parametrize("after_release_0_4", [False, True])
 def test_no_combination_of_many_runs_isolates_a_scan(after_release_0_4):
-    rng, waiting = random.Random(1), scans({it: 4 * n for it, n in MIX.items()})
+    rng = random.Random(1)
+    waiting = scans({it: 4 * n for it, n in MIX.items()})
     rng.shuffle(waiting)
-    cases, waiting, history, runs = waiting[:300], waiting[300:], [], []
+    cases = waiting[:300]
+    waiting = waiting[300:]
+    history = []
+    runs = []
     if after_release_0_4:
         runs.append([it for it in cases if kinds(cases)["".join(sorted(it.labels))] >= 10])
         history.append(summed(runs[0], "abcd"))
@@ -96,7 +101,8 @@ def test_no_combination_of_many_runs_isolates_a_scan(after_release_0_4):
 
 
 def test_a_group_is_fixed_by_its_images():
-    first, history = scans({"": 30, "a": 30}), []
+    first = scans({"": 30, "a": 30})
+    history = []
     assert contributed(first, history) == first
     assert contributed(scans({"": 39, "a": 30}), [*history]) == first
     assert kinds(contributed(scans({"": 40, "a": 30}), [*history])) == {"": 40, "a": 30}
@@ -109,7 +115,8 @@ def test_a_group_is_fixed_by_its_images():
 
 
 def test_a_copy_does_not_replace_the_contributed_record():
-    first, history = scans({"a": 10}), []
+    first = scans({"a": 10})
+    history = []
     contributed(first, history)
     copy = replace(scans({"a": 1}, prefix="copy")[0], sha256="other format")
     contents = {it.sha256: it.sha256 for it in first} | {copy.sha256: first[0].sha256}
@@ -118,7 +125,8 @@ def test_a_copy_does_not_replace_the_contributed_record():
 
 
 def test_the_totals_of_two_runs_do_not_determine_a_withdrawn_scan():
-    cases, history = scans({"": 20, "a": 20}), []
+    cases = scans({"": 20, "a": 20})
+    history = []
     features = np.maximum(np.random.default_rng(1).normal(1, 1, (len(cases), 512)), 0)
     truth = np.array([["a" in it.labels] for it in cases])
     contributed(cases, history)
@@ -127,7 +135,8 @@ def test_the_totals_of_two_runs_do_not_determine_a_withdrawn_scan():
     assert recovered(features.T @ features - features[again].T @ features[again], lost) < 0.01
 
     # The totals give the diagonal and the means. The best guess of the other products is independence.
-    before, after = Sums.of(features, truth), Sums.of(features[again], truth[again])
+    before = Sums.of(features, truth)
+    after = Sums.of(features[again], truth[again])
     sums = (before.first - after.first)[0]
     products = np.outer(sums, sums) / len(lost)
     np.fill_diagonal(products, before.second - after.second)
@@ -165,7 +174,8 @@ def test_features_are_stored_by_the_pixels_of_an_image(tmp_path, capsys):
 
 
 def test_two_runs_cannot_both_follow_the_same_history(tmp_path):
-    one, other = History.read(tmp_path), History.read(tmp_path)
+    one = History.read(tmp_path)
+    other = History.read(tmp_path)
     one.record({"scan/0": ("a",)})
     with pytest.raises(TrainingError, match="another run"):
         other.record({"scan/1": ()})
@@ -181,7 +191,8 @@ def test_two_runs_cannot_both_follow_the_same_history(tmp_path):
 
 def members_data(count):
     """Members with other sizes, scanners and labels. Nobody has the third label."""
-    rng, data = np.random.default_rng(1), []
+    rng = np.random.default_rng(1)
+    data = []
     for n in range(count):
         truth = rng.random((60 + 50 * n, 3)) < [0.3 * (n != 0), 0.4 * (n != 1), 0]
         features = rng.normal(3 * n, 1 + n, (len(truth), WIDTH)) + truth @ np.eye(3, WIDTH) * 4
@@ -192,17 +203,20 @@ def members_data(count):
 @pytest.fixture
 def sent(monkeypatch):
     """Every message that a participant hands to Flower."""
-    messages, send = [], Connection.send
+    messages = []
+    send = Connection.send
     monkeypatch.setattr(Connection, "send", lambda self, it: (messages.append(it), send(self, it)))
     return messages
 
 
 @pytest.mark.parametrize("count", [2, 3])
 def test_the_result_equals_a_fit_on_the_pooled_features(tmp_path, count):
-    (plan, keys), data = plan_of(tmp_path, "abc", WIDTH, MEMBERS[:count]), members_data(count)
+    (plan, keys) = plan_of(tmp_path, "abc", WIDTH, MEMBERS[:count])
+    data = members_data(count)
     outcomes = [it.result() for it in run_all(plan, keys, [contributor(plan, *it) for it in data])]
     assert len({it.digest for it in outcomes}) == 1
-    model, (features, truth) = outcomes[0].model, map(np.vstack, zip(*data, strict=True))
+    model = outcomes[0].model
+    (features, truth) = map(np.vstack, zip(*data, strict=True))
     assert model.labels == ["a", "b"]
     spread = features.std(axis=0)
     for logits, shows in zip(model.head.logits(features).T, truth.T, strict=False):
@@ -217,7 +231,8 @@ def test_a_participant_sends_only_counts_keys_and_masked_sums(tmp_path, sent, mo
     # Flower's weak masks would come from this generator.
     monkeypatch.delattr(np.random, "RandomState")
     everyone = [contributor(plan, *it) for it in members_data(3)]
-    outcome, own = run_all(plan, keys, everyone)[0].result(), everyone[0]
+    outcome = run_all(plan, keys, everyone)[0].result()
+    own = everyone[0]
     (node,) = (
         it.metadata.src_node_id for it in sent[:3] if it.content["precinto"]["reply"] == encode(own.counts)
     )
@@ -354,7 +369,8 @@ def test_a_participant_sends_nothing_to_a_coordinator_of_release_0_4(tmp_path, s
 
 def test_a_plan_survives_mail_and_a_bad_one_names_its_cause(tmp_path):
     plan, _ = plan_of(tmp_path, "a", WIDTH)
-    file, text = tmp_path / "plan.json", encode(plan).decode()
+    file = tmp_path / "plan.json"
+    text = encode(plan).decode()
     file.write_text(text, "utf-8-sig", newline="\r\n")
     assert Plan.read(file).digest == hashlib.sha256(text.encode()).hexdigest()
     for old, new, cause in [
@@ -371,7 +387,9 @@ def test_a_plan_survives_mail_and_a_bad_one_names_its_cause(tmp_path):
 
 # --- With a network -----------------------------------------------------------------------------------
 
-BAR, BLOCK, CLEAN = "weapon.knife", "narcotics.bricks", "cargo.pallet"
+BAR = "weapon.knife"
+BLOCK = "narcotics.bricks"
+CLEAN = "cargo.pallet"
 SIZES = {BAR: (2, 32), BLOCK: (8, 8), CLEAN: (32, 2)}
 SCANS = {
     "br-rfb": {BLOCK: 12, CLEAN: 12},
@@ -397,7 +415,8 @@ def build_set(network, member, rng):
     for label, count in SCANS[member].items():
         Path(member, "scans", label).mkdir(parents=True)
         for n in range(count):
-            pixels, (y, x) = rng.integers(170, 200, (64, 64), np.uint8), rng.integers(8, 24, 2)
+            pixels = rng.integers(170, 200, (64, 64), np.uint8)
+            (y, x) = rng.integers(8, 24, 2)
             pixels[y : y + SIZES[label][0], x : x + SIZES[label][1]] = 20
             Image.fromarray(pixels).save(f"{member}/scans/{label}/{n}.png")
     Path("labels.csv").write_text("\n".join(["code", *SIZES]))
@@ -424,14 +443,16 @@ class Members:
     """The commands of three members, each of which has a directory below the current one."""
 
     def __init__(self, network, capsys):
-        self.network, self.capsys = network, capsys
+        self.network = network
+        self.capsys = capsys
 
     def start(self, line, at="uy-dna"):
         return main([*line.format(at).split(), *node_of(self.network, at)])
 
     def says(self, line, status=0):
         self.capsys.readouterr()
-        found, text = self.start(line), "".join(self.capsys.readouterr())
+        found = self.start(line)
+        text = "".join(self.capsys.readouterr())
         assert found == status, text
         return text
 
@@ -448,7 +469,8 @@ VERIFY = "verify plan.json " + " ".join(f"{it}.precinto" for it in MEMBERS)
 
 def test_three_members_train_and_register_one_model(network, tmp_path, monkeypatch, capsys):
     monkeypatch.chdir(tmp_path)
-    members, rng = Members(network, capsys), np.random.default_rng(1)
+    members = Members(network, capsys)
+    rng = np.random.default_rng(1)
     sets = {it: build_set(network, it, rng) for it in MEMBERS}
     approve(members)
     with ThreadPoolExecutor(4) as pool:

@@ -369,7 +369,8 @@ def test_a_partner_previews_and_trains_on_deep_and_jpeg_scans(
         "--withhold",
         "/identifiers",
     )
-    deep, jpeg = f"{PISTOL}/NZ1000/0.png", f"{PISTOL}/nz-1000/turned.jpg"
+    deep = f"{PISTOL}/NZ1000/0.png"
+    jpeg = f"{PISTOL}/nz-1000/turned.jpg"
 
     def preview(name: str) -> list[object]:
         path = (

@@ -182,7 +182,8 @@ def test_a_yolo_set_equals_the_export_of_each_record(
 ) -> None:
     build("coco")
     built = build("yolo", "--unreviewed", "--research", "--json")
-    summary, header = json.loads(built.out), built.lines("manifest.jsonl")[0]
+    summary = json.loads(built.out)
+    header = built.lines("manifest.jsonl")[0]
     assert (summary["downloaded"], summary["kept"], summary["removed"]) == (2, 7, 0)
     assert (header["unreviewed"], header["research"]) == (True, True)
     assert built.records["proposed"]["images"][0]["labels"] == [PISTOL]
@@ -422,7 +423,8 @@ def test_the_node_reviews_as_the_converters_do(network: Network) -> None:
         (listed,) = judge.library.scans(member="pe-sunat", review=ReviewState.ADJUDICATED)
         report = judge.library.report()
     by = offline.Adjudicator(pseudonym="c3" * 16, role="annotator", decided=datetime.now(UTC))
-    expected, document = json.loads(offline.adjudicate(text, by, accept, reject)), decided.record.document
+    expected = json.loads(offline.adjudicate(text, by, accept, reject))
+    document = decided.record.document
     assert holding(document) == holding(expected)
     assert document["annotations"] == expected["annotations"]
     assert set(document["adjudication"]["contested"]) == set(expected["adjudication"]["contested"])

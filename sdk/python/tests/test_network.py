@@ -254,7 +254,8 @@ def test_validity_that_ends_soon(uruguay: Client) -> None:
 def test_aliases_lead_to_an_operator(uruguay: Client, brazil: Client) -> None:
     form = certification()
     uruguay.aeo.certify(form)
-    alias, operator = ("duns", "15-048-3782"), (form.scheme, form.identifier)
+    alias = ("duns", "15-048-3782")
+    operator = (form.scheme, form.identifier)
     reached(brazil, uruguay.aeo.declare_alias(alias, operator, "common", publish=True))
     found = brazil.aeo.find(*alias)
     assert [it.number for it in found.authorizations] == [form.number]
@@ -407,7 +408,8 @@ def test_frames(uruguay: Client) -> None:
 
 
 def test_members_change_a_parameter_by_vote(network: Network) -> None:
-    actions, reason = [SetParameter(name="reading-period-ms", value=1_800_000)], "Report reads sooner"
+    actions = [SetParameter(name="reading-period-ms", value=1_800_000)]
+    reason = "Report reads sooner"
     with ExitStack() as stack:
         admins = [stack.enter_context(network.client(node, "admin")) for node in (1, 2, 3)]
         own = admins[0].governance
@@ -439,7 +441,8 @@ def test_members_change_a_parameter_by_vote(network: Network) -> None:
 
 
 def test_a_scheduled_suspension_has_a_version_and_is_cancelled(uruguay):
-    form, soon = certification(), datetime.now(UTC).date() + timedelta(days=3)
+    form = certification()
+    soon = datetime.now(UTC).date() + timedelta(days=3)
     uruguay.aeo.certify(form)
     uruguay.aeo.suspend(change(form, "examination", effective=soon, follows=1))
     with pytest.raises(PrecintoError, match="not-newest"):

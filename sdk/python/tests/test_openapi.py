@@ -171,11 +171,13 @@ def mismatches(shape, schema, *, request=False):
     fields = {}
     for field, hint, key in _fields(shape):
         name = field.metadata.get("json", field.name) if request else key
-        fields[name], place = field, f"{shape.__name__}.{name}"
+        fields[name] = field
+        place = f"{shape.__name__}.{name}"
         if name not in schema["properties"]:
             yield f"{place} is not in the API"
             continue
-        inner, optional = flat(schema["properties"][name]), NONE in typing.get_args(hint)
+        inner = flat(schema["properties"][name])
+        optional = NONE in typing.get_args(hint)
         if request and optional and name in schema["required"]:
             yield f"{place} is required"
         if not request and not optional and hint is not Any:
@@ -192,14 +194,16 @@ def mismatches(shape, schema, *, request=False):
 
 
 def type_mismatches(place, hint, schema, *, request):
-    origin, arguments = typing.get_origin(hint) or hint, typing.get_args(hint)
+    origin = typing.get_origin(hint) or hint
+    arguments = typing.get_args(hint)
     if hint is Any:
         return
     if isinstance(hint, type(int | None)) or origin is typing.Union:
         for it in (it for it in arguments if it is not NONE):
             yield from type_mismatches(place, it, schema, request=request)
         return
-    is_enum, is_class = issubclass(origin, Enum), dataclasses.is_dataclass(origin)
+    is_enum = issubclass(origin, Enum)
+    is_class = dataclasses.is_dataclass(origin)
     if (kind := "string" if is_enum else "object" if is_class else JSON_TYPES[origin]) not in schema[
         "type"
     ]:

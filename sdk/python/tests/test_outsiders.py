@@ -30,7 +30,8 @@ from network import NODES, Network, eventually
 from precinto import Certification, Signer, read_secret
 
 SIGN1_TAG = 18
-INCLUSION, CONSISTENCY = -1, -2
+INCLUSION = -1
+CONSISTENCY = -2
 PROOFS = 396
 
 
@@ -92,7 +93,8 @@ def accepted(receipt: bytes, leaf: str, keys: list[bytes]) -> dict[int, Any]:
 def test_receipts_of_all_nodes_are_accepted(
     network: Network, transparent: bytes, keys: list[bytes]
 ) -> None:
-    signers, channel = set(), ask(network, "/v1/status").json()["channel"]
+    signers = set()
+    channel = ask(network, "/v1/status").json()["channel"]
     for receipt in extract_receipts(transparent):
         ((signer, result),) = accepted(receipt, leaf_of(transparent), keys).items()
         signers.add(signer)
@@ -117,7 +119,8 @@ def with_proof(receipt: bytes, change: Callable[[list[Any]], None]) -> bytes:
 
 
 def test_altered_ones_are_refused(transparent: bytes, keys: list[bytes]) -> None:
-    leaf, receipt = leaf_of(transparent), extract_receipts(transparent)[0]
+    leaf = leaf_of(transparent)
+    receipt = extract_receipts(transparent)[0]
     assert accepted(with_proof(receipt, lambda _: None), leaf, keys)
     other_leaf = f"{leaf[:-2]}{int(leaf[-2:], 16) ^ 1:02x}"
     assert not accepted(receipt, other_leaf, keys)
@@ -141,7 +144,8 @@ def test_the_log_is_shown_to_have_only_grown(network: Network, keys: list[bytes]
     network.enrol("uy-dna", bytes([9] * 32), 2)
 
     def grown() -> tuple[bytes, list[Any], str] | None:
-        answer, new = ask(network, f"/v1/consistency?from={old['size']}"), newest()
+        answer = ask(network, f"/v1/consistency?from={old['size']}")
+        new = newest()
         if not answer.is_success:
             assert answer.json()["code"] == "no-checkpoint"
             return None

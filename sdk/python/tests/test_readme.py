@@ -84,7 +84,8 @@ def annotated_images(folder: Path) -> None:
     }
     (folder / "ana.coco.json").write_text(json.dumps(coco))
     (folder / "labels.csv").write_text("clothes,clouthes\ngun\nknife\n")
-    labels, images = folder / "luis/labels", folder / "images"
+    labels = folder / "luis/labels"
+    images = folder / "images"
     labels.mkdir(parents=True)
     images.mkdir()
     (labels / "classes.txt").write_text("knife\nclothes\n")

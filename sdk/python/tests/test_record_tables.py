@@ -232,7 +232,8 @@ def test_documents_go_in_requests_that_a_node_reads() -> None:
         sizes.append((len(records), len(request.content) < 4 << 20))
         return httpx.Response(200, json={"results": [{"outcome": "good"} for _ in records]})
 
-    large, small = {"x": "ñ" * 500_000}, {"x": "\ud800"}
+    large = {"x": "ñ" * 500_000}
+    small = {"x": "\ud800"}
     with Client("http://node", "t", http=httpx.MockTransport(answer)) as client:
         filed = client.control_results.file([*[large] * 4, *[small] * 600], mode=BatchMode.CHECK)
     assert {it.outcome for it in filed} == {Outcome.GOOD}

@@ -46,7 +46,8 @@ RECORD: dict[str, Any] = {
     "licence": {"use": "customs"},
     "author": "00" * 16,
 }
-ANA, LUIS = "a1" * 16, "b2" * 16
+ANA = "a1" * 16
+LUIS = "b2" * 16
 
 
 def box(*sides: int) -> Box:
@@ -107,7 +108,8 @@ def test_what_a_record_cannot_have_is_told() -> None:
 def test_who_reworks_the_export_of_another_is_a_second_annotator(tmp_path: Path) -> None:
     with pytest.raises(AnnotationError, match="would count as 2 annotators"):
         annotate(json.dumps(RECORD), [ANAS, ANAS], DIGESTS)
-    exported, reworked = tmp_path / "ana.coco.json", tmp_path / "luis.json"
+    exported = tmp_path / "ana.coco.json"
+    reworked = tmp_path / "luis.json"
     exported.write_text(to_coco(ANAS))
     main(["from-coco", str(exported), str(reworked), "--author", LUIS])
     assert {it.author for it in from_json(reworked.read_text()).annotations} == {LUIS}

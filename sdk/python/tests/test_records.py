@@ -170,7 +170,8 @@ def test_a_national_table_is_read_through_a_mapping(
     network: Network, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     node = ["--node", network.url(4), "--token-file", str(network.token_file(4))]
-    table, mapping = tmp_path / "actas.txt", tmp_path / "actas.toml"
+    table = tmp_path / "actas.txt"
+    mapping = tmp_path / "actas.toml"
     rows = "Acta;Día;Ítem;NCM;Peso;Nota\nN-1;14/03/2026 09:30;1;1006.30.21;24.000;x\n"
     table.write_text(rows + "N-1;14/03/2026 09:30;2;6403.99.90;1.250,50;y\n", encoding="cp1252")
     mapping.write_text(MAPPING, encoding="utf-8")
@@ -201,7 +202,8 @@ def test_parquet_numbers_and_loose_spellings_are_read(
     network: Network, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     node = ["--node", network.url(4), "--token-file", str(network.token_file(4))]
-    parquet, text = tmp_path / "t.parquet", tmp_path / "t.csv"
+    parquet = tmp_path / "t.parquet"
+    text = tmp_path / "t.csv"
     cells = {**cells_of(RICE), "reference": "P-1", "lines/0/net_mass": "24000"}
     typed = {**cells, "lines/0/net_mass": 24000, "transport_mode": int(cells["transport_mode"])}
     pq.write_table(pa.Table.from_pylist([typed, {**typed, "reference": "P-2", "result": "Z9"}]), parquet)
@@ -310,7 +312,8 @@ def test_a_change_that_is_repeated_while_pending_gets_the_first_transaction(netw
         assert all(it.get("version", filed[0]["version"]) == filed[0]["version"] for it in results)
         return filed[0]
 
-    path, record = "/v1/records/control-result", {**RICE, "reference": "REPEATED"}
+    path = "/v1/records/control-result"
+    record = {**RICE, "reference": "REPEATED"}
     with plain_client(network, "officer") as officer, plain_client(network, "supervisor") as chief:
         filed = eventually("a filing", lambda: repeat(officer, path, {"records": [record]}))
         correction = {"records": [{**record, "result": "A2"}]}
@@ -322,7 +325,8 @@ def test_a_change_that_is_repeated_while_pending_gets_the_first_transaction(netw
 
 def test_a_late_repetition_with_a_key_undoes_nothing(network: Network) -> None:
     def post(http: httpx.Client, path: str, body: object, key: str) -> Any:
-        query, headers = {"wait": "committed", "timeout_ms": 30_000}, {"idempotency-key": key}
+        query = {"wait": "committed", "timeout_ms": 30_000}
+        headers = {"idempotency-key": key}
         return http.post(f"/v1/{path}", params=query, json=body, headers=headers).raise_for_status().json()
 
     with plain_client(network, "officer") as officer, plain_client(network, "supervisor") as chief:
@@ -362,7 +366,8 @@ def test_generated_clients_file_correct_check_and_prove(network: Network, tmp_pa
     (tmp_path / "record.json").write_text(json.dumps(RICE))
     (tmp_path / "record.mts").write_text(f"export const record = {json.dumps(RICE)};")
     (tmp_path / "node_modules").symlink_to(ROOT / "explorer/node_modules")
-    document, settings = ROOT / "schemas/openapi.json", ROOT / "schemas/openapi-python-client.yml"
+    document = ROOT / "schemas/openapi.json"
+    settings = ROOT / "schemas/openapi-python-client.yml"
     node = (network.url(1), network.token_file(1).read_text().strip())
 
     generate = ["generate", "--path", document, "--config", settings, "--meta", "none", "--fail-on-warning"]

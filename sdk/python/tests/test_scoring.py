@@ -40,7 +40,8 @@ def pauses(monkeypatch: pytest.MonkeyPatch) -> list[float]:
 
 def test_the_response_of_an_earlier_node_has_no_new_fields() -> None:
     with node(EARLIER) as client:
-        score, frame = client.analytics.score({}), client.analytics.frame([{}])
+        score = client.analytics.score({})
+        frame = client.analytics.frame([{}])
     assert score == Score(
         reference="D1", score=0.25, line=1, random=False, reasons=(), model="risk/1", results=9
     )

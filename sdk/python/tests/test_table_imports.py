@@ -130,7 +130,8 @@ def test_an_import_undoes_a_correction_only_on_request(
     command = ["import", "control-result", str(table), *node]
     assert main(command) == 0
     with network.client(1) as client:
-        results, corrected = client.control_results, {**RICE, "reference": "I-0", "office": "OTHER"}
+        results = client.control_results
+        corrected = {**RICE, "reference": "I-0", "office": "OTHER"}
         (stale,) = results.file([corrected], follows=[0])
         assert stale.error is not None
         assert stale.error.code == "not-newest"

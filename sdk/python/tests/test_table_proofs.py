@@ -60,7 +60,8 @@ def filed_results(network):
 
 class Command:
     def __init__(self, network, capsys):
-        self.network, self.capsys = network, capsys
+        self.network = network
+        self.capsys = capsys
 
     def export(self, table, *options, node=URUGUAY):
         at = ["--node", self.network.url(node), "--token-file", self.network.token_file(node, "analyst")]

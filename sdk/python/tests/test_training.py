@@ -30,8 +30,12 @@ from precinto.training.images import read_image
 from precinto.training.train import _results
 from training_data import command
 
-PISTOL, BRICKS, PALLET, DRILL = "weapon.pistol", "narcotics.bricks", "cargo.pallet", "tool.drill"
-OWN, PARTNER = "uy-dna", "br-rfb"
+PISTOL = "weapon.pistol"
+BRICKS = "narcotics.bricks"
+PALLET = "cargo.pallet"
+DRILL = "tool.drill"
+OWN = "uy-dna"
+PARTNER = "br-rfb"
 SHAPES = {PISTOL: [(0, 0, 3, 12), (3, 0, 7, 4)], BRICKS: [(0, 0, 8, 8)], None: [(0, 0, 2, 32)]}
 """Rectangles (top, left, height, width) of 64 pixels in total, for each label and for harmless cargo."""
 SCHEMAS = [json.loads((ROOT / f"schemas/records/model/{it}.json").read_text()) for it in (2, 3, 4)]
@@ -41,7 +45,8 @@ SCHEMAS = [json.loads((ROOT / f"schemas/records/model/{it}.json").read_text()) f
 def draw(rng, label, grey=20):
     """Returns a wide image with one small shape. The histogram depends on `grey` alone."""
     shape = np.zeros((64, 160), bool)
-    y, x = rng.integers(8, 46), rng.integers(8, 120)
+    y = rng.integers(8, 46)
+    x = rng.integers(8, 120)
     for top, left, height, width in SHAPES[label]:
         shape[y + top : y + top + height, x + left : x + left + width] = True
     pixels = np.full(shape.shape, grey, np.uint8)
@@ -86,7 +91,8 @@ def write_set(root, groups, image=lambda rng, label: encode(draw(rng, label)), *
 
 
 def run(*arguments):
-    out, error = io.StringIO(), io.StringIO()
+    out = io.StringIO()
+    error = io.StringIO()
     with redirect_stdout(out), redirect_stderr(error):
         status = main([str(it) for it in arguments])
     return status, out.getvalue(), error.getvalue()
@@ -226,7 +232,8 @@ def test_the_baseline_finds_a_grey_value_that_matters_only_in_a_range():
     rng = np.random.default_rng(1)
     share = rng.uniform(0, 1, 120)
     histograms = np.zeros((120, 256), np.float32)
-    histograms[:, 40], histograms[:, 200] = share, 1 - share
+    histograms[:, 40] = share
+    histograms[:, 200] = 1 - share
     truth = (abs(share - 0.2) < 0.1) | (abs(share - 0.7) < 0.1)
     scores = baseline_scores(histograms[:90], truth[:90, None], np.arange(90), histograms[90:])
     assert roc_auc_score(truth[90:], scores[:, 0]) > 0.9
@@ -247,13 +254,16 @@ def cases_of(labels, natures=None, views=1):
 
 def test_the_auc_agrees_with_scikit_learn():
     rng = np.random.default_rng(1)
-    scores, truth, weights = rng.integers(0, 6, 50), rng.random(50) < 0.3, rng.exponential(size=(4, 50))
+    scores = rng.integers(0, 6, 50)
+    truth = rng.random(50) < 0.3
+    weights = rng.exponential(size=(4, 50))
     expected = [roc_auc_score(truth, scores, sample_weight=it) for it in weights]
     assert weighted_auc(scores, truth, weights) == pytest.approx(expected)
 
 
 def test_more_views_of_the_same_scans_do_not_narrow_the_interval():
-    labels, scores = [[PISTOL], []] * 10, np.random.default_rng(1).random((20, 1))
+    labels = [[PISTOL], []] * 10
+    scores = np.random.default_rng(1).random((20, 1))
     one, many = (
         next(
             compare(cases_of(labels, views=n), OWN, [PISTOL], {"pooled": scores.repeat(n, 0)})[0].results()
@@ -473,7 +483,8 @@ def test_a_saturated_pixel_hides_no_pistol(shapes, tmp_path):
     assert "doubtful-bit-depth" not in warnings_of(card)
     pixels = draw(np.random.default_rng(2), PISTOL).astype(np.uint16) * 16
     pixels[60, 150] = 65535
-    image, dark = tmp_path / "saturated.png", tmp_path / "dark.png"
+    image = tmp_path / "saturated.png"
+    dark = tmp_path / "dark.png"
     image.write_bytes(encode(pixels))
     dark.write_bytes(encode(pixels // 4))
     # The second model has no bit depths, like those of the earlier release.
@@ -526,7 +537,8 @@ def test_a_partners_scan_is_traced_to_the_registered_model(network, tmp_path):
     assert {it: registered[it] for it in card} == card
 
     scan = next(it for it in read_lines(model / "records.jsonl") if it["member"] == PARTNER)
-    proof, file = tmp_path / "trace.precinto", tmp_path / "downloaded"
+    proof = tmp_path / "trace.precinto"
+    file = tmp_path / "downloaded"
     command(network, "model", "trace", "images/1", scan["id"], "--member", PARTNER, "--proof", proof)
     assert scan["id"] in command(network, "verify", proof)
     command(network, "model", "show", "images/1", "--model-file", file)

@@ -180,7 +180,8 @@ def test_what_is_refused(vector: dict[str, Any]) -> None:
 
 
 def test_no_byte_can_be_another() -> None:
-    trust, bundle = trust_of(ONE_AUTHORIZATION), bundle_of(ONE_AUTHORIZATION)
+    trust = trust_of(ONE_AUTHORIZATION)
+    bundle = bundle_of(ONE_AUTHORIZATION)
     for at in range(len(bundle)):
         with pytest.raises(ProofError):
             verify(with_change(bundle, at), trust)
@@ -188,18 +189,17 @@ def test_no_byte_can_be_another() -> None:
 
 @pytest.mark.parametrize(("name", "step"), [("a revoked authorization", 1), ("two transactions", 4)])
 def test_no_byte_can_be_another_even_if_the_hash_fits(name: str, step: int) -> None:
-    trust, body = trust_of(ACCEPTED[name]), body_of(ACCEPTED[name])
+    trust = trust_of(ACCEPTED[name])
+    body = body_of(ACCEPTED[name])
     for at in range(0, len(body), step):
         with pytest.raises(ProofError):
             verify(with_body(with_change(body, at)), trust)
 
 
 def test_no_part_is_a_bundle() -> None:
-    trust, bundle, body = (
-        trust_of(ONE_AUTHORIZATION),
-        bundle_of(ONE_AUTHORIZATION),
-        body_of(ONE_AUTHORIZATION),
-    )
+    trust = trust_of(ONE_AUTHORIZATION)
+    bundle = bundle_of(ONE_AUTHORIZATION)
+    body = body_of(ONE_AUTHORIZATION)
     assert with_body(body) == bundle
     for length in range(0, len(bundle), 10):
         with pytest.raises(ProofError):
@@ -277,7 +277,8 @@ def test_a_trust_file_that_is_none() -> None:
 
 
 def test_a_pin_refuses_what_is_older_and_what_forked() -> None:
-    older, newer = ONE_AUTHORIZATION, ACCEPTED["after two changes of the signers"]
+    older = ONE_AUTHORIZATION
+    newer = ACCEPTED["after two changes of the signers"]
     trust = trust_of(newer)
     pin = verify(bundle_of(newer), trust).pin
     pinned = Trust.from_json(replace(trust, pin=pin).to_json())
@@ -376,7 +377,8 @@ def test_a_wrong_question_is_no_refusal(wrong: list[str]) -> None:
 
 def test_a_file_of_version_two_has_the_same_body_and_its_own_tag():
     vector = VECTORS["accepted"][0]
-    body, trust = body_of(vector), trust_of(vector)
+    body = body_of(vector)
+    trust = trust_of(vector)
     file = encode(["precinto/proof/2", body, tagged("precinto/proof/2", body)])
     assert verify(file, trust) == verify(bundle_of(vector), trust)
     with pytest.raises(ProofError, match="damaged"):

@@ -29,7 +29,8 @@ def command(directory: Path, name: str) -> list[str]:
 
 @pytest.mark.parametrize("name", PROOFS)
 def test_benefits_are_decided_as_the_vectors_say(name, tmp_path, capsys):
-    proof, verify = PROOFS[name], [*command(tmp_path, name), "--json"]
+    proof = PROOFS[name]
+    verify = [*command(tmp_path, name), "--json"]
     assert main(verify) == 0
     assert [it["tag"] for it in json.loads(capsys.readouterr().out)["benefits"]] == proof["identifiers"]
     for asked in proof["questions"]:

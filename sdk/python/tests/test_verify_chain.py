@@ -43,7 +43,8 @@ def test_trust_files_and_their_fingerprints():
 
 @pytest.mark.parametrize("vector", VECTORS["bundles"], ids=lambda it: it["name"])
 def test_bundles(vector):
-    bundle, trust = b64decode(vector["bundle"]), TRUSTS[vector["trust"]]
+    bundle = b64decode(vector["bundle"])
+    trust = TRUSTS[vector["trust"]]
     if "refused" in vector:
         with pytest.raises(ProofError, match=CAUSES[vector["refused"]]):
             verify(bundle, trust)

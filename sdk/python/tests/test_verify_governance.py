@@ -42,7 +42,8 @@ def test_a_genesis_of_an_unknown_version_is_refused():
 
 @pytest.mark.parametrize("name", ACCEPTED)
 def test_accepted(name):
-    proof, proves = verified(ACCEPTED[name]), ACCEPTED[name]["proves"]
+    proof = verified(ACCEPTED[name])
+    proves = ACCEPTED[name]["proves"]
     assert (proof.epoch, proof.pin.version) == (proves["epoch"], proves["signer_set"])
     assert (proof.root, [it.member for it in proof.signed_by]) == (proves["root"], proves["members"])
     assert [it.id for it in proof.transactions] == [proves["transaction"]["transaction"]]
@@ -55,7 +56,8 @@ def test_refused(name):
 
 
 def test_the_command_reports_a_recovery_and_names_root_keys(tmp_path, capsys):
-    genesis, bundle = tmp_path / "genesis.cbor", tmp_path / "proof.precinto"
+    genesis = tmp_path / "genesis.cbor"
+    bundle = tmp_path / "proof.precinto"
     genesis.write_bytes(b64decode(VECTORS["genesis"]))
 
     def output(name, *options):
@@ -74,6 +76,7 @@ def test_the_command_reports_a_recovery_and_names_root_keys(tmp_path, capsys):
 
 def test_records_of_an_unlisted_contract_come_with_advice():
     vector = json.loads((FOLDER / "proof.json").read_text())["accepted"][0]
-    trust, bundle = Trust.from_json(json.dumps(vector["trust"])), b64decode(vector["bundle"])
+    trust = Trust.from_json(json.dumps(vector["trust"]))
+    bundle = b64decode(vector["bundle"])
     assert "GET /v1/trust" not in Report.of(verify(bundle, trust), None, None).text()
     assert "GET /v1/trust" in Report.of(verify(bundle, replace(trust, contracts={})), None, None).text()

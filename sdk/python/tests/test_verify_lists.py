@@ -17,7 +17,8 @@ from precinto.verify.entries import spells
 
 VECTORS = json.loads((Path(__file__).parents[3] / "schemas/vectors/list.json").read_text())
 ACCEPTED = {it["name"]: it for it in VECTORS["accepted"]}
-TRUST, KEY = Trust.from_json(json.dumps(VECTORS["trust"])), bytes.fromhex(VECTORS["lookup_key"])
+TRUST = Trust.from_json(json.dumps(VECTORS["trust"]))
+KEY = bytes.fromhex(VECTORS["lookup_key"])
 
 
 def command(directory: Path, name: str, *, key: bool = False) -> list[str]:

@@ -88,7 +88,8 @@ def test_statements() -> None:
 
 
 def test_the_largest_statement() -> None:
-    args, key_id = vectors("statement")["largest"]["args_bytes"], bytes(32)
+    args = vectors("statement")["largest"]["args_bytes"]
+    key_id = bytes(32)
 
     def statement(args: int) -> bytes:
         payload = encode([bytes(32), "aeo", 1, "certify", bytes(args), bytes(16), 1_700_000_060_000])
@@ -109,7 +110,9 @@ def test_log() -> None:
     for size, root in roots.items():
         assert root_of(leaves[:size]) == root
     for it in log["inclusion"]:
-        index, size, path = it["index"], it["size"], [bytes.fromhex(step) for step in it["proof"]]
+        index = it["index"]
+        size = it["size"]
+        path = [bytes.fromhex(step) for step in it["proof"]]
         assert root_by_path(leaves[index], index, size, path) == roots[size]
         for wrong in (path[:-1], [*path, bytes(32)]):
             if wrong != path:

@@ -21,7 +21,8 @@ from precinto.verify.report import Report
 DIRECTORY = Path(__file__).parents[3] / "schemas/vectors"
 VECTORS = json.loads((DIRECTORY / "question.json").read_text())
 FILES = {it["name"]: b64decode(it["file"]) for it in VECTORS["accepted"]}
-TRUST, KEY = Trust.from_json(json.dumps(VECTORS["trust"])), bytes.fromhex(VECTORS["lookup_key"])
+TRUST = Trust.from_json(json.dumps(VECTORS["trust"]))
+KEY = bytes.fromhex(VECTORS["lookup_key"])
 BEFORE = FILES["the same number before its suspension"]
 
 
@@ -127,7 +128,8 @@ def test_a_question_about_a_document_or_a_table_is_shown_but_not_answered(subjec
 
 
 def test_a_list_names_holders_and_ties_disclosed_identifiers(run):
-    file, expected = b64decode(VECTORS["list"]["file"]), VECTORS["list"]["rows"]
+    file = b64decode(VECTORS["list"]["file"])
+    expected = VECTORS["list"]["rows"]
     rows = verify_list(file, TRUST).rows
     assert [{"reason": it.reason, "tie": it.tie, "holder": it.name} for it in rows] == expected
     assert [len(it.identifiers) for it in rows] == [1, 0, 0]
@@ -162,7 +164,8 @@ def test_other_kinds_of_files_are_not_called_refused(run):
 def test_the_text_relates_the_question_to_the_time_of_the_proof(
     run: Callable[..., tuple[int, str]],
 ) -> None:
-    present, future = "At the time of the proof, the answer is: ", "a time after the proof"
+    present = "At the time of the proof, the answer is: "
+    future = "a time after the proof"
     text = run(BEFORE)[1]
     assert f"{present}NOT IN FORCE: the authorization is suspended [suspended]" in text
     assert future not in text

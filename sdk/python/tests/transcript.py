@@ -33,7 +33,8 @@ def normal(text: str) -> str:
 
 def match(shown: str, output: str) -> dict[str, str] | None:
     """Returns the real id for each id of the page, or None if the output differs."""
-    pattern, ids = "", []
+    pattern = ""
+    ids = []
     for token in re.split(rf"( ?\.\.\. ?|{ID}|[+-]?\d+(?:\.\d+)?)", normal(shown)):
         if token.strip() == "...":
             pattern += ".*?"
@@ -52,7 +53,9 @@ class Terminal:
     """A user's terminal in `directory`. `address` replaces 127.0.0.1, so that tests do not share ports."""
 
     def __init__(self, directory: Path, address: str, environment: dict[str, str]):
-        self.directory, self.address, self.environment = directory, address, environment
+        self.directory = directory
+        self.address = address
+        self.environment = environment
         self.ids: dict[str, str] = {}
         self.jobs: list[subprocess.Popen] = []
 
@@ -70,7 +73,8 @@ class Terminal:
         if background:
             self.jobs.append(self.start("exec " + command.removesuffix("&"), log))
         # Loading the samples takes 25 s on two idle cores, and minutes beside the Rust tests.
-        deadline, first = time.monotonic() + PATIENCE_S * (8 if background else 1), None
+        deadline = time.monotonic() + PATIENCE_S * (8 if background else 1)
+        first = None
         while True:
             status = self.jobs[-1].poll() if background else self.wait(self.start(command, log))
             output = log.read_text().replace(self.address, "127.0.0.1")

@@ -86,8 +86,10 @@ function table(w: Words, { columns, rows: all, groups = [] }: Table): HTMLElemen
   const options = choices.map((it) => new Option(`${it.label} (${w.count(it.rows.length)})`));
   const filter = element("select", ...options) as HTMLSelectElement;
   const button = (key: "list.previous" | "list.next") => element("button", w.t(key)) as HTMLButtonElement;
-  const [previous, next] = [button("list.previous"), button("list.next")];
-  const [range, body] = [element("p"), element("tbody")];
+  const previous = button("list.previous");
+  const next = button("list.next");
+  const range = element("p");
+  const body = element("tbody");
   range.role = "status";
 
   function show(start: number): void {
@@ -102,8 +104,10 @@ function table(w: Words, { columns, rows: all, groups = [] }: Table): HTMLElemen
       total: w.count(rows.length),
     };
     range.textContent = w.t(rows.length > 0 ? "list.range" : "list.empty", values);
-    [previous.disabled, next.disabled] = [start === 0, start + PAGE >= rows.length];
-    [previous.onclick, next.onclick] = [() => show(start - PAGE), () => show(start + PAGE)];
+    previous.disabled = start === 0;
+    next.disabled = start + PAGE >= rows.length;
+    previous.onclick = () => show(start - PAGE);
+    next.onclick = () => show(start + PAGE);
   }
   filter.onchange = () => show(0);
   show(0);

@@ -179,7 +179,8 @@ function choose(files: Chosen[], source?: HTMLInputElement): void {
  */
 async function drop(items: DataTransferItem[], signal: AbortSignal): Promise<void> {
   const mayTrust = items.length <= 2 || !trustInput.files?.length;
-  const [found, trustFiles] = [[] as Chosen[], [] as File[]];
+  const found = [] as Chosen[];
+  const trustFiles = [] as File[];
   // The items are readable only until the event ends, so all of them start at once.
   await Promise.all(
     items.map(async (item) => {

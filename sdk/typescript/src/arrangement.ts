@@ -118,7 +118,8 @@ function readArrangement(reader: Reader): Arrangement {
 function readAlias(reader: Reader): Alias {
   reader.array(6);
   reader.bytes(32); // alias tag
-  const [operator, member] = [toHex(reader.bytes(32)), reader.text()];
+  const operator = toHex(reader.bytes(32));
+  const member = reader.text();
   reader.oneOf(MODES); // as last declared
   reader.nullable(() => reader.list(() => reader.text())); // published identifier
   const periods = structures(reader, 3, () => ({

@@ -136,7 +136,8 @@ export function inputsOf(listings: ProvenListing[]): {
   aliases: Map<string, Alias[]>;
   withholdings: Map<string, Withholding[]>;
 } {
-  const [histories, aliases] = [new Map<string, Authorization[]>(), new Map<string, Alias[]>()];
+  const histories = new Map<string, Authorization[]>();
+  const aliases = new Map<string, Alias[]>();
   const withholdings = new Map<string, Withholding[]>();
   for (const { authorizations: listed, aliases: declared } of listings) {
     if (listed?.operator && listed.member === null) {
@@ -238,7 +239,8 @@ export function evaluate(
       return { reason, sinceMs, type, role };
     }),
   );
-  const [best, due] = [closest(answers), answers.filter((it) => it.reason === "due")];
+  const best = closest(answers);
+  const due = answers.filter((it) => it.reason === "due");
   return (
     best && {
       party: pair[0],

@@ -88,7 +88,9 @@ export function verify(file: Uint8Array, trust: Trust, options: { lookupKey?: Ui
     reader.array(3);
     return [readQuestion(reader), readBundle(reader), reader.list(() => readDisclosure(reader))] as const;
   });
-  const [proven, { subject }, { lookupKey }] = [checkBundle(bundle, details, trust), question, options];
+  const proven = checkBundle(bundle, details, trust);
+  const { subject } = question;
+  const { lookupKey } = options;
   if (question.knownMs > proven.timeMs) {
     throw new Refused("unproven", "the question's recorded time is later than the proof");
   }

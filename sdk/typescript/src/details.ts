@@ -29,7 +29,8 @@ export function checkDetails(details: Disclosure[], claims: Proven["claims"], tr
   if (details.length === 0) return [];
   const listed = claims.flatMap((claim) => {
     if (claim.kind !== "listing") return [];
-    const [{ contract, parts }, [record, ...more]] = [describeKey(claim.prefix, trust), claim.records];
+    const { contract, parts } = describeKey(claim.prefix, trust);
+    const [record, ...more] = claim.records;
     if (parts[0] !== "r" || !record?.value || more.length > 0) return [];
     const number = contract === "aeo-details" ? claim.versions?.[0]?.facts["number"] : undefined;
     return versionsOf(record).flatMap((version) => (version.withdrawn ? [] : { version, number }));
@@ -45,7 +46,8 @@ export function checkDetails(details: Disclosure[], claims: Proven["claims"], tr
     };
     const identifiers = [...fields.keys()].flatMap((pointer): Identifier[] => {
       const item = /^(\/identifiers\/\d+)\/scheme$/.exec(pointer)?.[1];
-      const [scheme, value] = [text(pointer), text(`${item}/value`)];
+      const scheme = text(pointer);
+      const value = text(`${item}/value`);
       return item && scheme !== null && value !== null ? [[scheme, value]] : [];
     });
     return found.flatMap(({ version, number }) =>

@@ -57,7 +57,8 @@ function members(json: string): Map<string, string> {
   }
   if (!json.trimStart().startsWith("{")) refuse("the file is not a JSON object");
   const found = new Map<string, string>();
-  let [depth, start] = [0, 0];
+  let depth = 0;
+  let start = 0;
   let name: string | undefined;
   for (const { 0: token, index } of json.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]/g)) {
     if (depth === 1 && (token === "," || token === "}")) {

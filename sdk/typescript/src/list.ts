@@ -62,7 +62,8 @@ export async function verifyList(
   const reader = new Reader(body, "the list", "malformed");
   const question = readQuestion(reader);
   const total = reader.array(1, MAX_ROWS);
-  const [rows, removals] = [[] as ProvenRow[], new Map<string, Removal>()];
+  const rows = [] as ProvenRow[];
+  const removals = new Map<string, Removal>();
   const heads: ProvenHead[] = [];
   // One part at a time, so that the decoded listings of only one part are in memory.
   while (heads.length < total) {
@@ -152,10 +153,12 @@ function readRow(reader: Reader, lookupKey: Uint8Array | undefined): Row {
     return [reader.text(), reader.text()];
   };
   const fields = reader.array(3, 4);
-  const [entry, match] = [reader.text(), reader.text()];
+  const entry = reader.text();
+  const match = reader.text();
   const subjects = Array.from({ length: reader.array(0, MAX_SUBJECTS) }, () => {
     const length = reader.array(1, 2);
-    const [tag, identifier] = [toHex(reader.bytes(32)), reader.optional(1, length, pair)];
+    const tag = toHex(reader.bytes(32));
+    const identifier = reader.optional(1, length, pair);
     if (lookupKey && identifier) checkTag(lookupKey, tag, identifier);
     return { tag, identifier };
   });

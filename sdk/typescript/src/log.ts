@@ -38,9 +38,13 @@ export function rootFromPath(leaf: Uint8Array, { index, path }: Place, size: big
   for (const beside of path) {
     if (last === 0n) return null;
     // Without a sibling on the right, the subtree stands alone on these levels.
-    while (at === last && (at & 1n) === 0n) [at, last] = [at >> 1n, last >> 1n];
+    while (at === last && (at & 1n) === 0n) {
+      at = at >> 1n;
+      last = last >> 1n;
+    }
     hash = (at & 1n) === 1n ? nodeHash(beside, hash) : nodeHash(hash, beside);
-    [at, last] = [at >> 1n, last >> 1n];
+    at = at >> 1n;
+    last = last >> 1n;
   }
   return last === 0n ? hash : null;
 }

@@ -19,7 +19,8 @@ export function toQrText(proof: Uint8Array): string {
 /** Cuts the text of a proof into the texts of several QR codes, each of at most `capacity` characters. */
 export function toQrTexts(proof: Uint8Array, capacity: number): string[] {
   if (!(capacity >= 1)) throw new RangeError("the capacity of a QR code must be at least 1");
-  const [text, parts] = [toQrText(proof), [] as string[]];
+  const text = toQrText(proof);
+  const parts = [] as string[];
   for (let start = 0, end; start < text.length; start = end) {
     end = start + capacity;
     // Scanners trim their text, so a cut must not touch a space.

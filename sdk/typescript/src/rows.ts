@@ -129,7 +129,8 @@ export function rowDecider(
 
   /** The authorizations to which a tag leads the party; null if the bundle lacks a listing. */
   function reached(tag: string): Authorization[] | null {
-    const [declared, own] = [aliases.get(tag), histories.get(tag)];
+    const declared = aliases.get(tag);
+    const own = histories.get(tag);
     if (!declared || !own || declared.some((it) => !histories.has(it.operator))) return null;
     return own.concat(
       declared.flatMap((alias) =>

@@ -25,7 +25,8 @@ export function isNumber(entry: string, number: string): boolean {
 export function spells(entry: string, scheme: string, identifier: string): boolean {
   const register = NATIONAL.find((it) => identifier.startsWith(it.slice(0, 2).toUpperCase()));
   if (scheme === "tin" && register) return spells(entry, register, identifier.slice(2));
-  const [text, isNational] = [textOf(entry), NATIONAL.includes(scheme)];
+  const text = textOf(entry);
+  const isNational = NATIONAL.includes(scheme);
   if (!SCHEMES.includes(scheme) || (isNational && DOUBTFUL_END.test(text))) return false;
   const wanted = isNational ? identifier.replace(/^0+/, "") : identifier;
   const compact = text.replace(/[ .-]/g, "");

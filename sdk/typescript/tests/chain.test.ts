@@ -56,7 +56,8 @@ for (const { name, tag, questions } of chain.former.proofs) {
     const [authorization] = listings.flatMap((it) => it.authorizations?.found ?? []);
     const history = listings.find((it) => it.documents)?.records[0]?.entries ?? [];
     for (const { effective_ms, known_ms, ...expected } of questions) {
-      const [effectiveMs, knownMs] = [BigInt(effective_ms), BigInt(known_ms)];
+      const effectiveMs = BigInt(effective_ms);
+      const knownMs = BigInt(known_ms);
       const stood = authorization?.standing(effectiveMs, knownMs);
       const document = documentAt(history, effectiveMs, knownMs) ?? assert.fail("no document");
       const [benefit] = benefits(proven, { tag, effectiveMs, knownMs });

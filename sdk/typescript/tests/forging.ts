@@ -39,7 +39,8 @@ export function placeOf(whole: Uint8Array, part: Uint8Array): number {
 
 /** A body without seals and with three signatures, of which the first `count` are kept. */
 export function withSignatures(body: Uint8Array, count: number): Uint8Array {
-  const [start, length] = [5, 73];
+  const start = 5;
+  const length = 73;
   const kept = body.subarray(start, start + count * length);
   return concat([
     body.subarray(0, start - 1),

@@ -27,7 +27,8 @@ const {
   hand_overs,
   arguments: calls,
 } = vectors("documents");
-const [TABLES, DOCUMENTS] = [5, 6];
+const TABLES = 5;
+const DOCUMENTS = 6;
 const time = BigInt(time_ms);
 
 function log(key: Uint8Array, payloads: Uint8Array[]): StateRecord[] {
@@ -91,7 +92,8 @@ test("only an empty listing of a document's own key shows that it was never issu
 });
 
 test("a document is valid from the start of its first day to the end of its last", () => {
-  const [start, end] = [BigInt(day * 86_400_000), BigInt((day + 2) * 86_400_000)];
+  const start = BigInt(day * 86_400_000);
+  const end = BigInt((day + 2) * 86_400_000);
   assert.deepEqual(
     [start - 1n, start, end - 1n, end].map((it) =>
       documentStanding({ ...after(1), validUntil: day + 1 }, it),
@@ -122,7 +124,8 @@ test("a document revoked for error or fraud was never valid", () => {
 });
 
 test("notes mark the movements of a carnet", () => {
-  const [key, below] = [stateKey(DOCUMENTS, "m", hex(digest)), stateKey(DOCUMENTS, "m", hex(digest), "n")];
+  const key = stateKey(DOCUMENTS, "m", hex(digest));
+  const below = stateKey(DOCUMENTS, "m", hex(digest), "n");
   const moved = encode(["br-rfb", [hex(digest), 2, day, [[1, 10]]]]);
   const notes = log(below, [encode([0, [2, 7]]), encode([1, [2]]), encode([2, [1]])]);
   const same = { member: "br-rfb", movement: "re-export", day, goods: [{ item: 1, pieces: 10 }] };
@@ -136,7 +139,8 @@ test("notes mark the movements of a carnet", () => {
 });
 
 test("a table's history has its versions and withdrawals", () => {
-  const [common, own] = [stateKey(TABLES, "h", "", "hs"), stateKey(TABLES, "h", "uy-dna", "ncm")];
+  const common = stateKey(TABLES, "h", "", "hs");
+  const own = stateKey(TABLES, "h", "uy-dna", "ncm");
   const version = {
     number: 0n,
     label: "HS 2022",

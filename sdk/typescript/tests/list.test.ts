@@ -77,7 +77,8 @@ test("a changed bit is refused, or gives no other authorization a proven eligibi
 });
 
 test("10,000 rows verify with progress and can be aborted, and one more is refused", async () => {
-  const [longest, steps] = [repeated(first, 10_000), [] as number[]];
+  const longest = repeated(first, 10_000);
+  const steps = [] as number[];
   const { rows } = await verifyList(longest, trust, {
     onProgress: (done, total) => steps.push(done / total),
   });

@@ -21,7 +21,12 @@ const { bytes, trust } = bundle("no authorization");
 const base = verify(bytes, trust);
 const { document: digest, day } = vectors("documents");
 const DAY_MS = 86_400_000n;
-const [ISSUE, REVOKE, VALID, REVOKED, FRAUD, LOST] = [0, 1, 0, 1, 2, 3];
+const ISSUE = 0;
+const REVOKE = 1;
+const VALID = 0;
+const REVOKED = 1;
+const FRAUD = 2;
+const LOST = 3;
 
 /** A proof of a document that was issued and, a day later, revoked, with the first `count` of these changes. */
 function proofOf(path: string, count: number, reason = LOST): Item {
@@ -72,7 +77,8 @@ test("a newer proof overtakes the proof of a forged document, and worse findings
     digest: "",
     checked: { result } as Checked,
   });
-  const [newer, older] = [proofOf("a", 2, FRAUD), proofOf("b", 1)];
+  const newer = proofOf("a", 2, FRAUD);
+  const older = proofOf("b", 1);
   const items = [
     newer,
     older,

@@ -71,7 +71,8 @@ test("a log is no authorization, and a malformed log is refused", () => {
   const listing = verify(bytes, trust).claims[0] as ProvenListing;
   assert.equal(listing.authorizations?.found.length, 1);
   const [log, history] = listing.records as [StateRecord, StateRecord];
-  const [entry, tag] = [log.entries?.[0] as LogEntry, hex(proves.tag)];
+  const entry = log.entries?.[0] as LogEntry;
+  const tag = hex(proves.tag);
   for (const change of [
     { entries: null, value: entry.payload },
     { entries: [] },

@@ -8,7 +8,8 @@ const ASKED = { mra: "south", party: "br-rfb", issuer: "uy-dna", type: "AEOS", r
 const endOf = (day: number): bigint => BigInt(day + 1) * 86_400_000n - 1n;
 
 test("after each list, a proof shows an operator as eligible on the days that the lists say", () => {
-  const [signed, operators] = [vectors("years-proof"), vectors("years")];
+  const signed = vectors("years-proof");
+  const operators = vectors("years");
   const { bytes, trust } = toBundle(signed);
   const proven = verify(bytes, trust);
   assert.equal(signed.tags.length, operators.length);

@@ -181,7 +181,9 @@ fn facts(item: &Item) -> Result<Vec<String>> {
                 facts.push(format!("::{name}{fact}"));
                 required.extend((!provided).then(|| name.to_string()));
             }
-            let (generics, colon, bounds) = (&it.generics, &it.colon_token, &it.supertraits);
+            let generics = &it.generics;
+            let colon = &it.colon_token;
+            let bounds = &it.supertraits;
             let required = members(false, required.into_iter());
             facts.push(format!(" trait{} {required}", text(&quote!(#generics #colon #bounds))));
         }

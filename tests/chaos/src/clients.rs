@@ -237,7 +237,8 @@ impl Office {
     pub async fn read_all(&self, dice: &mut Dice) {
         let deadline = Instant::now() + SETTLED_WITHIN;
         for key in 0..KEYS {
-            let (invoked, (node, _)) = (self.desk.book.now(), self.any_node(dice));
+            let invoked = self.desk.book.now();
+            let (node, _) = self.any_node(dice);
             let answer = loop {
                 match self.ask(node, key, Consistency::Linearizable).await {
                     Some(answer) => break answer,
@@ -263,7 +264,8 @@ impl Office {
     }
 
     async fn ask(&self, node: u64, key: usize, consistency: Consistency) -> Option<NumberAnswer> {
-        let (member, number) = (&self.desk.author.member, self.registers[key].operator.number());
+        let member = &self.desk.author.member;
+        let number = self.registers[key].operator.number();
         let asked = self.desk.nodes[&node].aeo_number(member, &number, consistency);
         match timeout(ANSWER_WITHIN, asked).await.ok()? {
             Ok(answer) => Some(answer),

@@ -33,7 +33,8 @@ impl Erasures {
         let mut findings = Vec::new();
         for number in 0..COUNT {
             let reference = format!("ERASED-{round}-{number}");
-            let (owner, document) = (network.client(OWNER), pool::finding(&reference));
+            let owner = network.client(OWNER);
+            let document = pool::finding(&reference);
             eventually("a filing", PATIENCE, async || {
                 pool::file(&owner, &document).await.then_some(())
             })
@@ -47,8 +48,8 @@ impl Erasures {
                     .records
                     .pop()
             };
-            let (record, mut traces) =
-                (eventually("the finding", PATIENCE, found).await, Vec::new());
+            let record = eventually("the finding", PATIENCE, found).await;
+            let mut traces = Vec::new();
             for partner in PARTNERS {
                 let read = async || {
                     Traces::read(network.node(partner).directory(), &record.public.commitment)

@@ -130,7 +130,8 @@ fn links(dice: &mut Dice) -> Vec<Rule> {
         _ => {
             let delay = dice.millis(5..=150);
             let jitter = dice.millis(0..=100);
-            let (lost, twice) = (dice.within(0..=80), dice.within(0..=20));
+            let lost = dice.within(0..=80);
+            let twice = dice.within(0..=20);
             let fate = Fate::Poor { delay, jitter, lost, twice };
             vec![rule(&NODES, &NODES, fate)]
         }
@@ -164,7 +165,8 @@ impl fmt::Display for Fault {
 
 impl fmt::Display for Planned {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (begins, ends) = (self.begins.as_secs_f32(), self.ends.as_secs_f32());
+        let begins = self.begins.as_secs_f32();
+        let ends = self.ends.as_secs_f32();
         write!(f, "{begins:.1} s to {ends:.1} s: {}", self.fault)
     }
 }

@@ -89,7 +89,8 @@ pub async fn import(network: &Network) -> Import {
     network.pool(TYPE, &VOTERS).await;
     let leader = network.leader_among(&VOTERS).await;
     let owner = VOTERS.into_iter().find(|id| *id != leader).expect("two voters are followers");
-    let (directory, count) = (network.root().join("sample"), RECORDS.to_string());
+    let directory = network.root().join("sample");
+    let count = RECORDS.to_string();
     let mut sample = network.program().command(["sample", "--images", "0"]);
     sample.args(["--member", network.member(owner), "--control-results", &count]);
     sample.args(["--declarations", &count]).arg(&directory);
@@ -98,7 +99,8 @@ pub async fn import(network: &Network) -> Import {
     let mut command = network.program().command(["--json", "--at", network.member(owner), "--dir"]);
     command.arg(network.directory()).args(["record", "import", TYPE]);
     command.arg(directory.join("control-results.jsonl"));
-    let (before, began) = (term(network).await, Instant::now());
+    let before = term(network).await;
+    let began = Instant::now();
     let committed = run(command).await.and_then(|output| {
         let report: Value = serde_json::from_str(&output).unwrap_or_default();
         if report["filed"].as_u64() == Some(RECORDS) { Ok(began.elapsed()) } else { Err(output) }
@@ -121,7 +123,8 @@ async fn run(mut command: Command) -> Result<String, String> {
 
 /// Waits until the other voters hold all records of `owner`. Returns false after [`DELIVERED_WITHIN`].
 async fn await_delivery(network: &Network, owner: u64) -> bool {
-    let (member, deadline) = (network.member(owner), Instant::now() + DELIVERED_WITHIN);
+    let member = network.member(owner);
+    let deadline = Instant::now() + DELIVERED_WITHIN;
     for partner in VOTERS.into_iter().filter(|id| *id != owner) {
         let client = network.client(partner);
         while !client.exchange().await.is_ok_and(|status| {

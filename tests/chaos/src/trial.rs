@@ -58,7 +58,8 @@ impl Trial {
         let pool = Pool::agree(&site.network).await;
         let nodes = NODES.map(|id| (id, site.network.client(id))).into();
         let desk = Desk { nodes, author: Arc::new(author), book: Arc::new(Book::new()) };
-        let (plan, ledger) = (Vec::new(), Ledger::default());
+        let plan = Vec::new();
+        let ledger = Ledger::default();
         Trial { seed, round: 0, kinds, length, plan, site, desk, pool, ledger }
     }
 
@@ -134,7 +135,8 @@ impl Trial {
 
     /// Asserts that nothing is lost, doubled, contradicted or out of order; the operations checked.
     async fn check(&mut self) -> usize {
-        let (network, book) = (&self.site.network, &self.desk.book);
+        let network = &self.site.network;
+        let book = &self.desk.book;
         self.ledger.read_on(network).await;
         book.assert_kept(self.ledger.executed());
         book.assert_linearizable()

@@ -132,7 +132,8 @@ impl BallotChecker {
             format!("proposal {id} is enacted at {time_ms} ms, but is closed, expired or not due")
         })?;
         motion.closed = true;
-        let (ballots, members) = (&self.motions[&id].ballots, &self.decided.members);
+        let ballots = &self.motions[&id].ballots;
+        let members = &self.decided.members;
         let votes =
             |member: &&MemberId| !actions.contains(&Action::RemoveMember((*member).clone()));
         let approves = |member: &&MemberId| ballots.get(*member) == Some(&true);
@@ -254,7 +255,10 @@ impl Decided {
             }
             Action::InstallContract(it) => {
                 let version = self.contracts.get(&it.name).map_or(1, |old| old.version + 1);
-                let (id, name, code_hash, policies) = (it.id, it.name, it.code_hash, it.policies);
+                let id = it.id;
+                let name = it.name;
+                let code_hash = it.code_hash;
+                let policies = it.policies;
                 let entry = ContractEntry { id, name: name.clone(), version, code_hash, policies };
                 self.contracts.insert(name, entry);
             }

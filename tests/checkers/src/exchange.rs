@@ -104,7 +104,8 @@ impl ExchangeChecker {
             Violation::new(CHECKER, format!("an event of block {height}: {error}"))
         };
         let newest = self.registers.last_key_value().map(|(_, newest)| newest.clone());
-        let (mut register, mut changed) = (newest.unwrap_or_default(), false);
+        let mut register = newest.unwrap_or_default();
+        let mut changed = false;
         for Event { contract, payload, .. } in events {
             if contract == agreements::CONTRACT {
                 let agreement: Agreement = cbor::decode(payload).map_err(unread)?;
@@ -255,7 +256,8 @@ mod tests {
     }
 
     fn held(holder: &str, number: u8, extent: Extent) -> Held {
-        let (id, commitment) = (RecordId([1; 16]), Hash([number; 32]));
+        let id = RecordId([1; 16]);
+        let commitment = Hash([number; 32]);
         Held { owner: "uy".into(), holder: holder.into(), id, commitment, extent }
     }
 

@@ -63,7 +63,8 @@ mod tests {
     use super::*;
 
     fn block(height: u64) -> (ExecutedBlock, BlockSeen) {
-        let (origin, state_root) = (Origin { channel: Hash::ZERO, epoch: 0 }, Hash::ZERO);
+        let origin = Origin { channel: Hash::ZERO, epoch: 0 };
+        let state_root = Hash::ZERO;
         let place = BlockPlace { origin, term: 1, raft_index: height, previous: Hash::ZERO };
         let content = BlockContent::new(height, vec![vec![1]]);
         let block = Block::sign(&content, place, &SigningKey::from_seed(&[1; 32]));

@@ -69,7 +69,8 @@ mod tests {
             on_behalf: None,
         };
         let statement = Statement::sign(call, &key(9));
-        let (id, root) = (statement.id(), leaf_hash(&statement.encode()));
+        let id = statement.id();
+        let root = leaf_hash(&statement.encode());
         let checkpoint = Checkpoint { genesis: Hash::ZERO, epoch: 0, size: 1, root };
         let check = |id, issuers: &[NodeId], active: [NodeId; 3]| {
             let evidence = || Evidence::Inclusion { index: 0, path: Vec::new() };

@@ -39,7 +39,8 @@ fn leaf(key: &[u8], entry: &Entry) -> Hash {
 /// Of at least one leaf, in order of keys. Recursion ends: each step fixes one more of at most
 /// 1,024 bits.
 fn subtree(leaves: &[(&[u8], Hash)]) -> Hash {
-    let (first, last) = (leaves[0], leaves[leaves.len() - 1]);
+    let first = leaves[0];
+    let last = leaves[leaves.len() - 1];
     if leaves.len() == 1 {
         return first.1;
     }
@@ -47,7 +48,8 @@ fn subtree(leaves: &[(&[u8], Hash)]) -> Hash {
     let differs = (0..u16::MAX).find(|at| bit(first.0, *at) != bit(last.0, *at));
     let at = differs.expect("keys differ");
     let right = leaves.partition_point(|(key, _)| !bit(key, at));
-    let (left, right) = (subtree(&leaves[..right]), subtree(&leaves[right..]));
+    let left = subtree(&leaves[..right]);
+    let right = subtree(&leaves[right..]);
     let count = (leaves.len() as u64).to_be_bytes();
     let parts = [&at.to_be_bytes()[..], &count, left.as_bytes(), right.as_bytes()];
     tagged("precinto/state-node", &parts)

@@ -65,7 +65,8 @@ pub struct Load {
 impl Load {
     /// Starts one writer per client.
     pub fn start(author: Author, clients: Vec<Client>) -> Load {
-        let (author, stop) = (Arc::new(author), Arc::new(AtomicBool::new(false)));
+        let author = Arc::new(author);
+        let stop = Arc::new(AtomicBool::new(false));
         let (count, acknowledged) = watch::channel(0);
         let wanted = Arc::new(AtomicUsize::new(OVERRUN));
         let start = |(number, client)| {
@@ -107,7 +108,8 @@ struct Writer {
 
 impl Writer {
     async fn run(self, stop: Arc<AtomicBool>, wanted: Arc<AtomicUsize>) -> Vec<Acknowledged> {
-        let (mut done, mut contract_version) = (Vec::new(), 1);
+        let mut done = Vec::new();
+        let mut contract_version = 1;
         while !stop.load(Ordering::Relaxed) {
             let identifier = format!("W{}N{}", self.number, done.len());
             let call = self.author.certification(&self.author.operator(&identifier));

@@ -19,7 +19,8 @@ impl Traces {
     /// Reads the traces of the record with this commitment from a node's directory. Returns `None` if the vault does not
     /// have the record, or changed during the read.
     pub fn read(node: &Path, commitment: &str) -> Option<Traces> {
-        let (vault, commitment) = (node.join("vault"), hex::decode(commitment).ok()?);
+        let vault = node.join("vault");
+        let commitment = hex::decode(commitment).ok()?;
         let db = DB::open_cf_for_read_only(&Options::default(), &vault, ["keys", "terms"], false)
             .ok()?;
         let key = db.get_cf(db.cf_handle("keys")?, &commitment).ok()??;

@@ -55,7 +55,8 @@ fn compare<C: Contract + 'static>(
     step: impl Fn(&mut Take<'_>, &MockLedger) -> Step,
 ) {
     let mut take = Take::new(bytes);
-    let (mut native, mut wasm) = (MockLedger::native::<C>(), MockLedger::new(Built(name)));
+    let mut native = MockLedger::native::<C>();
+    let mut wasm = MockLedger::new(Built(name));
     [&mut native, &mut wasm].into_iter().for_each(begin);
     for _ in 0..MOST_STEPS {
         if take.is_empty() {
@@ -69,7 +70,8 @@ fn compare<C: Contract + 'static>(
             true => ledger.query(method, &Raw(&args)),
             false => ledger.call(&signers, method, &Raw(&args)),
         };
-        let (expected, found) = (run(&mut native), run(&mut wasm));
+        let expected = run(&mut native);
+        let found = run(&mut wasm);
         if found.as_ref().is_err_and(|failure| failure.code == code::OUT_OF_FUEL) {
             // Natively there is no fuel.
             return;

@@ -86,7 +86,8 @@ pub(crate) fn workbook(bytes: &[u8]) {
 /// Applies a mapping, in TOML or JSON, to the table that follows it. Rows survive their way out of a decoder process.
 pub(crate) fn mapping(bytes: &[u8]) {
     let Some(end) = bytes.iter().position(|it| *it == BREAK) else { return };
-    let (text, file) = (String::from_utf8_lossy(&bytes[..end]), &bytes[end + 1..]);
+    let text = String::from_utf8_lossy(&bytes[..end]);
+    let file = &bytes[end + 1..];
     let Ok(mapping) = toml::from_str::<Mapping>(&text).or_else(|_| serde_json::from_str(&text))
     else {
         return;

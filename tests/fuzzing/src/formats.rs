@@ -96,7 +96,8 @@ pub(crate) fn registry(bytes: &[u8]) {
     decoded::<Membership>(bytes);
     if let Some(nodes) = decoded::<Vec<Node>>(bytes) {
         SignerSet::of(1, Some(1), &nodes).digest();
-        let (now, wanted) = (Membership::default(), Membership::wanted(&nodes));
+        let now = Membership::default();
+        let wanted = Membership::wanted(&nodes);
         assert!(now.steps_to(&wanted).count() >= wanted.voters.len());
     }
     if let Ok(key) = StateKey::from_bytes(bytes) {

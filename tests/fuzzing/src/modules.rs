@@ -26,7 +26,8 @@ pub(crate) fn module(wasm: &[u8]) {
         let cache = ModuleCache::open(Arc::clone(&ENGINE), folder.path()).expect("a cache");
         cache.load(wasm).expect("what is admitted compiles")
     };
-    let (compiled, read) = (load(), load());
+    let compiled = load();
+    let read = load();
     for entry in [Entry::Call, Entry::Query, Entry::Migrate] {
         let first = run(&compiled, entry);
         for module in [&read, &compiled] {

@@ -30,7 +30,8 @@ struct Log {
 impl Log {
     fn new(size: usize) -> Log {
         let mut log = Frontier::new();
-        let (mut nodes, mut roots) = (BTreeMap::new(), vec![log.root()]);
+        let mut nodes = BTreeMap::new();
+        let mut roots = vec![log.root()];
         let leaves: Vec<Hash> = (0..size).map(|index| leaf_hash(&index.to_be_bytes())).collect();
         for leaf in &leaves {
             log.append_with(*leaf, |level, index, hash| {
@@ -52,7 +53,10 @@ pub(crate) fn log_proof(bytes: &[u8]) {
     let log = Log::new(1 + take.below(MOST_LEAVES));
     inclusion(&log, &mut take);
     consistency(&log, &mut take);
-    let (index, size, leaf, root) = (take.any(), take.any(), take.any(), take.any());
+    let index = take.any();
+    let size = take.any();
+    let leaf = take.any();
+    let root = take.any();
     let path: Vec<Hash> = take.list(70, |take| Hash(take.any()));
     let _ = verify_inclusion(&Hash(leaf), index, size, &path, &Hash(root));
     let _ = roots_from_consistency(index, size, &path);
@@ -62,8 +66,10 @@ pub(crate) fn log_proof(bytes: &[u8]) {
 fn inclusion(log: &Log, take: &mut Take<'_>) {
     let size = log.leaves.len();
     let index = take.below(size);
-    let (leaf, root) = (&log.leaves[index], &log.roots[size]);
-    let (index, size) = (index as u64, size as u64);
+    let leaf = &log.leaves[index];
+    let root = &log.roots[size];
+    let index = index as u64;
+    let size = size as u64;
     let node = |level, index| log.node(level, index);
     let proof = inclusion_proof(index, size, node).expect("every node is there");
     assert_eq!(verify_inclusion(leaf, index, size, &proof, root), Ok(()));
@@ -78,7 +84,8 @@ fn inclusion(log: &Log, take: &mut Take<'_>) {
 fn consistency(log: &Log, take: &mut Take<'_>) {
     let new = log.leaves.len();
     let old = take.below(new + 1);
-    let (old_root, new_root) = (&log.roots[old], &log.roots[new]);
+    let old_root = &log.roots[old];
+    let new_root = &log.roots[new];
     let node = |level, index| log.node(level, index);
     let proof = consistency_proof(old as u64, new as u64, node).expect("every node is there");
     let verify = |old_root, proof: &[Hash]| {

@@ -64,7 +64,8 @@ pub(crate) fn ledger_with(key: &StateKey, value: Vec<u8>) -> Ledger {
 }
 
 fn load(manifest: Manifest, chunks: &[Vec<u8>]) -> Result<MemoryDisk, StorageError> {
-    let (old, new) = (MemoryDisk::new(), MemoryDisk::new());
+    let old = MemoryDisk::new();
+    let new = MemoryDisk::new();
     let old = Ledger::create_in_memory(&old, IDENTITY)?;
     let mut loader = SnapshotLoader::in_memory(&new, IDENTITY, manifest)?;
     for chunk in chunks {
@@ -133,7 +134,8 @@ fn item(take: &mut Take<'_>) -> Item {
 fn manifest(chunks: &[Vec<u8>]) -> Manifest {
     let hashes: Vec<Hash> =
         chunks.iter().map(|chunk| tagged("precinto/snapshot-chunk", &[chunk])).collect();
-    let (before, leaf) = (Frontier::new(), ByteVec::from(b"leaf".to_vec()));
+    let before = Frontier::new();
+    let leaf = ByteVec::from(b"leaf".to_vec());
     let mut log = before.clone();
     log.append(leaf_hash(&leaf));
     let block = BlockSummary {

@@ -308,7 +308,8 @@ impl Clients {
             let key_id = key(KeyUse::Officer, officer).key_id();
             ("revoke", cbor::encode(&Revoke { key_id, reason: "left".into() }), Purpose::Other)
         } else {
-            let (new, id) = (self.next_officer, member_id(member));
+            let new = self.next_officer;
+            let id = member_id(member);
             self.next_officer += 1;
             let officer = key(KeyUse::Officer, new);
             let public_key = officer.public().to_bytes();
@@ -325,7 +326,8 @@ impl Clients {
         stage.count("identity changes asked");
         let admin = key(KeyUse::Admin, member);
         let transaction = call(stage, (CONTRACT, method, args), &admin, false);
-        let (id, bytes) = (transaction.id(), transaction.encode());
+        let id = transaction.id();
+        let bytes = transaction.encode();
         Doing::Transaction { id, bytes, purpose, key: Vec::new() }
     }
 

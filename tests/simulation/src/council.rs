@@ -55,7 +55,8 @@ impl World {
         self.council.looks += 1;
         self.welcome();
         let watch = &self.stage.watch;
-        let (pending, model) = (watch.registry.pending.clone(), &watch.model);
+        let pending = watch.registry.pending.clone();
+        let model = &watch.model;
         let members = &model.ballots().decided().members;
         // Intake refuses the keys of a removed member.
         let may_sign = |it: &Transaction| {
@@ -116,7 +117,8 @@ impl World {
         self.council.last.clone_from(&actions);
         let proposer = self.any_member();
         let stage = &mut self.stage;
-        let (now_ms, random) = (stage.wall_ms(), &mut stage.random);
+        let now_ms = stage.wall_ms();
+        let random = &mut stage.random;
         let (lifetime_ms, not_before_ms) = match random.below(10) {
             0 => (random.between(200, 800), 0),
             1 => (LIFETIME_MS, now_ms + random.below(3_000)),
@@ -153,7 +155,8 @@ impl World {
 
     fn action(&mut self) -> Option<Action> {
         let configuration = self.stage.watch.registry.configuration.clone();
-        let (protocol, now_ms) = (configuration.protocol, self.stage.wall_ms());
+        let protocol = configuration.protocol;
+        let now_ms = self.stage.wall_ms();
         let random = &mut self.stage.random;
         if protocol < GOVERNED_VERSION || (protocol < NEWEST_VERSION && random.chance(200)) {
             return Some(Action::ActivateProtocol(protocol + 1));
@@ -165,7 +168,8 @@ impl World {
             return Some(Action::CancelProposal { proposal: target.id, quorums: Vec::new() });
         }
         let nodes: Vec<&Node> = configuration.active_nodes().collect();
-        let (leader, owner) = (self.leader(), self.any_member());
+        let leader = self.leader();
+        let owner = self.any_member();
         let random = &mut self.stage.random;
         let node = random.pick(&nodes)?.id;
         let role = if random.chance(600) { NodeRole::Voter } else { NodeRole::Learner };
@@ -189,7 +193,9 @@ impl World {
             }
             18.. if self.stage.parameters.upgrades => {
                 let probe = configuration.contract(PROBE)?.clone();
-                let (name, id, policies) = (probe.name, probe.id, probe.policies);
+                let name = probe.name;
+                let id = probe.id;
+                let policies = probe.policies;
                 Action::InstallContract(Installation {
                     name,
                     id,
@@ -215,7 +221,8 @@ impl World {
     fn applicant(&mut self, role: NodeRole) -> Applicant {
         // The number is above those of the founding members, and unique like the node's id.
         let number = self.stage.parameters.members + self.last_node + 1;
-        let (root, admin) = (key(KeyUse::Root, number), key(KeyUse::Admin, number));
+        let root = key(KeyUse::Root, number);
+        let admin = key(KeyUse::Admin, number);
         let mut applicant = Applicant {
             member: member(number),
             admin_key: admin.public().to_bytes(),

@@ -97,7 +97,8 @@ impl World {
         let Some((&drafter, storage)) = drafters.max_by_key(|(_, it)| height(it)) else {
             return Err(Stop::Ends("no survivor can draft a recovery".into()));
         };
-        let (cut, configuration) = (height(storage), &configurations[&drafter]);
+        let cut = height(storage);
+        let configuration = &configurations[&drafter];
         stopped.retain(|node, it| lists(&drafter, *node) && height(it) <= cut);
 
         // A survivor that lacks the history up to the cut is replaced like a lost node.
@@ -148,7 +149,8 @@ impl World {
         stopped: &BTreeMap<NodeId, Storage>,
         configuration: &Configuration,
     ) -> Step<StatementFile> {
-        let (mut survivors, mut successors) = (Membership::default(), Vec::<NewNode>::new());
+        let mut survivors = Membership::default();
+        let mut successors = Vec::<NewNode>::new();
         for node in configuration.active_nodes() {
             if !stopped.contains_key(&node.id) {
                 successors.push(self.new_node(node.member.clone(), node.role));

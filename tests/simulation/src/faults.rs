@@ -203,7 +203,9 @@ impl World {
         machine.damaged = true;
         let random = &mut stage.random;
         for _ in 0..random.between(1, 20) {
-            let (database, row, bit) = (random.next(), random.next(), random.next());
+            let database = random.next();
+            let row = random.next();
+            let bit = random.next();
             machine.volume.flip_bit(database as usize, row as usize, bit as usize);
         }
         true
@@ -242,7 +244,8 @@ impl World {
             machine.set_clock(0);
             machine.paused_until = machine.paused_until.min(now);
             machine.volume.work_again();
-            let (up, down) = (machine.state == State::Up, machine.state == State::Down);
+            let up = machine.state == State::Up;
+            let down = machine.state == State::Down;
             self.set_fitness(node, Fitness::Lead);
             if down {
                 self.stage.after(0, Event::Start(node));

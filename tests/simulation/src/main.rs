@@ -60,7 +60,9 @@ fn one(seed: u64, verbose: bool) -> ExitCode {
 fn many(seeds: Range<u64>, threads: Option<usize>) -> ExitCode {
     let started = Instant::now();
     let threads = threads.or_else(|| thread::available_parallelism().ok().map(Into::into));
-    let (mut worlds, mut virtual_time, mut total) = (0_u64, 0, BTreeMap::new());
+    let mut worlds = 0_u64;
+    let mut virtual_time = 0;
+    let mut total = BTreeMap::new();
     let mut code = ExitCode::SUCCESS;
     let asked = seeds.end - seeds.start;
     run_seeds(seeds, threads.unwrap_or(1), |seed, report| {

@@ -21,12 +21,15 @@ use crate::world::{Report, run};
 /// # Panics
 /// If a thread cannot be started, or a world panics outside of a node's process.
 pub fn run_seeds(seeds: Range<u64>, threads: usize, mut each: impl FnMut(u64, Report) -> bool) {
-    let (next, enough) = (AtomicU64::new(seeds.start), AtomicBool::new(false));
+    let next = AtomicU64::new(seeds.start);
+    let enough = AtomicBool::new(false);
     let (sender, reports) = mpsc::channel();
     thread::scope(|scope| {
         for _ in 0..threads {
             let sender = sender.clone();
-            let (next, enough, end) = (&next, &enough, seeds.end);
+            let next = &next;
+            let enough = &enough;
+            let end = seeds.end;
             let work = move || {
                 while !enough.load(Ordering::Relaxed) {
                     let seed = next.fetch_add(1, Ordering::Relaxed);

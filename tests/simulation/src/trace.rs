@@ -29,7 +29,8 @@ impl Trace {
         self.mix(what.as_bytes());
         self.mix(bytes);
         if let Some(lines) = &mut self.lines {
-            let (seconds, micros) = (now / 1_000_000, now % 1_000_000);
+            let seconds = now / 1_000_000;
+            let micros = now % 1_000_000;
             // Who reads has gone away: fine.
             let _ = writeln!(
                 lines,
@@ -42,7 +43,8 @@ impl Trace {
     /// A line for who reads, which is not part of the hash.
     pub(crate) fn remark(&mut self, now: u64, text: impl FnOnce() -> String) {
         if let Some(lines) = &mut self.lines {
-            let (seconds, micros) = (now / 1_000_000, now % 1_000_000);
+            let seconds = now / 1_000_000;
+            let micros = now % 1_000_000;
             // As above.
             let _ = writeln!(lines, "{seconds:3}.{micros:06} -- {}", text());
         }

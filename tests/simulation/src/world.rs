@@ -103,7 +103,8 @@ impl World {
             let delay = stage.random.between(trouble / 3, 3 * trouble / 4);
             stage.after(delay, Event::Disaster);
         }
-        let (council, last_node) = (Council::default(), machines.len() as u64);
+        let council = Council::default();
+        let last_node = machines.len() as u64;
         World { stage, machines, operator: Operator::default(), clients, council, last_node }
     }
 

@@ -36,7 +36,8 @@ fn counts_of(seeds: std::ops::Range<u64>) -> BTreeMap<&'static str, u64> {
 
 #[test]
 fn the_same_seed_does_the_same() {
-    let (first, second) = (reports(7..9), reports(7..9));
+    let first = reports(7..9);
+    let second = reports(7..9);
     let hashes = |reports: &BTreeMap<u64, Report>| -> Vec<u64> {
         reports.values().map(|report| report.trace_hash).collect()
     };

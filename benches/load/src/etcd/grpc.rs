@@ -65,8 +65,10 @@ pub(super) fn put(
     connection.queue(SETTINGS, 0, 0, &[]);
     connection.queue(WINDOW_UPDATE, 0, 0, &RECEIVE_WINDOW.to_be_bytes());
 
-    let (headers, end) = (header_block(), Instant::now() + time);
-    let (mut outstanding, mut latencies) = (BTreeMap::new(), Vec::new());
+    let headers = header_block();
+    let end = Instant::now() + time;
+    let mut outstanding = BTreeMap::new();
+    let mut latencies = Vec::new();
     let mut next_stream = 1;
     loop {
         while outstanding.len() < clients && (latencies.is_empty() || Instant::now() < end) {
@@ -164,7 +166,8 @@ mod tests {
 
     #[test]
     fn each_request_has_a_new_key_and_the_whole_value() {
-        let (first, second) = (put_request(), put_request());
+        let first = put_request();
+        let second = put_request();
         assert_eq!(first.len(), 5 + 321);
         assert_eq!(first[..7], [0, 0, 0, 1, 65, 0x0a, 16]);
         assert_eq!(first[23..26], [0x12, 0xac, 0x02]);

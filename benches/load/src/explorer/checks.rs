@@ -35,13 +35,14 @@ pub(super) async fn measure(network: &Network, records: usize) -> anyhow::Result
             (_, n) => (format!("{} SA", name(n).to_uppercase()), "name", Some(n)),
         }
     };
-    let (identifiers, names): (Vec<_>, Vec<_>) =
-        ((0..IDENTIFIERS).map(identifier).collect(), (0..NAMES).map(named).collect());
+    let identifiers: Vec<_> = (0..IDENTIFIERS).map(identifier).collect();
+    let names: Vec<_> = (0..NAMES).map(named).collect();
     let of_identifiers = check(&partner, &identifiers, IDENTIFIERS).await?;
     let of_names = check(&partner, &names, NAMES * 7 / 10).await?;
 
-    let (list, mut of_proofs, mut proof) =
-        (ListCheck::new(identifiers.into_iter().map(|it| it.0)), Vec::new(), Vec::new());
+    let list = ListCheck::new(identifiers.into_iter().map(|it| it.0));
+    let mut of_proofs = Vec::new();
+    let mut proof = Vec::new();
     for _ in 0..ROUNDS {
         let began = Instant::now();
         proof = partner.aeo_check_proof(&list, false).await?;
@@ -74,7 +75,8 @@ async fn recognize(network: &Network) -> anyhow::Result<Client> {
     let mut parties: Vec<String> =
         VOTERS[..2].iter().map(|it| network.member(*it).into()).collect();
     parties.sort();
-    let (types, roles) = (vec!["AEOS".into()], vec!["exporter".into()]);
+    let types = vec!["AEOS".into()];
+    let roles = vec!["exporter".into()];
     let mra = NewMra {
         id: "bench".into(),
         parties,
@@ -91,7 +93,8 @@ async fn recognize(network: &Network) -> anyhow::Result<Client> {
 
 /// Returns the times of checking a list, in milliseconds. The wait for the node's indexes is not timed.
 async fn check(client: &Client, cases: &[Case], eligible: usize) -> anyhow::Result<Vec<f64>> {
-    let (list, mut times) = (ListCheck::new(cases.iter().map(|it| it.0.clone())), Vec::new());
+    let list = ListCheck::new(cases.iter().map(|it| it.0.clone()));
+    let mut times = Vec::new();
     let has_names = async || {
         client.aeo_check(&ListCheck::new(["LIST0"])).await.ok().filter(|it| it.unnamed == 0)
     };
@@ -107,8 +110,8 @@ async fn check(client: &Client, cases: &[Case], eligible: usize) -> anyhow::Resu
         );
         for ((entry, matched, record), row) in cases.iter().zip(&checked.rows) {
             let found = row.result.authorization.as_ref().or(row.result.others.first());
-            let (found, expected) =
-                (found.map(|it| it.number.clone()), record.map(|n| format!("LIST-{n}")));
+            let found = found.map(|it| it.number.clone());
+            let expected = record.map(|n| format!("LIST-{n}"));
             ensure!(
                 row.result.matched == *matched && found == expected,
                 "{entry}: {}, {found:?}",

@@ -37,7 +37,8 @@ pub(crate) fn aliases(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let mut declared: Vec<Alias> = Vec::new();
     for (key, _) in scan::all(host, &keys::aliases_of(&operator)) {
         let mut components = key.components().skip(2);
-        let (member, alias) = (components.next(), components.next());
+        let member = components.next();
+        let alias = components.next();
         let alias = member.zip(alias).and_then(|(member, alias)| {
             let member = String::from_utf8(member).ok()?;
             Some(keys::alias(&Hash(alias.try_into().ok()?), &member, &operator))

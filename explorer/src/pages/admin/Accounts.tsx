@@ -17,7 +17,10 @@ type User = Schemas["UserAnswer"];
 type Action = "roles" | "password" | "disable" | "enable";
 
 export function Accounts(): ReactElement {
-  const [t, c, roleNames, { account }] = [useText("admin"), useText("common"), useRoleNames(), useSession()];
+  const t = useText("admin");
+  const c = useText("common");
+  const roleNames = useRoleNames();
+  const { account } = useSession();
   const [open, setOpen] = useState<{ user: User; action: Action }>();
   const query = useQuery(USERS);
   // Administrators change their own password in the account's dialog, and do not lock themselves out here.
@@ -104,7 +107,8 @@ function useNewPassword(): { fields: ReactElement; read: () => string } {
 }
 
 export function CreateAccount({ onClose }: { onClose: () => void }): ReactElement {
-  const [t, password] = [useText("admin"), useNewPassword()];
+  const t = useText("admin");
+  const password = useNewPassword();
   const draft = useDraft("account", { name: "", roles: [] as string[], application: false });
   const { name, roles, application } = draft.value;
   async function submit(): Promise<void> {
@@ -130,7 +134,8 @@ export function CreateAccount({ onClose }: { onClose: () => void }): ReactElemen
 }
 
 function ChangeAccount({ user, action, onClose }: { user: User; action: Action; onClose: () => void }): ReactElement {
-  const [t, password] = [useText("admin"), useNewPassword()];
+  const t = useText("admin");
+  const password = useNewPassword();
   // No draft: a stale one would silently restore roles that were removed meanwhile.
   const [roles, setRoles] = useState(user.roles);
   async function submit(): Promise<void> {

@@ -15,7 +15,8 @@ const NOTICE_DAYS = 30;
 const TONES = { expiring: "suspended", valid: "valid", future: "neutral", expired: "ended", revoked: "ended" } as const;
 
 function statusOf(key: Schemas["IdentityAnswer"]): keyof typeof TONES {
-  const [now, until] = [Date.now(), key.valid_until_ms ?? Infinity];
+  const now = Date.now();
+  const until = key.valid_until_ms ?? Infinity;
   if (key.revoked) return "revoked";
   if (until <= now) return "expired";
   if (key.valid_from_ms > now) return "future";
@@ -23,7 +24,9 @@ function statusOf(key: Schemas["IdentityAnswer"]): keyof typeof TONES {
 }
 
 export function Keys(): ReactElement {
-  const [t, c, roleNames] = [useText("admin"), useText("common"), useRoleNames()];
+  const t = useText("admin");
+  const c = useText("common");
+  const roleNames = useRoleNames();
   const query = useQuery({ queryKey: ["governance", "keys"], queryFn: () => ok(api.GET("/v1/identities")) });
   return (
     <Loaded query={query}>

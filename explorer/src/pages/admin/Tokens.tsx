@@ -14,7 +14,9 @@ import { NAME, reloadUsers, RolesField, Secret, useRoleNames, USERS } from "./pa
 type Token = Schemas["TokenAnswer"] & { user: Schemas["UserAnswer"] };
 
 export function Tokens(): ReactElement {
-  const [t, c, roleNames] = [useText("admin"), useText("common"), useRoleNames()];
+  const t = useText("admin");
+  const c = useText("common");
+  const roleNames = useRoleNames();
   const [revoking, setRevoking] = useState<Token>();
   const query = useQuery(USERS);
   function status({ expires_ms, user }: Token): ReactElement {

@@ -21,7 +21,8 @@ const POLL_MS = 2_000;
 const reload = (): Promise<void> => queries.invalidateQueries({ queryKey: ["webhooks"] });
 
 export function Webhooks(): ReactElement {
-  const [t, c] = [useText("admin"), useText("common")];
+  const t = useText("admin");
+  const c = useText("common");
   const [removing, setRemoving] = useState<Webhook>();
   const query = useQuery({
     queryKey: ["webhooks"],

@@ -23,7 +23,8 @@ const TABS: Tab[] = [
 ];
 
 export default function Administration(): ReactElement {
-  const [t, [path]] = [useText("admin"), useLocation()];
+  const t = useText("admin");
+  const [path] = useLocation();
   const [open, setOpen] = useState(false);
   const tab = TABS.find((it) => it.path === path);
   if (!tab) return <NotFound />;

@@ -38,7 +38,8 @@ export function RolesField({
   value: string[];
   onChange: (roles: string[]) => void;
 }): ReactElement {
-  const [t, c] = [useText("admin"), useText("common")];
+  const t = useText("admin");
+  const c = useText("common");
   return <Checks label={t("roles")} options={among.map((it) => [it, c.code("accountRole", it)])} required {...field} />;
 }
 

@@ -17,14 +17,17 @@ const MAX_REASON = 500;
 
 /** Activates a built-in model, or approves an external one. */
 export function Activate({ model, onDone }: { model: Model; onDone?: () => void }): ReactElement {
-  const [t, { can }, [open, setOpen]] = [useText("analytics", "common"), useSession(), useState(false)];
+  const t = useText("analytics", "common");
+  const { can } = useSession();
+  const [open, setOpen] = useState(false);
   const draft = useDraft(`activation:${model.id}`, { reason: "" });
   // An earlier module of the contract `models` stores no reason, and must still allow an activation.
   const [outdated, setOutdated] = useState(false);
   const action = model.card.external ? "approve" : "activate";
   const title = t(`${action}Named`, { name: model.card.reference });
   async function submit(): Promise<void> {
-    const [params, body] = [{ ...WAIT, path: { id: model.id } }, outdated ? {} : draft.value];
+    const params = { ...WAIT, path: { id: model.id } };
+    const body = outdated ? {} : draft.value;
     try {
       committed(await ok(api.POST(`/v1/records/model/{id}/${action}`, { params, body })));
     } catch (error) {
@@ -82,7 +85,9 @@ function AgainstActive({ model }: { model: Model<RiskCard> }): ReactNode {
 }
 
 export function Retire({ model: { id, status, card } }: { model: Model }): ReactElement {
-  const [t, { can }, [open, setOpen]] = [useText("analytics", "common"), useSession(), useState(false)];
+  const t = useText("analytics", "common");
+  const { can } = useSession();
+  const [open, setOpen] = useState(false);
   async function submit(): Promise<void> {
     committed(await ok(api.POST("/v1/records/model/{id}/retire", { params: { ...WAIT, path: { id } } })));
     await queries.invalidateQueries({ queryKey: MODELS.queryKey });

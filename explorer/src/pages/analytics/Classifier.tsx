@@ -13,13 +13,11 @@ import { AgreementLink, Interval } from "./parts";
 const METHODS = ["pooled", "local", "histogram"];
 
 export function ClassifierSections({ of }: { of: Classifier }): ReactElement {
-  const [t, c, words, format, { decimal }] = [
-    useText("analytics"),
-    useText("common"),
-    useText("images"),
-    useFormat(),
-    useFigures(),
-  ];
+  const t = useText("analytics");
+  const c = useText("common");
+  const words = useText("images");
+  const format = useFormat();
+  const { decimal } = useFigures();
   return (
     <>
       {of.federation && <FederatedRun of={of.federation} />}
@@ -63,12 +61,10 @@ export function ClassifierSections({ of }: { of: Classifier }): ReactElement {
 
 /** One row for each part of the validation images, and one column for each method. */
 function Results({ of }: { of: Classifier }): ReactElement {
-  const [t, words, { decimal }, filters] = [
-    useText("analytics", "common"),
-    useText("images"),
-    useFigures(),
-    useFilters("label"),
-  ];
+  const t = useText("analytics", "common");
+  const words = useText("images");
+  const { decimal } = useFigures();
+  const filters = useFilters("label");
   const labels = [...new Set(of.results.flatMap((it) => it.label ?? []))];
   const label = labels.find((it) => it === filters.value.label);
   const rows = ["all", "own"].flatMap((owner) =>

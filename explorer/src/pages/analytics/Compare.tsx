@@ -16,7 +16,9 @@ import { type Fact, type Pair, SameCases, SideBySide } from "./SameCases";
 import { ModelWarnings } from "./Warnings";
 
 export function Compare(): ReactElement {
-  const [t, optionsOf, filters] = [useText("analytics"), useModelOptions(), useFilters("model", "with")];
+  const t = useText("analytics");
+  const optionsOf = useModelOptions();
+  const filters = useFilters("model", "with");
   const query = useQuery(MODELS);
   return (
     <Loaded query={query}>
@@ -69,7 +71,10 @@ export function Compare(): ReactElement {
 }
 
 function Cards({ pair }: { pair: Pair }): ReactElement {
-  const [t, c, format, members] = [useText("analytics"), useText("common"), useFormat(), useMembers()];
+  const t = useText("analytics");
+  const c = useText("common");
+  const format = useFormat();
+  const members = useMembers();
   const owners = new Set(pair.flatMap((it) => it.card.data.sources.map(({ member }) => member)));
   const sections: [title: string, facts: Fact<Pair[0]>[]][] = [
     [

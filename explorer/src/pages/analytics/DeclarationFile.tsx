@@ -44,7 +44,8 @@ function parse(text: string, t: Text<"analytics" | "common">): Json[] {
 }
 
 export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactElement {
-  const [t, i] = [useText("analytics", "common"), useText("import", "common")];
+  const t = useText("analytics", "common");
+  const i = useText("import", "common");
   const draft = useDraft<Settings & { text: string }>("declarations", { text: "", mapping: {}, defaults: {} });
   const { text, defaults } = draft.value;
   const settings = { mapping: zoned(draft.value.mapping), defaults };

@@ -57,7 +57,9 @@ function declarationOf(form: typeof EMPTY): Json {
 
 export function DeclarationForm({ onSubmit }: SourceProps): ReactElement {
   const schemes = useSchemeOptions();
-  const [t, words, { title }] = [useText("analytics"), useWords(), useDeclarationWords()];
+  const t = useText("analytics");
+  const words = useWords();
+  const { title } = useDeclarationWords();
   const { value, bind } = useDraft("declaration", EMPTY);
   const country = { optional: true, pattern: "[A-Za-z]{2}", maxLength: 2, hint: t("countryHint") };
   const amount = { optional: true, type: "number", min: 0, step: "any" };

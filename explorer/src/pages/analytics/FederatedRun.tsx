@@ -11,7 +11,8 @@ import type { Federation } from "./card";
 import { AgreementLink } from "./parts";
 
 export function RunWarning({ of }: { of: Federation }): ReactElement {
-  const [t, agreements] = [useText("analytics"), useQuery(AGREEMENTS)];
+  const t = useText("analytics");
+  const agreements = useQuery(AGREEMENTS);
   return (
     <Loaded query={agreements}>
       {(all) =>
@@ -26,7 +27,9 @@ export function RunWarning({ of }: { of: Federation }): ReactElement {
 }
 
 export function FederatedRun({ of }: { of: Federation }): ReactElement {
-  const [t, c, format] = [useText("analytics"), useText("common"), useFormat()];
+  const t = useText("analytics");
+  const c = useText("common");
+  const format = useFormat();
   return (
     <Section title={t("federation")}>
       <p>{t(of.secure_aggregation ? "federationSecure" : "federationPlain")}</p>

@@ -7,12 +7,10 @@ import { atBudget, type Head, type Money, MONEY_RANKINGS, useBudget, useFigures 
 import { Interval } from "./parts";
 
 export function Threats({ of, basis }: { of: Head[]; basis: string | undefined }): ReactElement {
-  const [t, format, { percent, decimal }, { budget }] = [
-    useText("analytics", "common"),
-    useFormat(),
-    useFigures(),
-    useBudget(),
-  ];
+  const t = useText("analytics", "common");
+  const format = useFormat();
+  const { percent, decimal } = useFigures();
+  const { budget } = useBudget();
   const factors = ({ importance }: Head): string =>
     importance
       .toSorted((a, b) => Number(b.share) - Number(a.share))
@@ -61,7 +59,8 @@ export function Threats({ of, basis }: { of: Head[]; basis: string | undefined }
 }
 
 export function Recovered({ of }: { of: Money }): ReactElement {
-  const [t, { percent }] = [useText("analytics"), useFigures()];
+  const t = useText("analytics");
+  const { percent } = useFigures();
   return (
     <Section title={t("atStake")}>
       <p>{t("moneyHint", { findings: of.findings, currency: of.currency })}</p>

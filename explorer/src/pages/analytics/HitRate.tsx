@@ -26,7 +26,9 @@ const total = (rates: Rate[]): Counts => ({
 });
 
 export default function HitRate(): ReactElement {
-  const [t, k, { member }] = [useText("analytics"), useText("resultCharts"), useSession()];
+  const t = useText("analytics");
+  const k = useText("resultCharts");
+  const { member } = useSession();
   const { model } = useFilters("model").value;
   const query = useQuery({
     queryKey: ["control-results", "hit-rates"],
@@ -55,12 +57,10 @@ export default function HitRate(): ReactElement {
 
 /** The title compares `model` with the random controls of the months in which the model was used. */
 function Months({ rates, model }: { rates: Rate[]; model: string | undefined }): ReactElement {
-  const [t, k, format, { percent }] = [
-    useText("analytics"),
-    useText("resultCharts", "common"),
-    useFormat(),
-    useFigures(),
-  ];
+  const t = useText("analytics");
+  const k = useText("resultCharts", "common");
+  const format = useFormat();
+  const { percent } = useFigures();
   const figure = (it: Counts): string =>
     it.controls > 0 ? `${percent(share(it))} (${k("outOf", { part: it.findings, whole: it.controls })})` : "–";
   const name = (it: Rate): string => it.model ?? t("randomControls");

@@ -53,10 +53,13 @@ async function load(id: string): Promise<{ newest: Version; versions: Version[] 
 
 /** Returns what the model is, and how well it works. */
 function useSentences(card: Card | undefined): { summary?: string; result?: string } {
-  const [t, format, { percent, decimal }] = [useText("analytics"), useFormat(), useFigures()];
+  const t = useText("analytics");
+  const format = useFormat();
+  const { percent, decimal } = useFigures();
   if (!card) return {};
   if (card.classifier) {
-    const [pooled, histogram] = [aucOf(card.classifier, "pooled"), aucOf(card.classifier, "histogram")];
+    const pooled = aucOf(card.classifier, "pooled");
+    const histogram = aucOf(card.classifier, "histogram");
     return {
       summary: t("classifierSummary", { labels: card.classifier.labels.length, images: imagesOf(card.classifier) }),
       result:
@@ -81,7 +84,8 @@ function useSentences(card: Card | undefined): { summary?: string; result?: stri
 }
 
 export default function ModelCard({ id }: { id: string }): ReactElement {
-  const [t, format] = [useText("analytics"), useFormat()];
+  const t = useText("analytics");
+  const format = useFormat();
   const query = useQuery({ queryKey: [...MODELS.queryKey, id], queryFn: () => load(id) });
   const card = query.data && cardOf(query.data.newest);
   const { summary, result } = useSentences(card);
@@ -135,7 +139,8 @@ export default function ModelCard({ id }: { id: string }): ReactElement {
 }
 
 function Tasks({ model }: { model: Model }): ReactElement {
-  const [t, { card, status }] = [useText("analytics"), model];
+  const t = useText("analytics");
+  const { card, status } = model;
   const query = new URLSearchParams({ model: card.reference });
   return (
     <>
@@ -158,7 +163,10 @@ function Tasks({ model }: { model: Model }): ReactElement {
 }
 
 function TrainingData({ of, unit }: { of: RiskCard["data"]; unit: "rows" | "results" }): ReactElement {
-  const [t, c, format, { percent }] = [useText("analytics"), useText("common"), useFormat(), useFigures()];
+  const t = useText("analytics");
+  const c = useText("common");
+  const format = useFormat();
+  const { percent } = useFigures();
   const { name } = useMembers();
   const ignored = (of.ignored_fields ?? []).map((it) => `${t.code("declared", it.field)} (${name(it.member)})`);
   return (
@@ -195,7 +203,9 @@ function TrainingData({ of, unit }: { of: RiskCard["data"]; unit: "rows" | "resu
 }
 
 function History({ versions, card }: { versions: Version[]; card?: Card }): ReactElement {
-  const [t, c, person] = [useText("analytics"), useText("common"), usePerson()];
+  const t = useText("analytics");
+  const c = useText("common");
+  const person = usePerson();
   return (
     <Section title={c("history")}>
       <Table
@@ -225,8 +235,10 @@ function History({ versions, card }: { versions: Version[]; card?: Card }): Reac
 }
 
 function Lineage({ card }: { card: Card }): ReactElement {
-  const [t, format] = [useText("analytics"), useFormat()];
-  const [{ classifier }, risk] = [card, riskCard(card)];
+  const t = useText("analytics");
+  const format = useFormat();
+  const { classifier } = card;
+  const risk = riskCard(card);
   const rate = risk?.parameters.learning_rate;
   return (
     <Facts

@@ -33,7 +33,8 @@ import { HealthWarnings, VerdictCell, WarningsCell } from "./Warnings";
 const SinceTraining = lazy(() => import("./SinceTraining"));
 
 export function Models(): ReactElement {
-  const [t, query] = [useText("analytics"), useQuery(MODELS)];
+  const t = useText("analytics");
+  const query = useQuery(MODELS);
   const identity = useIdentity();
   const active = query.data?.filter(isRiskModel).find((it) => it.status === "active");
   return (
@@ -99,7 +100,8 @@ function ActiveModel({ active }: { active?: Model }): ReactElement {
 
 /** The first columns of both tables. */
 function useIdentity(): Column<Model>[] {
-  const [t, c] = [useText("analytics"), useText("common")];
+  const t = useText("analytics");
+  const c = useText("common");
   return [
     {
       title: t("model"),
@@ -118,8 +120,12 @@ function useIdentity(): Column<Model>[] {
 const PAGE_MODELS = 10;
 
 function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
-  const [t, c, identity, format] = [useText("analytics"), useText("common"), useIdentity(), useFormat()];
-  const [{ percent }, [limit, setLimit]] = [useFigures(), useState(PAGE_MODELS)];
+  const t = useText("analytics");
+  const c = useText("common");
+  const identity = useIdentity();
+  const format = useFormat();
+  const { percent } = useFigures();
+  const [limit, setLimit] = useState(PAGE_MODELS);
   const rows = models.filter((it, at) => at < limit || it.status === "active");
   const budget = percent(BUDGET / 100);
   function onRandom({ evaluation }: RiskCard): string {
@@ -167,7 +173,10 @@ function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
 }
 
 function Classifiers({ models }: { models: Model<ClassifierCard>[] }): ReactElement {
-  const [t, identity, format, { decimal }] = [useText("analytics", "common"), useIdentity(), useFormat(), useFigures()];
+  const t = useText("analytics", "common");
+  const identity = useIdentity();
+  const format = useFormat();
+  const { decimal } = useFigures();
   return (
     <Section title={t("classifiers")}>
       <Table

@@ -22,7 +22,9 @@ export function Performance({ of, card }: { of: Evaluation; card?: RiskCard }): 
 }
 
 function RandomControls({ of, card }: { of: Evaluation["random"]; card?: RiskCard }): ReactElement {
-  const [t, { percent, decimal, score }, { budget }] = [useText("analytics"), useFigures(), useBudget()];
+  const t = useText("analytics");
+  const { percent, decimal, score } = useFigures();
+  const { budget } = useBudget();
   const { cases = 0, findings = 0, mean_score, metrics } = of ?? {};
   const at = atBudget(metrics, budget);
   return (
@@ -51,7 +53,10 @@ function RandomControls({ of, card }: { of: Evaluation["random"]; card?: RiskCar
 }
 
 function Methods({ of, card }: { of: Evaluation; card?: RiskCard }): ReactElement {
-  const [t, format, { percent, decimal }, { budget }] = [useText("analytics"), useFormat(), useFigures(), useBudget()];
+  const t = useText("analytics");
+  const format = useFormat();
+  const { percent, decimal } = useFigures();
+  const { budget } = useBudget();
   const selected = of.basis !== "truth";
   return (
     <Section title={t(selected ? "onSelected" : "performance")}>
@@ -87,7 +92,8 @@ const STROKES: Record<string, { stroke: string; strokeWidth: number; strokeDasha
 };
 
 function GainCurves({ of, budget }: { of: Evaluation; budget: number }): ReactElement {
-  const [t, { percent }] = [useText("analytics"), useFigures()];
+  const t = useText("analytics");
+  const { percent } = useFigures();
   const curves = of.methods.filter((it) => it.method in STROKES);
   const [pooled, local] = ["pooled", "local"].map((method) => recallOf(of, method, budget));
   const gain = atBudget(of.gain, budget)?.recall;
@@ -141,7 +147,8 @@ function GainCurves({ of, budget }: { of: Evaluation; budget: number }): ReactEl
 const CHARTED_FACTORS = 8;
 
 export function Importance({ of }: { of: RiskCard["importance"] }): ReactElement | undefined {
-  const [t, { percent }] = [useText("analytics"), useFigures()];
+  const t = useText("analytics");
+  const { percent } = useFigures();
   const rows = of.map((it) => ({ name: t.code("feature", it.feature), share: Number(it.share) }));
   const charted = rows.sort((a, b) => b.share - a.share).slice(0, CHARTED_FACTORS);
   const place = { x: "share", y: "name" };

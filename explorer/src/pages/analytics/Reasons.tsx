@@ -20,7 +20,9 @@ export interface Wording {
 }
 
 export function useWording(): Wording {
-  const [t, format, types] = [useText("analytics"), useFormat(), useText("codes")];
+  const t = useText("analytics");
+  const format = useFormat();
+  const types = useText("codes");
   function explain(reason: Reason, threat: string): string {
     const { feature, value, controls, findings, members, irregularities, currency } = reason;
     const relative = isRelative(feature);
@@ -68,7 +70,9 @@ function controlsOf({ feature, controls }: Reason, declaration?: Json): string |
 
 /** The reasons of the overall score, or those of one threat. */
 export function Reasons({ of, threat }: { of: Scored; threat?: Threat }): ReactElement {
-  const [t, l, wording] = [useText("analytics"), useText("resultLinks"), useWording()];
+  const t = useText("analytics");
+  const l = useText("resultLinks");
+  const wording = useWording();
   const { reasons, line } = threat ?? of;
   return (
     <>

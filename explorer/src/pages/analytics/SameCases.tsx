@@ -28,13 +28,17 @@ export function SameCases({ pair, brief }: { pair: Pair; brief?: boolean }): Rea
 }
 
 function Results({ review, pair, brief }: { review: Review; pair: Pair; brief?: boolean }): ReactElement {
-  const [t, format, { percent, decimal }, { budget }] = [useText("analytics"), useFormat(), useFigures(), useBudget()];
+  const t = useText("analytics");
+  const format = useFormat();
+  const { percent, decimal } = useFigures();
+  const { budget } = useBudget();
   const { cases, findings, from, until, difference } = review;
   const models = review.models.filter((it) => it !== undefined);
   const counts = (of: { cases: number; findings: number }): string =>
     t("casesAndFindings", { cases: of.cases, findings: of.findings });
   function figures(metrics: (of: Reviewed) => Metrics | undefined): Fact<Reviewed>[] {
-    const [at, top] = [(it: Reviewed) => atBudget(metrics(it), budget), { budget: percent(budget / 100) }];
+    const at = (it: Reviewed) => atBudget(metrics(it), budget);
+    const top = { budget: percent(budget / 100) };
     return [
       ["AUC", (it) => metrics(it) && <Interval of={metrics(it)?.auc} show={decimal} />],
       [t("recallAt", top), (it) => at(it) && <Interval of={at(it)?.recall} show={percent} />],
@@ -89,7 +93,8 @@ function Results({ review, pair, brief }: { review: Review; pair: Pair; brief?: 
       ]),
     ],
   ];
-  const [first, second] = [pair[0].card.reference, pair[1].card.reference];
+  const first = pair[0].card.reference;
+  const second = pair[1].card.reference;
   const [value = 0, low = 0, high = 0] = difference
     ? [difference.auc.value, difference.auc.low, difference.auc.high].map(Number)
     : [];

@@ -20,8 +20,10 @@ const MAX_PROBLEM_LENGTH = 1_000;
 const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "start" });
 
 export function Scores({ of, model }: { of: Outcome; model: Model<RiskCard> }): ReactElement {
-  const [t, { score }] = [useText("analytics"), useFigures()];
-  const [{ scored, refused }, { card }] = [of, model];
+  const t = useText("analytics");
+  const { score } = useFigures();
+  const { scored, refused } = of;
+  const { card } = model;
   const only = scored.length === 1 && refused.length === 0 ? scored[0] : undefined;
   // Only a model of the first version of the features is not trained for missing fields.
   const incomplete =
@@ -116,7 +118,9 @@ function Single({ of, outcome }: { of: Scored; outcome: Outcome }): ReactElement
 }
 
 function Ranking({ of }: { of: Outcome }): ReactElement {
-  const [t, { score }, { scored }] = [useText("analytics", "common"), useFigures(), of];
+  const t = useText("analytics", "common");
+  const { score } = useFigures();
+  const { scored } = of;
   const [orders, threats] = useMemo(() => [ordersOf(scored), threatsOf(scored)] as const, [scored]);
   const [order, setOrder] = useState(OVERALL);
   const rows = useMemo(() => ranked(scored, order), [scored, order]);
@@ -173,7 +177,8 @@ function Ranking({ of }: { of: Outcome }): ReactElement {
 
 /** The scores of all threats share one cell, because a column for each leaves no room for the reasons. */
 function ThreatScores({ of, sorted }: { of: Scored; sorted: string | undefined }): ReactElement {
-  const [t, { score }] = [useText("analytics"), useFigures()];
+  const t = useText("analytics");
+  const { score } = useFigures();
   return (
     <dl className={css.threats}>
       {of.threats?.map((it) => (
@@ -188,7 +193,8 @@ function ThreatScores({ of, sorted }: { of: Scored; sorted: string | undefined }
 
 /** The reasons of the score by which the list is sorted, and on request those of the other scores. */
 function Explanation({ of, threat }: { of: Scored; threat: string | undefined }): ReactElement {
-  const [t, [open, setOpen]] = [useText("analytics"), useState(false)];
+  const t = useText("analytics");
+  const [open, setOpen] = useState(false);
   const shown = threatOf(of, threat);
   const others = [undefined, ...(of.threats ?? [])].filter((it) => it !== shown);
   return (
@@ -207,7 +213,8 @@ function Explanation({ of, threat }: { of: Scored; threat: string | undefined })
 
 /** One score of a declaration with its name and reasons. */
 function Head({ of, threat }: { of: Scored; threat?: Threat }): ReactElement {
-  const [t, { score }] = [useText("analytics"), useFigures()];
+  const t = useText("analytics");
+  const { score } = useFigures();
   return (
     <div>
       <b>
@@ -222,7 +229,8 @@ function Head({ of, threat }: { of: Scored; threat?: Threat }): ReactElement {
 }
 
 function Cautions({ of: { absent, unchecked, later_results } }: { of: Scored }): ReactElement | false {
-  const [t, { fields }] = [useText("analytics"), useWording()];
+  const t = useText("analytics");
+  const { fields } = useWording();
   const cautions = [
     absent?.length && t("reason", { factor: t("absent"), explanation: fields(absent) }),
     unchecked?.length && t("reason", { factor: t("unchecked"), explanation: fields(unchecked) }),
@@ -238,7 +246,10 @@ function Money({ of: { amount, currency } }: { of: NonNullable<Scored["at_stake"
 /** Exports every score in the order of `rows`, whichever page is shown, and then the refused declarations. */
 function ExportScores({ of: outcome, rows }: { of: Outcome; rows: Scored[] }): ReactElement {
   const { model, refused, warnings } = outcome;
-  const [t, c, i, wording] = [useText("analytics"), useText("common"), useText("import"), useWording()];
+  const t = useText("analytics");
+  const c = useText("common");
+  const i = useText("import");
+  const wording = useWording();
   function cells(): Cell[][] {
     const reasons = (of: Scored, threat?: Threat): string =>
       (threat ?? of).reasons.map((it) => `${it.contribution > 0 ? "▲" : "▼"} ${wording.reason(it, threat)}`).join(" ");

@@ -17,7 +17,8 @@ import { Scores } from "./Scores";
 import { HealthWarnings, Standing } from "./Warnings";
 
 export function Scoring(): ReactElement {
-  const [{ value }, query] = [useFilters("model"), useQuery(MODELS)];
+  const { value } = useFilters("model");
+  const query = useQuery(MODELS);
   return (
     <Loaded query={query}>
       {(all) => {
@@ -33,8 +34,11 @@ export function Scoring(): ReactElement {
 }
 
 function Scorer({ models, model }: { models: Model[]; model: Model<RiskCard> }): ReactElement {
-  const [t, c, optionsOf] = [useText("analytics"), useText("common"), useModelOptions()];
-  const [filters, { card }] = [useFilters("model", "input"), model];
+  const t = useText("analytics");
+  const c = useText("common");
+  const optionsOf = useModelOptions();
+  const filters = useFilters("model", "input");
+  const { card } = model;
   const [scores, setScores] = useState<{ of: Outcome; model: Model<RiskCard> }>();
   const [advance, setAdvance] = useState<Advance>();
   const running = useRef<AbortController>(undefined);

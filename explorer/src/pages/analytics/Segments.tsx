@@ -13,7 +13,9 @@ const SERIES = [
 ] as const;
 
 export function Segments({ of }: { of: Evaluation }): ReactElement | false {
-  const [t, format, { percent, decimal }] = [useText("analytics"), useFormat(), useFigures()];
+  const t = useText("analytics");
+  const format = useFormat();
+  const { percent, decimal } = useFigures();
   const times = (ratio: number): string => format.number(ratio, { minimumFractionDigits: 1, maximumFractionDigits: 1 });
   const part = (count: number, cases: number): string => `${format.number(count)} (${percent(count / cases)})`;
   // The two shares have different averages, so only their ratios to those averages can be compared.

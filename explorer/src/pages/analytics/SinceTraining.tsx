@@ -19,7 +19,8 @@ import { Segments } from "./Segments";
 import { ReviewNotes } from "./Warnings";
 
 export default function SinceTraining({ card }: { card: TestedCard }): ReactElement {
-  const [t, filters] = [useText("analytics"), useFilters("from", "until")];
+  const t = useText("analytics");
+  const filters = useFilters("from", "until");
   const query = useReview({ model: card.reference, ...filters.value });
   const period = (["from", "until"] as const).map((it) => (
     <DayInput key={it} label={t(`period.${it}`)} {...filters.bind(it)} />
@@ -34,8 +35,11 @@ export default function SinceTraining({ card }: { card: TestedCard }): ReactElem
 }
 
 function Results({ review, card }: { review: Review; card: TestedCard }): ReactElement {
-  const [t, format, { percent, decimal }] = [useText("analytics"), useFormat(), useFigures()];
-  const [[of], [open, setOpen]] = [review.models, useState(false)];
+  const t = useText("analytics");
+  const format = useFormat();
+  const { percent, decimal } = useFigures();
+  const [of] = review.models;
+  const [open, setOpen] = useState(false);
   const { verdict, evaluation, recent, selections } = of;
   const { cases, findings, random, metrics } = recent;
   const heads = card.threats?.map((it) => ({ ...it, evaluation: of.threats[it.threat] }));
@@ -99,7 +103,8 @@ const GUIDE = { stroke: "var(--secondary)", strokeDasharray: "3 4" };
 
 /** Returns the parts that both charts have: the legend, and the columns with the kind and the number of cases. */
 function useParts(points: Point[]): { legend: Plot.Markish[]; columns: Column<Point>[] } {
-  const [t, format] = [useText("analytics"), useFormat()];
+  const t = useText("analytics");
+  const format = useFormat();
   return {
     legend: kindsOf(points).map((kind, row) =>
       Plot.text([`${KINDS[kind].sign} ${t(`controls.${kind}`)}`], {
@@ -119,7 +124,10 @@ function useParts(points: Point[]): { legend: Plot.Markish[]; columns: Column<Po
 const MONTH_LABELS = 3;
 
 function Months({ of, card }: { of: Reviewed; card: TestedCard }): ReactElement {
-  const [t, k, format, { decimal }] = [useText("analytics"), useText("resultCharts"), useFormat(), useFigures()];
+  const t = useText("analytics");
+  const k = useText("resultCharts");
+  const format = useFormat();
+  const { decimal } = useFigures();
   const rows = pointsOf((kind) => Object.entries(of[kind].months).map(([month, it]) => ({ ...it, month })));
   const points = rows.flatMap(({ auc, ...it }) =>
     auc ? [{ ...it, y: Number(auc.value), y1: Number(auc.low), y2: Number(auc.high) }] : [],
@@ -129,7 +137,8 @@ function Months({ of, card }: { of: Reviewed; card: TestedCard }): ReactElement 
   if (!last) return <p>{t("noMonths")}</p>;
 
   const x = ({ month }: { month: string }): number => 12 * Number(month.slice(0, 4)) + Number(month.slice(5)) - 1;
-  const [first, end] = [Math.min(...rows.map(x)), Math.max(...rows.map(x)) + 1];
+  const first = Math.min(...rows.map(x));
+  const end = Math.max(...rows.map(x)) + 1;
   const step = Math.ceil((end - first) / MONTH_LABELS);
   const onRandom = card.evaluation?.random?.metrics;
   const onCard = (onRandom ?? metricsOf(card.evaluation))?.auc.value;
@@ -165,7 +174,8 @@ function Months({ of, card }: { of: Reviewed; card: TestedCard }): ReactElement 
             }),
           ]),
           kindsOf(points).map((kind) => {
-            const [own, { stroke, fill, dx }] = [points.filter((it) => it.kind === kind), KINDS[kind]];
+            const own = points.filter((it) => it.kind === kind);
+            const { stroke, fill, dx } = KINDS[kind];
             return [
               Plot.ruleX(own, { x, y1: "y1", y2: "y2", stroke, dx, strokeWidth: 1.5 }),
               Plot.dot(own, { x, y: "y", r: 4, stroke, fill, dx }),
@@ -195,7 +205,9 @@ function Months({ of, card }: { of: Reviewed; card: TestedCard }): ReactElement 
 }
 
 function Calibration({ of, card }: { of: Reviewed; card: TestedCard }): ReactElement | undefined {
-  const [t, format, { score }] = [useText("analytics"), useFormat(), useFigures()];
+  const t = useText("analytics");
+  const format = useFormat();
+  const { score } = useFigures();
   const points = pointsOf((kind) =>
     of[kind].calibration.map((it) => ({ ...it, x: Number(it.mean_score), y: it.findings / it.cases })),
   );
@@ -220,7 +232,8 @@ function Calibration({ of, card }: { of: Reviewed; card: TestedCard }): ReactEle
           marks: [
             Plot.line([0, end], { ...GUIDE, x: (it) => it, y: (it) => it }),
             kindsOf(points).map((kind) => {
-              const [own, { stroke, fill }] = [points.filter((it) => it.kind === kind), KINDS[kind]];
+              const own = points.filter((it) => it.kind === kind);
+              const { stroke, fill } = KINDS[kind];
               return [
                 Plot.line(own, { x: "x", y: "y", stroke, strokeWidth: 1 }),
                 Plot.dot(own, { x: "x", y: "y", r: 4, stroke, fill }),

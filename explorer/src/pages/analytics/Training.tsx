@@ -20,7 +20,9 @@ const readJob = () => ok(api.GET("/v1/analytics/training", { headers: { "Precint
 type Job = NonNullable<Awaited<ReturnType<typeof readJob>>["job"]>;
 
 export function Training({ models }: { models: Model[] }): ReactElement {
-  const [t, { can }, [dialog, setDialog]] = [useText("analytics"), useSession(), useState<"start" | Job>()];
+  const t = useText("analytics");
+  const { can } = useSession();
+  const [dialog, setDialog] = useState<"start" | Job>();
   const query = useQuery({
     queryKey: KEY,
     queryFn: readJob,
@@ -71,7 +73,8 @@ export function Training({ models }: { models: Model[] }): ReactElement {
 }
 
 function JobNote({ job, model }: { job: Job; model: Model | undefined }): ReactElement {
-  const [t, format] = [useText("analytics"), useFormat()];
+  const t = useText("analytics");
+  const format = useFormat();
   const { status, error, done, total } = job;
   const step = t.code("step", job.step);
   return (

@@ -44,7 +44,10 @@ interface Props {
 const CONSTANT = /(^direction|^transport_mode|^hs_edition|\/scheme|\/currency|\/unit)$/;
 
 export function Understood({ last, error, settings: { mapping, defaults }, onChange, onLoad }: Props): ReactElement {
-  const [t, i, format, words] = [useText("analytics"), useText("import"), useFormat(), useDeclarationWords()];
+  const t = useText("analytics");
+  const i = useText("import");
+  const format = useFormat();
+  const words = useDeclarationWords();
   const { problem, missing = [], unread = [], notices, fields = [] } = last?.reading ?? {};
   // The node reads the file again only for scoring. Until then, the notes omit what the user has settled.
   const isStale = last && !isReadWith(last, { mapping, defaults });

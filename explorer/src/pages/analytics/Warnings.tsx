@@ -11,7 +11,8 @@ import { type Review, toneOf } from "./review";
 
 /** The node's own message is in English and has the figures. Other languages get a translation above it. */
 function Message({ tone, name, message }: { tone: Tone; name: [string, string]; message: string }): ReactElement {
-  const [t, language] = [useText("analytics"), useLanguage()];
+  const t = useText("analytics");
+  const language = useLanguage();
   const translated = language.code !== "en" && t.has(name.join("."));
   return (
     <Note tone={tone}>
@@ -61,7 +62,8 @@ export function CardWarnings({ model }: { model: Model }): ReactElement {
  * is never taken for a clean one.
  */
 export function HealthWarnings({ model, also = [] }: { model: Model; also?: Warning[] }): ReactElement {
-  const [t, health] = [useText("analytics"), useHealth(model)];
+  const t = useText("analytics");
+  const health = useHealth(model);
   return (
     <>
       {health.isLoading && <small data-loading>{t("checkingHealth")}</small>}
@@ -85,7 +87,8 @@ export function Standing({ model }: { model: Model }): ReactNode {
 
 /** The limits of a review: the models that stood in, and the warnings about its data that no card has. */
 export function ReviewNotes({ of, cards }: { of: Review; cards: Warning[] }): ReactElement {
-  const [t, format] = [useText("analytics"), useFormat()];
+  const t = useText("analytics");
+  const format = useFormat();
   const names = of.models.flatMap((it) => (it?.holdout ? it.model : []));
   return (
     <>
@@ -106,7 +109,8 @@ export function VerdictCell({ model }: { model: Model }): ReactNode {
 
 /** A cell with the number of a model's warnings, which names the grave ones that the verdict does not. */
 export function WarningsCell({ model }: { model: Model }): ReactElement {
-  const [t, { data, isLoading, error }] = [useText("analytics"), useHealth(model)];
+  const t = useText("analytics");
+  const { data, isLoading, error } = useHealth(model);
   const codes = distinct(data?.warnings ?? [], model.card.warnings).map((it) => it.code);
   const named = codes.filter((it) => it !== data?.since_training?.verdict && t.has(`health.${it}`));
   const notes = error ? [t("healthUnknown")] : named.map((it) => t.code("health", it));

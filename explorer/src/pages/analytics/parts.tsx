@@ -25,7 +25,9 @@ export function AgreementLink({ id }: { id?: string }): ReactNode {
 }
 
 export function BudgetSelect(): ReactNode {
-  const [t, { percent }, { budget, filters }] = [useText("analytics"), useFigures(), useBudget()];
+  const t = useText("analytics");
+  const { percent } = useFigures();
+  const { budget, filters } = useBudget();
   return (
     <Select
       label={t("budget")}

@@ -49,7 +49,8 @@ function batches(entries: Entry[], most = BATCH.declarations): Entry[][] {
   const all: Entry[][] = [];
   let characters = 0;
   for (const entry of entries) {
-    const [last, size] = [all.at(-1), JSON.stringify(entry.declaration).length + 1];
+    const last = all.at(-1);
+    const size = JSON.stringify(entry.declaration).length + 1;
     const fits = last && last.length < most && characters + size <= BATCH.characters;
     characters = fits ? characters + size : size;
     if (fits) last.push(entry);

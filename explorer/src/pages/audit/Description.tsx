@@ -26,12 +26,15 @@ import css from "./audit.module.css";
 const PAGE = 100;
 
 export function useWords(): Words {
-  const [{ verifier }, members, action] = [useLoaded(), useMembers(), usePredicate()];
+  const { verifier } = useLoaded();
+  const members = useMembers();
+  const action = usePredicate();
   return new Words(verifier, { member: (id) => members.find(id) && members.name(id), action });
 }
 
 export function Description({ name, checked, trust }: { name: string; checked: Checked; trust: Trust }): ReactElement {
-  const [w, [asked, setAsked]] = [useWords(), useState<Asked>({})];
+  const w = useWords();
+  const [asked, setAsked] = useState<Asked>({});
   const it = describe(checked, trust, w, asked);
   const head = checked.result === "verified" && (checked.proven ?? checked.list);
   const members = head ? [...new Set(head.signers.signers.map(({ member }) => member))] : [];
@@ -84,7 +87,8 @@ export function Description({ name, checked, trust }: { name: string; checked: C
 }
 
 function Ask(props: { of: Described; asked: Asked; onChange: (asked: Asked) => void }): ReactElement {
-  const [w, { of, asked, onChange }] = [useWords(), props];
+  const w = useWords();
+  const { of, asked, onChange } = props;
   function set(name: keyof Asked, value: unknown): void {
     onChange(Object.fromEntries(Object.entries({ ...asked, [name]: value }).filter(([, it]) => it)));
   }
@@ -144,7 +148,8 @@ function Content({ of: { title, verdict, texts = [], facts, table } }: { of: Par
 
 /** A table, a page at a time. */
 function Pages({ label, of: { columns, rows: all, groups = [] } }: { label: string; of: Rows }): ReactElement {
-  const [w, [{ group, start }, setView]] = [useWords(), useState({ group: "", start: 0 })];
+  const w = useWords();
+  const [{ group, start }, setView] = useState({ group: "", start: 0 });
   const rows = (group ? groups[Number(group)]?.rows : undefined) ?? all;
   const shown = rows.slice(start, start + PAGE);
   const range = { from: w.count(start + 1), to: w.count(start + shown.length), total: w.count(rows.length) };

@@ -254,7 +254,9 @@ type Of = { of: Mention };
 const referenceOf = (it: Mention): string => textAt(documentOf(it), "/reference") || textAt(documentOf(it), "/number");
 
 function Record({ of }: Of): ReactElement {
-  const [words, session, reference] = [useText("ledger"), useSession(), referenceOf(of)];
+  const words = useText("ledger");
+  const session = useSession();
+  const reference = referenceOf(of);
   const href = of.newest_version ? recordPath(session, of) : undefined;
   return (
     <div className={css.lines}>
@@ -293,7 +295,9 @@ function Matches({ of }: Of): ReactElement {
 }
 
 function Holders({ of }: Of): ReactNode {
-  const [t, format, { member }] = [useText("request"), useFormat(), useSession()];
+  const t = useText("request");
+  const format = useFormat();
+  const { member } = useSession();
   if (of.holders.length === 0) return <small>{t(of.member === member ? "notDelivered" : "ownerKnows")}</small>;
   return of.holders.map((it, at) => (
     <div key={at} className={css.lines}>
@@ -310,7 +314,8 @@ function Holders({ of }: Of): ReactNode {
 }
 
 function Erase({ of, onErased }: Of & { onErased: () => void }): ReactNode {
-  const [session, { type, id, member, state, newest_version }] = [useSession(), of];
+  const session = useSession();
+  const { type, id, member, state, newest_version } = of;
   const props = { type, id, name: referenceOf(of), onErased };
   if (member !== session.member) return <EraseCopy {...props} member={member} />;
   return state === "replaced" && newest_version && <EraseReplaced {...props} newest={newest_version} />;

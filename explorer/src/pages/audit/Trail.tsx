@@ -54,7 +54,10 @@ const ACTS = Object.entries({
 });
 
 export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
-  const [t, l, c, title] = [useText("auditTrail"), useText("ledger"), useText("common"), useText("audit")(kind)];
+  const t = useText("auditTrail");
+  const l = useText("ledger");
+  const c = useText("common");
+  const title = useText("audit")(kind);
   const filters = useFilters("account", "subject", "from", "until");
   const [head, setHead] = useState<{ seq: number; hash: string }>();
   const accounts = useQuery({ queryKey: ["trail-accounts"], queryFn: () => ok(api.GET("/v1/pseudonyms")) }).data;
@@ -146,7 +149,10 @@ const MAX_LISTED = 3;
 
 /** The parameters that say what a request concerned. The export has all of them. */
 function Details({ asked }: { asked: Record<string, unknown> }): ReactElement {
-  const [t, l, c, members] = [useText("auditTrail"), useText("ledger"), useText("common"), useMembers()];
+  const t = useText("auditTrail");
+  const l = useText("ledger");
+  const c = useText("common");
+  const members = useMembers();
   function word(name: string, value: string): ReactNode {
     if (name === "member") return members.name(value);
     if (name === "type") return l.code("record", value);

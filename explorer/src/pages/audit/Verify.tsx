@@ -57,7 +57,10 @@ const agrees = (trust: Trust, pinned: Trust): boolean =>
   sealsOf(pinned).startsWith(sealsOf(trust));
 
 export function Verify(): ReactElement {
-  const [t, p, format, members] = [useText("audit"), useText("proof"), useFormat(), useMembers()];
+  const t = useText("audit");
+  const p = useText("proof");
+  const format = useFormat();
+  const members = useMembers();
   const [proof, setProof] = useState<Choice>();
   const [trustFile, setTrustFile] = useState<Choice>();
   const draft = useDraft("scanned", { text: "" });
@@ -162,7 +165,9 @@ function Check({ file, trust, isPinned }: { file: File; trust: Trust; isPinned: 
 
 /** A place to drop a file, with a button for choosing one. */
 function Drop({ label, hint, onFile }: { label: string; hint: string; onFile: (file: File) => void }): ReactElement {
-  const [t, id, input] = [useText("audit"), useId(), useRef<HTMLInputElement>(null)];
+  const t = useText("audit");
+  const id = useId();
+  const input = useRef<HTMLInputElement>(null);
   const [over, setOver] = useState(false);
   const take = (files: FileList | null): void => void (files?.[0] && onFile(files[0]));
   return (

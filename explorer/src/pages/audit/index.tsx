@@ -10,8 +10,11 @@ import { Trail } from "./Trail";
 import { Verify } from "./Verify";
 
 export default function Audit(): ReactElement {
-  const [t, request, { can }] = [useText("audit"), useText("request")("title"), useSession()];
-  const [auditor, hasRequests] = [can("auditor"), can("auditor", "supervisor")];
+  const t = useText("audit");
+  const request = useText("request")("title");
+  const { can } = useSession();
+  const auditor = can("auditor");
+  const hasRequests = can("auditor", "supervisor");
   const trails = auditor ? (["reads", "accounts"] as const) : [];
   const tabs = hasRequests && (
     <Tabs

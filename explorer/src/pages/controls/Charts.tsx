@@ -71,12 +71,14 @@ export default function Charts(): ReactElement {
 
 /** The share of inspections with a finding, by month. Random and targeted controls are never added up. */
 function Rates({ rows }: { rows: Summary["rows"] }): ReactElement | null {
-  const [t, format] = [useText("resultCharts", "common"), useFormat()];
+  const t = useText("resultCharts", "common");
+  const format = useFormat();
   const percent = (share: number): string => format.number(share, { style: "percent", maximumFractionDigits: 1 });
   const inspected = rows.filter((it) => it.finding !== "not-verified" && typeof it.random === "boolean");
   const months = [...new Set(inspected.map((it) => it.month))].sort();
   const tally = (of: Summary["rows"]): { part: number; whole: number; rate: number } => {
-    const [part, whole] = [sum(of.filter((it) => it.finding !== "conforming")), sum(of)];
+    const part = sum(of.filter((it) => it.finding !== "conforming"));
+    const whole = sum(of);
     return { part, whole, rate: part / whole };
   };
   const series = (["targeted", "random"] as const)
@@ -114,7 +116,8 @@ function Rates({ rows }: { rows: Summary["rows"] }): ReactElement | null {
         y: { label: null, grid: true, zero: true, nice: true, ticks: 5, tickFormat: percent },
         r: { range: [0, 6] },
         marks: series.flatMap((it) => {
-          const [at, colour] = [{ x: "x", y: "rate" }, COLOURS[it.name]];
+          const at = { x: "x", y: "rate" };
+          const colour = COLOURS[it.name];
           const label = { text: () => t(it.name), textAnchor: "start", dx: 12, dy: it === higher ? -7 : 7 } as const;
           return [
             Plot.line(it.points, { ...at, stroke: colour, strokeDasharray: it.name === "random" ? "4 3" : undefined }),
@@ -146,11 +149,9 @@ function Rates({ rows }: { rows: Summary["rows"] }): ReactElement | null {
 }
 
 function Breakdowns({ summary }: { summary: Summary }): ReactElement {
-  const [t, format, { chapter }] = [
-    useText("controls", "resultFields", "resultCharts", "codes"),
-    useFormat(),
-    useWords(),
-  ];
+  const t = useText("controls", "resultFields", "resultCharts", "codes");
+  const format = useFormat();
+  const { chapter } = useWords();
   const ranked = (bars: Bar[]): Bar[] => bars.filter((it) => it.count > 0).sort((a, b) => b.count - a.count);
   const categories = ranked(
     summary.categories.map((it) => ({ name: t.code("category", it.category), count: it.count })),

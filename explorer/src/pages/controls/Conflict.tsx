@@ -15,12 +15,10 @@ import { allPages } from "../../ui/tables";
 import { useEditor } from "./inputs";
 
 export function Conflict({ id, edit: { began, follows, base } }: { id: string; edit: Edit }): ReactElement {
-  const [t, words, format, { document, clashes, change }] = [
-    useText("resultEntry"),
-    useWords(),
-    useFormat(),
-    useEditor(),
-  ];
+  const t = useText("resultEntry");
+  const words = useWords();
+  const format = useFormat();
+  const { document, clashes, change } = useEditor();
   const [confirmed, setConfirmed] = useState(false);
   const versions = useQuery({
     queryKey: ["controls", "conflict", id, began, follows],

@@ -17,7 +17,8 @@ const CONSIGNMENT = pointers(
 
 /** All fields that the document can have, under their headings. */
 export function useGroups(document: JsonObject): { title: string; fields: string[] }[] {
-  const [t, { label }] = [useText("controls", "common"), useWords()];
+  const t = useText("controls", "common");
+  const { label } = useWords();
   const group = (at: string): { title: string; fields: string[] } => ({
     title: label(at),
     fields: fieldsOf(at).flatMap((it) => (it.endsWith("/drug") ? fieldsOf(it) : it)),

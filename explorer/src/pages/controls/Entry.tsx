@@ -52,7 +52,8 @@ export function NewResult({ name = "control", start }: { name?: string; start?: 
 }
 
 export function Correction(id: Id): ReactElement {
-  const [t, query] = [useText("controls", "resultEntry"), useResult(id)];
+  const t = useText("controls", "resultEntry");
+  const query = useResult(id);
   const document = query.data && !query.data.withdrawn ? documentOf(query.data) : undefined;
   return (
     <Page
@@ -92,7 +93,9 @@ interface EntryProps {
 }
 
 function EntryForm({ name, initial, version = 0, corrects, readNewest, onFiled }: EntryProps): ReactElement {
-  const [t, { member }, [, navigate]] = [useText("records", "resultEntry", "common"), useSession(), useLocation()];
+  const t = useText("records", "resultEntry", "common");
+  const { member } = useSession();
+  const [, navigate] = useLocation();
   const [began] = useState(version);
   const draft = useDraft<Edit>(name, {
     document: withRows(initial),
@@ -196,7 +199,9 @@ function submitOnControlEnter(event: KeyboardEvent<HTMLElement>): void {
 }
 
 function Summary({ faults }: { faults: Fault[] }): ReactElement {
-  const [t, words, faultText] = [useText("controls", "resultEntry"), useWords(), useFaultText()];
+  const t = useText("controls", "resultEntry");
+  const words = useWords();
+  const faultText = useFaultText();
   return (
     <div role="alert">
       <Note tone="ended">

@@ -14,8 +14,10 @@ const below = (at: string, names: string): string[] => names.split(" ").map((nam
 const items = (at: string, names: string): ReactElement[] => below(at, names).map((it) => <Item key={it} at={it} />);
 
 export function EntryFields({ correcting }: { correcting: boolean }): ReactElement {
-  const [t, { document }] = [useText("controls", "resultEntry", "common"), useEditor()];
-  const [reason, dismissal] = [textAt(document, "/selection/reason"), document.kind === "dismissal"];
+  const t = useText("controls", "resultEntry", "common");
+  const { document } = useEditor();
+  const reason = textAt(document, "/selection/reason");
+  const dismissal = document.kind === "dismissal";
   return (
     <>
       {/* The first two fields are usually right as they are, so the keyboard starts after them. */}
@@ -104,7 +106,9 @@ function Suspicions(): ReactElement {
 }
 
 function Line({ at }: { at: string }): ReactElement {
-  const [t, { document }, { label }] = [useText("resultFields", "resultEntry"), useEditor(), useWords()];
+  const t = useText("resultFields", "resultEntry");
+  const { document } = useEditor();
+  const { label } = useWords();
   return (
     <Stack>
       <Grid>
@@ -135,7 +139,8 @@ function Line({ at }: { at: string }): ReactElement {
 }
 
 function Irregularity({ at }: { at: string }): ReactElement {
-  const [t, { document }] = [useText("resultEntry"), useEditor()];
+  const t = useText("resultEntry");
+  const { document } = useEditor();
   const narcotics = categoryOf(textAt(document, `${at}/type`)) === "narcotics";
   return (
     <Stack>

@@ -17,7 +17,8 @@ import { useGroups } from "./Content";
 
 /** `current` says whether the page shows the newest version. */
 export function OwnerActions({ result, current }: { result: Result; current: boolean }): ReactElement {
-  const [t, { can }] = [useText("controls"), useSession()];
+  const t = useText("controls");
+  const { can } = useSession();
   const [open, setOpen] = useState(false);
   const document = documentOf(result);
   return (
@@ -37,7 +38,9 @@ function Disclose(props: { result: Result; document: JsonObject; onClose: () => 
     result: { id, version },
     document,
   } = props;
-  const [t, c, words] = [useText("controls"), useText("common"), useWords()];
+  const t = useText("controls");
+  const c = useText("common");
+  const words = useWords();
   const draft = useDraft(`disclose:${id}:${version}`, { fields: ["/reference", "/result"] });
   const groups = useGroups(document).map(({ title, fields }) => ({
     title,

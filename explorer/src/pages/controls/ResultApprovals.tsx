@@ -10,7 +10,8 @@ import { useText } from "../../text";
 import { Content } from "./Content";
 
 export function ResultApprovals(): ReactElement {
-  const [t, words] = [useText("resultFields", "resultEntry"), useWords()];
+  const t = useText("resultFields", "resultEntry");
+  const words = useWords();
   const text = (it: Schemas["WaitingProposal"]): string => words.value("/result", get(documentOf(it), "/result"));
   return (
     <Approvals subject={RESULTS} filing={t("file")} summary={{ title: t("field.result"), text }} content={Content} />

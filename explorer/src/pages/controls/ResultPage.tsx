@@ -22,7 +22,9 @@ import { OwnerActions } from "./OwnerActions";
 import { Related } from "./Related";
 
 export function ResultPage(id: Id): ReactElement {
-  const [t, format, { member, can }] = [useText("controls"), useFormat(), useSession()];
+  const t = useText("controls");
+  const format = useFormat();
+  const { member, can } = useSession();
   const version = Number(useFilters("version").value.version) || undefined;
   const query = useResult(id, version, true);
   const document = query.data && documentOf(query.data);
@@ -66,12 +68,10 @@ export function ResultPage(id: Id): ReactElement {
 }
 
 function Answer({ result }: { result: Result }): ReactElement {
-  const [t, format, members, words] = [
-    useText("controls", "records", "resultFields", "codes"),
-    useFormat(),
-    useMembers(),
-    useWords(),
-  ];
+  const t = useText("controls", "records", "resultFields", "codes");
+  const format = useFormat();
+  const members = useMembers();
+  const words = useWords();
   const { finding, categories } = factsOf(result);
   const types = listAt(documentOf(result), "/irregularities")
     .map((it) => textAt(it, "/type"))

@@ -61,7 +61,8 @@ export function Results(): ReactElement {
   const members = useMembers();
   const words = useWords();
   const countries = useCountries();
-  const [filters, schemes] = [useFilters(...FILTERS, "subjects"), useSchemeOptions()];
+  const filters = useFilters(...FILTERS, "subjects");
+  const schemes = useSchemeOptions();
   const { identifier, operator, hs, withdrawn, subjects, ...others } = filters.value;
   // Other lists always include withdrawn results.
   const isOfFindings = Boolean(others.finding ?? others.category ?? others.drug ?? others.concealment);

@@ -17,7 +17,8 @@ import { Results } from "./Results";
 const Charts = lazy(() => import("./Charts"));
 
 export default function Controls(): ReactElement {
-  const [t, { can, member }] = [useText("controls"), useSession()];
+  const t = useText("controls");
+  const { can, member } = useSession();
   const author = can("inspector", "officer");
   const refused = (
     <Page title={t("title")}>
@@ -58,7 +59,9 @@ export default function Controls(): ReactElement {
 }
 
 function Overview({ children }: { children: ReactElement }): ReactElement {
-  const [t, { can }, [path]] = [useText("controls", "resultEntry", "common"), useSession(), useLocation()];
+  const t = useText("controls", "resultEntry", "common");
+  const { can } = useSession();
+  const [path] = useLocation();
   const tabs: [string, string][] = [
     ["/controls", t("results")],
     ["/controls/charts", t("charts")],

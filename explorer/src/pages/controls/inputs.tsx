@@ -61,15 +61,16 @@ interface ItemProps {
 }
 
 export function Item({ at, when = true, wide, readOnly, ...props }: ItemProps): ReactElement | null {
-  const [{ document, faults, clashes, change }, words, format, faultText] = [
-    useEditor(),
-    useWords(),
-    useFormat(),
-    useFaultText(),
-  ];
-  const [t, language] = [useText("resultEntry"), useLanguage()];
+  const { document, faults, clashes, change } = useEditor();
+  const words = useWords();
+  const format = useFormat();
+  const faultText = useFaultText();
+  const t = useText("resultEntry");
+  const language = useLanguage();
   const [focused, setFocused] = useState(false);
-  const [value, { kind = "", examples }, options] = [textAt(document, at), ruleAt(at), words.options(at)];
+  const value = textAt(document, at);
+  const { kind = "", examples } = ruleAt(at);
+  const options = words.options(at);
   // The fault of an object, such as a missing drug, appears at the object's required fields.
   const fault = faults.find(({ pointer }) => pointer === at || (pointer === parentOf(at) && isRequired(at)));
   if (!when && !value && !fault && !focused) return null;
@@ -121,7 +122,8 @@ export function Item({ at, when = true, wide, readOnly, ...props }: ItemProps): 
 function UnitSelect(
   field: Pick<ComponentProps<typeof Input>, "label" | "hint" | "error" | "value" | "onChange">,
 ): ReactElement {
-  const [t, [chosen, setChosen]] = [useText("resultFields", "resultEntry"), useState(false)];
+  const t = useText("resultFields", "resultEntry");
+  const [chosen, setChosen] = useState(false);
   const isOther = chosen || (field.value !== "" && !t.has(`units.${field.value}`));
   function change(code: string, other: boolean): void {
     setChosen(other);
@@ -157,7 +159,8 @@ function Faults({ of }: { of: Fault[] }): ReactElement {
 
 /** A list of codes, as check boxes. */
 export function Choices({ at }: { at: string }): ReactElement {
-  const [{ document, faults, change }, words] = [useEditor(), useWords()];
+  const { document, faults, change } = useEditor();
+  const words = useWords();
   const own = faults.filter((it) => isWithin(it.pointer, at));
   return (
     <div data-invalid={own.length > 0}>
@@ -174,9 +177,13 @@ export function Choices({ at }: { at: string }): ReactElement {
 
 /** A list whose entries can be added and removed. `children` returns the fields of one entry. */
 export function Entries({ at, children }: { at: string; children: (entry: string) => ReactNode }): ReactElement {
-  const [t, { document, faults, change }, words] = [useText("resultEntry", "common"), useEditor(), useWords()];
-  const [frame, add] = [useRef<HTMLDivElement>(null), useRef<HTMLButtonElement>(null)];
-  const [entries, own] = [listAt(document, at), faults.filter((it) => it.pointer === at)];
+  const t = useText("resultEntry", "common");
+  const { document, faults, change } = useEditor();
+  const words = useWords();
+  const frame = useRef<HTMLDivElement>(null);
+  const add = useRef<HTMLButtonElement>(null);
+  const entries = listAt(document, at);
+  const own = faults.filter((it) => it.pointer === at);
   function append(): void {
     flushSync(() => change(at, [...entries, newEntry(nameOf(at), entries)]));
     frame.current?.querySelector<HTMLElement>(":scope > fieldset:last-of-type :is(input, select)")?.focus();

@@ -12,7 +12,8 @@ import { useDraft } from "../../ui/state";
 import { useOpenFile } from "./parts";
 
 export function Issue({ onClose }: { onClose: () => void }): ReactElement {
-  const [t, openFile] = [useText("documents", "common"), useOpenFile()];
+  const t = useText("documents", "common");
+  const openFile = useOpenFile();
   const draft = useDraft("document", { file: null as Hashed | null, kind: "", from: isoDay(), until: "", items: "" });
   const { file, kind, from, until, items } = draft.value;
   const carnet = kind === "ata-carnet";

@@ -66,12 +66,10 @@ const REVOCABLE = ["valid", "not-yet-valid", "expired"];
 
 /** `checked`: whether this browser computed the digest from a file. */
 function Answer({ found, checked }: { found: View; checked: boolean }): ReactElement {
-  const [t, format, members, { member, can }] = [
-    useText("documents", "common"),
-    useFormat(),
-    useMembers(),
-    useSession(),
-  ];
+  const t = useText("documents", "common");
+  const format = useFormat();
+  const members = useMembers();
+  const { member, can } = useSession();
   const [revoking, setRevoking] = useState(false);
   const values = {
     issuer: members.name(found.issuer),
@@ -118,7 +116,9 @@ function Details({ found }: { found: View }): ReactElement {
 
 /** The pieces of each item of an ATA carnet, by place. */
 function Goods({ goods }: { goods: Schemas["GoodsView"][] }): ReactElement {
-  const [t, format, members] = [useText("documents"), useFormat(), useMembers()];
+  const t = useText("documents");
+  const format = useFormat();
+  const members = useMembers();
   return (
     <Section title={t("goods")}>
       <Table
@@ -168,7 +168,9 @@ function supports(proof: Proven, digest: string, shown: View | null): boolean {
 }
 
 function Provenance({ digest, found }: { digest: string; found: View | null }): ReactElement {
-  const [t, c, members] = [useText("documents"), useText("common"), useMembers()];
+  const t = useText("documents");
+  const c = useText("common");
+  const members = useMembers();
   const at = found?.as_of ? String(found.as_of.time_ms) : undefined;
   const params = { path: { document: digest }, query: { at } };
   return (

@@ -13,7 +13,9 @@ import css from "./documents.module.css";
 import { Standing } from "./parts";
 
 export function Issued(): ReactElement {
-  const [t, c, members] = [useText("documents"), useText("common"), useMembers()];
+  const t = useText("documents");
+  const c = useText("common");
+  const members = useMembers();
   const { member, can } = useSession();
   const filters = useFilters("issuer", "kind", "standing", "from", "until", "text");
   // Only a search by text can cover all issuers.

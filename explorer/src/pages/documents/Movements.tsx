@@ -10,7 +10,9 @@ import { Table } from "../../ui/tables";
 type Movement = Schemas["MovementView"];
 
 export function Movements({ movements }: { movements: Movement[] }): ReactElement {
-  const [t, format, members] = [useText("documents", "common"), useFormat(), useMembers()];
+  const t = useText("documents", "common");
+  const format = useFormat();
+  const members = useMembers();
   const remark = ({ late, cancelled_ms }: Movement): string =>
     cancelled_ms ? t("cancelled", { day: format.day(cancelled_ms) }) : late ? t("late") : "";
   return (

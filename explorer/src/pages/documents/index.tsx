@@ -25,7 +25,9 @@ export default function Documents(): ReactElement {
 }
 
 function Overview(): ReactElement {
-  const [t, { can }, openFile] = [useText("documents", "common"), useSession(), useOpenFile()];
+  const t = useText("documents", "common");
+  const { can } = useSession();
+  const openFile = useOpenFile();
   const [issuing, setIssuing] = useState(false);
   const issue = (
     <Button kind="primary" onClick={() => setIssuing(true)}>
@@ -49,7 +51,8 @@ function Overview(): ReactElement {
 }
 
 function ByDigest(): ReactElement {
-  const [t, [, navigate]] = [useText("documents"), useLocation()];
+  const t = useText("documents");
+  const [, navigate] = useLocation();
   const draft = useDraft("check-document", { digest: "" });
   const [tried, setTried] = useState(false);
   const digest = draft.value.digest.replace(/\s/g, "");

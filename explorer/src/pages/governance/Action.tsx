@@ -94,8 +94,12 @@ export function ActionFields({ action, choices, onChange }: Props): ReactElement
 }
 
 function Fields({ action, choices: { governance, nodes, contracts, pending }, onChange }: Props): ReactNode {
-  const [t, c, l, format] = [useText("governance"), useText("common"), useText("ledger"), useFormat()];
-  const [members, summary] = [useMembers(), useSummary()];
+  const t = useText("governance");
+  const c = useText("common");
+  const l = useText("ledger");
+  const format = useFormat();
+  const members = useMembers();
+  const summary = useSummary();
   const { kind, target = "" } = action;
   const value = {
     required: true,

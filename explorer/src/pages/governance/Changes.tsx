@@ -51,12 +51,10 @@ function Subject({ of: { subject, name } }: { of: Change }): ReactElement {
 
 /** The ledger stores each value as text (`governance::Change`). Text of an unknown form is shown as it is. */
 function Value({ subject, value }: { subject: string; value: string | null | undefined }): ReactNode {
-  const [t, l, format, policy] = [
-    useText("governance", "common"),
-    useText("ledger", "common"),
-    useFormat(),
-    usePolicy(),
-  ];
+  const t = useText("governance", "common");
+  const l = useText("ledger", "common");
+  const format = useFormat();
+  const policy = usePolicy();
   if (!value) return <small>{t(subject === "parameter" ? "default" : "none")}</small>;
   if (subject === "proposal") return t.code("proposalState", value);
   const [, role, member] = (subject === "node" && /^(\w+), (\S+)$/.exec(value)) || [];

@@ -31,7 +31,8 @@ type Props = { of: Proposal };
 const POLL_MS = 5_000;
 
 export function ProposalPage({ id }: { id: number }): ReactElement {
-  const [t, summary] = [useText("governance"), useSummary()];
+  const t = useText("governance");
+  const summary = useSummary();
   const query = useQuery({
     queryKey: ["governance", "proposal", id],
     queryFn: () => loadProposal(id),
@@ -54,7 +55,8 @@ export function ProposalPage({ id }: { id: number }): ReactElement {
 }
 
 function Content({ of }: Props): ReactElement {
-  const [t, format] = [useText("governance", "common"), useFormat()];
+  const t = useText("governance", "common");
+  const format = useFormat();
   const margin = (
     <>
       <Facts
@@ -90,7 +92,10 @@ function Content({ of }: Props): ReactElement {
 }
 
 function Answer({ of }: Props): ReactElement {
-  const [t, format, members, { member }] = [useText("governance"), useFormat(), useMembers(), useSession()];
+  const t = useText("governance");
+  const format = useFormat();
+  const members = useMembers();
+  const { member } = useSession();
   const verdict = `verdict.${outcomeOf(of)}`;
   const values = {
     count: Math.max(0, of.needed - of.yes),
@@ -125,7 +130,8 @@ function Answer({ of }: Props): ReactElement {
 }
 
 function Newcomers({ of }: Props): ReactElement {
-  const [t, members] = [useText("governance"), useMembers()];
+  const t = useText("governance");
+  const members = useMembers();
   const holder = (member: string, node?: number | null): string =>
     node ? t("nodeOf", { node, member: members.name(member) }) : members.name(member);
   return (
@@ -169,7 +175,8 @@ function Modules({ of }: Props): ReactElement {
 }
 
 function Ballots({ of }: Props): ReactElement {
-  const [t, c] = [useText("governance"), useText("common")];
+  const t = useText("governance");
+  const c = useText("common");
   const { yes, no, needed, electorate } = of;
   function ballot(member: string): ReactElement {
     const cast = ballotOf(of, member);
@@ -216,7 +223,8 @@ function Ballots({ of }: Props): ReactElement {
 const INSTALL_TONES: Record<string, Tone> = { installed: "valid", failed: "ended" };
 
 function Installs({ of: { installs } }: Props): ReactNode {
-  const [t, c] = [useText("governance"), useText("common")];
+  const t = useText("governance");
+  const c = useText("common");
   if (!installs) return null;
   return (
     <Section title={t("installs")}>

@@ -25,8 +25,12 @@ import { type Column, List, Table } from "../../ui/tables";
 import css from "./governance.module.css";
 
 export function Proposals(): ReactElement {
-  const [t, c, { member }, summary] = [useText("governance"), useText("common"), useSession(), useSummary()];
-  const [query, filters] = [useQuery(PENDING), useFilters("status")];
+  const t = useText("governance");
+  const c = useText("common");
+  const { member } = useSession();
+  const summary = useSummary();
+  const query = useQuery(PENDING);
+  const filters = useFilters("status");
   const status = FINAL_STATUSES.find((it) => it === filters.value.status);
   const columns: Column<Proposal>[] = [
     { title: c("ordinal"), text: (it) => it.id },

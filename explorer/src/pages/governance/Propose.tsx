@@ -27,7 +27,8 @@ const loadPreview = (body: ProposalForm) => ok(api.POST("/v1/proposals/preview",
 type Previewed = { body: ProposalForm; preview: Awaited<ReturnType<typeof loadPreview>> };
 
 export function Propose(): ReactElement {
-  const [t, { can }] = [useText("governance"), useSession()];
+  const t = useText("governance");
+  const { can } = useSession();
   return (
     <Page title={t("propose")} lead={t("proposeLead")}>
       <div className={css.form}>{can("admin") ? <Gate /> : <ErrorNote error={new ApiError("role-required")} />}</div>
@@ -36,10 +37,8 @@ export function Propose(): ReactElement {
 }
 
 function Gate(): ReactElement {
-  const [rules, choices] = [
-    useQuery(GOVERNANCE),
-    useQuery({ queryKey: ["governance", "choices"], queryFn: loadChoices }),
-  ];
+  const rules = useQuery(GOVERNANCE);
+  const choices = useQuery({ queryKey: ["governance", "choices"], queryFn: loadChoices });
   return (
     <Loaded query={rules}>
       {(governance) => (
@@ -53,7 +52,8 @@ function Gate(): ReactElement {
 }
 
 function Draft({ choices }: { choices: Choices }): ReactElement {
-  const [t, [, navigate]] = [useText("governance", "common"), useLocation()];
+  const t = useText("governance", "common");
+  const [, navigate] = useLocation();
   const [previewed, setPreviewed] = useState<Previewed>();
   const { cancel } = useFilters("cancel").value;
   const first: Drafted = cancel ? { kind: "cancel-proposal", target: cancel } : {};
@@ -150,7 +150,9 @@ function Draft({ choices }: { choices: Choices }): ReactElement {
 function Preview(
   props: Previewed & { onSubmit: (body: ProposalForm) => Promise<void>; onClose: () => void },
 ): ReactElement {
-  const [t, format, members] = [useText("governance"), useFormat(), useMembers()];
+  const t = useText("governance");
+  const format = useFormat();
+  const members = useMembers();
   const [force, setForce] = useState(false);
   const { body, preview } = props;
   return (

@@ -10,7 +10,9 @@ import { Parameter } from "./Changes";
 import css from "./governance.module.css";
 
 export function Rules({ of }: { of: Governance }): ReactElement {
-  const [t, c, format] = [useText("governance"), useText("common"), useFormat()];
+  const t = useText("governance");
+  const c = useText("common");
+  const format = useFormat();
   // The other sections show the quorums and the protocol version.
   const parameters = of.parameters.filter(({ name }) => name !== "protocol-version" && !name.startsWith("quorum-"));
   return (
@@ -78,7 +80,10 @@ export function Rules({ of }: { of: Governance }): ReactElement {
 }
 
 function RootStatements({ of }: { of: Governance }): ReactElement {
-  const [t, c, format, members] = [useText("governance"), useText("common"), useFormat(), useMembers()];
+  const t = useText("governance");
+  const c = useText("common");
+  const format = useFormat();
+  const members = useMembers();
   return (
     <Section title={t("statements")}>
       <p>{t("statementsLead")}</p>

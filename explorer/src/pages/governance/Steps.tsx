@@ -16,7 +16,8 @@ import { Override, Warnings } from "./parts";
 type Step = "yes" | "no" | "withdraw";
 
 export function Steps({ of }: { of: Proposal }): ReactNode {
-  const [t, { member, can }] = [useText("governance"), useSession()];
+  const t = useText("governance");
+  const { member, can } = useSession();
   const [open, setOpen] = useState<Step>();
   if (!can("admin")) return needsBallot(of, member) && <p>{t("adminVotes")}</p>;
   const steps: Step[] = mayVote(of, member) ? ["yes", "no"] : [];
@@ -38,7 +39,9 @@ export function Steps({ of }: { of: Proposal }): ReactNode {
 }
 
 function Confirmation({ of, step, onClose }: { of: Proposal; step: Step; onClose: () => void }): ReactElement {
-  const [t, { member }, members] = [useText("governance"), useSession(), useMembers()];
+  const t = useText("governance");
+  const { member } = useSession();
+  const members = useMembers();
   const [force, setForce] = useState(false);
   async function submit(): Promise<void> {
     const params = { path: { id: of.id } };

@@ -7,7 +7,8 @@ import { Time, useMembers } from "../../ui/marks";
 import css from "./governance.module.css";
 
 export function Timeline({ of }: { of: Proposal }): ReactElement {
-  const [t, { name }] = [useText("governance"), useMembers()];
+  const t = useText("governance");
+  const { name } = useMembers();
   const steps = [
     { at: of.created_ms, text: t("step.proposed", { member: name(of.proposer) }) },
     ...of.ballots.map(({ member, approve, time_ms }) => ({

@@ -32,7 +32,9 @@ export default function Governance(): ReactElement {
 }
 
 function Tab({ content }: { content: (overview: Overview) => ReactNode }): ReactElement {
-  const [t, { can }, query] = [useText("governance"), useSession(), useQuery(GOVERNANCE)];
+  const t = useText("governance");
+  const { can } = useSession();
+  const query = useQuery(GOVERNANCE);
   const propose = (
     <LinkButton kind="primary" href="/governance/propose">
       {t("propose")}

@@ -50,7 +50,8 @@ export function Warnings({ warnings }: Warned): ReactNode {
 
 /** The warnings in a form, which cannot be submitted until the user overrides them. */
 export function Override(props: Warned & { checked: boolean; onChange: (checked: boolean) => void }): ReactNode {
-  const [t, { warnings, ...check }] = [useText("governance"), props];
+  const t = useText("governance");
+  const { warnings, ...check } = props;
   if (warnings.length === 0) return null;
   return (
     <>

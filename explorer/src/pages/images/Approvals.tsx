@@ -39,7 +39,9 @@ function pointsOf(annotation: Json): string {
 }
 
 function Proposed({ id, document }: { id: string; document: JsonObject }): ReactElement {
-  const [t, types, { member }] = [useText("images", "common"), useText("codes"), useSession()];
+  const t = useText("images", "common");
+  const types = useText("codes");
+  const { member } = useSession();
   const threats = listAt(document, "/goods/irregularities").map((it) => types.code("irregularity-types", String(it)));
   const all = listAt(document, "/annotations");
   // An adjudicator's final shapes repeat the annotations that they accept.

@@ -98,7 +98,8 @@ const threatsOf = ({ threats, clean }: Schemas["ScanOutline"]): string[] =>
 
 /** Exports the facts of the list, without images. */
 function ExportScans({ selection }: { selection: Selection }): ReactElement {
-  const [t, c] = [useText("images", "codes"), useText("common")];
+  const t = useText("images", "codes");
+  const c = useText("common");
   return (
     <Actions>
       <ExportAll<Schemas["ScanOutline"]>
@@ -135,7 +136,9 @@ function Filters({
   selection: Selection;
   onChange: (changed: Selection) => void;
 }): ReactElement {
-  const [t, c, members] = [useText("images", "codes"), useText("common"), useMembers()];
+  const t = useText("images", "codes");
+  const c = useText("common");
+  const members = useMembers();
   const { data: report } = useQuery({
     queryKey: ["library", "choices"],
     queryFn: loadReport,
@@ -184,7 +187,8 @@ function Filters({
 }
 
 function Tile({ scan, selection }: { scan: Schemas["ScanOutline"]; selection: Selection }): ReactElement {
-  const [t, format] = [useText("images", "codes"), useFormat()];
+  const t = useText("images", "codes");
+  const format = useFormat();
   const { member, id, cover, threats, images, captured } = scan;
   const details = [
     t.code("nature", scan.nature),

@@ -15,7 +15,8 @@ type Library = Schemas["LibraryReport"];
 type Count = Schemas["LibraryCount"];
 
 export function Report(): ReactElement {
-  const [t, c] = [useText("images", "codes"), useText("common")];
+  const t = useText("images", "codes");
+  const c = useText("common");
   const query = useQuery({
     queryKey: ["reference-data", "report"],
     queryFn: loadReport,
@@ -138,7 +139,9 @@ function Labels({ report: { labels, member: own } }: { report: Library }): React
 }
 
 function Unshared({ of }: { of: Library["unshared"] }): ReactElement | false {
-  const [t, c, format] = [useText("images", "codes"), useText("common"), useFormat()];
+  const t = useText("images", "codes");
+  const c = useText("common");
+  const format = useFormat();
   return (
     of.length > 0 && (
       <Section title={t("unshared")}>
@@ -166,7 +169,8 @@ function Counts(props: {
   of: Count[];
   name: (name: string) => ReactNode;
 }): ReactElement {
-  const [t, format] = [useText("images", "common"), useFormat()];
+  const t = useText("images", "common");
+  const format = useFormat();
   const figure = (title: string, key: Exclude<keyof Count, "name">): Column<Count> => ({
     title,
     numeric: true,
@@ -195,7 +199,10 @@ function Counts(props: {
 }
 
 function Agreement({ of }: { of: Library["agreement"] }): ReactElement {
-  const [t, c, format, unanimous] = [useText("images"), useText("common"), useFormat(), useUnanimous()];
+  const t = useText("images");
+  const c = useText("common");
+  const format = useFormat();
+  const unanimous = useUnanimous();
   const digits = { minimumFractionDigits: 2, maximumFractionDigits: 2 };
   return (
     <Section title={t("agreement")}>

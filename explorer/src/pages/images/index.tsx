@@ -17,7 +17,8 @@ const Scan = lazy(() => import("./scan/Scan"));
 const Upload = lazy(() => import("./upload/Upload"));
 
 export default function Images(): ReactElement {
-  const [t, { can }] = [useText("images"), useSession()];
+  const t = useText("images");
+  const { can } = useSession();
   return (
     <Switch>
       <Route path="/images">
@@ -54,7 +55,9 @@ export default function Images(): ReactElement {
 }
 
 function Overview({ children }: { children: ReactElement }): ReactElement {
-  const [t, { can }, [path]] = [useText("images", "common"), useSession(), useLocation()];
+  const t = useText("images", "common");
+  const { can } = useSession();
+  const [path] = useLocation();
   const tabs: [string, string][] = [
     ["/images", t("gallery")],
     ["/images/report", t("report")],

@@ -36,7 +36,9 @@ export interface Queue {
 
 /** Returns the list from which a scan was opened, if there is one. */
 export function useQueue(scan: Scan, captured: string | undefined, task: Task): Queue | undefined {
-  const [t, [params], [, navigate]] = [useText("images"), useSearchParams(), useLocation()];
+  const t = useText("images");
+  const [params] = useSearchParams();
+  const [, navigate] = useLocation();
   const list = params.get("list");
   if (!list || !captured) return undefined;
   const filters = [...new URLSearchParams(list)].filter(([name]) => FILTERS.some((it) => it === name));

@@ -31,7 +31,8 @@ const counts = ({ committed, rejected }: Summary): Record<string, number> => ({
 });
 
 export function Blocks(): ReactElement {
-  const [t, c] = [useText("ledger"), useText("common")];
+  const t = useText("ledger");
+  const c = useText("common");
   return (
     <List<Summary>
       label={t("blocks")}
@@ -49,7 +50,8 @@ export function Blocks(): ReactElement {
 }
 
 export function Block({ height }: { height: number }): ReactElement {
-  const [t, format] = [useText("ledger"), useFormat()];
+  const t = useText("ledger");
+  const format = useFormat();
   const query = useQuery({
     queryKey: ["block", height],
     queryFn: () => ok(api.GET("/v1/blocks/{height}", { params: { path: { height } } })),

@@ -14,7 +14,9 @@ export const useContracts = (): UseQueryResult<Schemas["ContractsAnswer"]> =>
   useQuery({ queryKey: ["governance", "contracts"], queryFn: () => ok(api.GET("/v1/contracts")) });
 
 export function Contracts(): ReactElement {
-  const [t, predicate, policy] = [useText("ledger", "common"), usePredicate(), usePolicy()];
+  const t = useText("ledger", "common");
+  const predicate = usePredicate();
+  const policy = usePolicy();
   return (
     <Loaded query={useContracts()}>
       {({ contracts }) => (

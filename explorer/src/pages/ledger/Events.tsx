@@ -33,7 +33,9 @@ export function Events({ events }: { events: Event[] }): ReactElement {
 }
 
 function Subject({ of }: { of: Event }): ReactNode {
-  const [t, aeo, session] = [useText("ledger"), useText("operators"), useSession()];
+  const t = useText("ledger");
+  const aeo = useText("operators");
+  const session = useSession();
   const decisionText = useDecisionText();
   const authorization = of.transition?.authorization ?? of.pending;
   if (authorization) {

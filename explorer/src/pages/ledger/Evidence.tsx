@@ -13,7 +13,8 @@ const file = (number: number): Promise<unknown> =>
   ok(api.GET("/v1/evidence/{number}", { params: { path: { number } }, parseAs: "arrayBuffer" }));
 
 export function Evidence(): ReactElement {
-  const [t, c] = [useText("ledger"), useText("common")];
+  const t = useText("ledger");
+  const c = useText("common");
   const query = useQuery({ queryKey: ["governance", "evidence"], queryFn: () => ok(api.GET("/v1/evidence")) });
   return (
     <Loaded query={query}>

@@ -105,7 +105,8 @@ function Answer({ nodes, status, problems }: Network): ReactElement {
 }
 
 function NodeTable({ nodes, status, checkpoints }: Network): ReactElement {
-  const [t, c] = [useText("ledger"), useText("common")];
+  const t = useText("ledger");
+  const c = useText("common");
   function health(node: Node): keyof typeof TONES {
     if (node.retired_ms) return "retired";
     if (status.convicted.includes(node.id)) return "convicted";

@@ -17,7 +17,9 @@ type Shown = Schemas["ShownTransaction"];
 const PENDING_MS = 2_000;
 
 export function Transaction({ id }: { id: string }): ReactElement {
-  const [c, members, predicate] = [useText("common"), useMembers(), usePredicate()];
+  const c = useText("common");
+  const members = useMembers();
+  const predicate = usePredicate();
   const query = useQuery({
     queryKey: ["transaction", id],
     queryFn: () =>
@@ -48,7 +50,8 @@ export function Transaction({ id }: { id: string }): ReactElement {
 }
 
 function Answer({ of: { status, time_ms, code, message } }: { of: Shown }): ReactElement {
-  const [t, format] = [useText("ledger"), useFormat()];
+  const t = useText("ledger");
+  const format = useFormat();
   if (status === "unknown" && code) return <ErrorNote error={new ApiError(code, message ?? "")} />;
   const tone = status === "committed" ? "valid" : ["rejected", "expired"].includes(status) ? "ended" : "neutral";
   return (
@@ -69,7 +72,8 @@ function Answer({ of: { status, time_ms, code, message } }: { of: Shown }): Reac
 }
 
 function Details({ of: { id, call, author, fuel } }: { of: Shown }): ReactElement {
-  const [t, format] = [useText("ledger", "common"), useFormat()];
+  const t = useText("ledger", "common");
+  const format = useFormat();
   return (
     <Section title={t("details")}>
       <Facts
@@ -110,8 +114,11 @@ function supports({ claims }: Proven, shown: Shown): boolean {
 }
 
 function Provenance({ of, height }: { of: Shown; height: number }): ReactElement {
-  const [t, c, person] = [useText("ledger"), useText("common"), usePerson()];
-  const [path, actor] = [{ id: of.id }, of.call?.on_behalf];
+  const t = useText("ledger");
+  const c = useText("common");
+  const person = usePerson();
+  const path = { id: of.id };
+  const actor = of.call?.on_behalf;
   const withholding = useText("withholding");
   const hasGrounds = of.events?.some((it) => it.withholding && !it.withholding.grounds);
   return (

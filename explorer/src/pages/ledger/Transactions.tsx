@@ -13,7 +13,9 @@ import { useContracts } from "./Contracts";
 
 /** The columns that the ledger's list and a block's list share. */
 export function useColumns(): Column<Listed>[] {
-  const [t, c, sentence] = [useText("ledger"), useText("common"), useSentence()];
+  const t = useText("ledger");
+  const c = useText("common");
+  const sentence = useSentence();
   return [
     {
       title: c("transaction"),
@@ -26,7 +28,10 @@ export function useColumns(): Column<Listed>[] {
 }
 
 export function Transactions(): ReactElement {
-  const [t, c, members, columns] = [useText("ledger"), useText("common"), useMembers(), useColumns()];
+  const t = useText("ledger");
+  const c = useText("common");
+  const members = useMembers();
+  const columns = useColumns();
   const filters = useFilters("member", "contract", "status", "from", "until");
   const [heldFrom, setHeldFrom] = useState(0);
   const contracts = useContracts().data?.contracts.map(({ name }) => [name, t.code("contract", name)] as const) ?? [];

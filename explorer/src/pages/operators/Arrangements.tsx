@@ -15,7 +15,9 @@ import { useDraft } from "../../ui/state";
 import { Table } from "../../ui/tables";
 
 function useWords(): { covers: (mra: Mra) => string; period: (mra: Mra) => string } {
-  const [t, format, roles] = [useText("operators", "common"), useFormat(), useText("operators").options("role")];
+  const t = useText("operators", "common");
+  const format = useFormat();
+  const roles = useText("operators").options("role");
   const members = useMembers();
   return {
     covers: (it) =>
@@ -31,12 +33,10 @@ function useWords(): { covers: (mra: Mra) => string; period: (mra: Mra) => strin
 }
 
 export function Arrangements(): ReactElement {
-  const [t, c, { member, can }, { covers, period }] = [
-    useText("operators"),
-    useText("common"),
-    useSession(),
-    useWords(),
-  ];
+  const t = useText("operators");
+  const c = useText("common");
+  const { member, can } = useSession();
+  const { covers, period } = useWords();
   const [open, setOpen] = useState<{ mra: Mra; step: Step }>();
   const query = useQuery(ARRANGEMENTS);
   const action = (mra: Mra): ReactElement | undefined => {
@@ -68,7 +68,9 @@ export function Arrangements(): ReactElement {
 }
 
 function Parties({ mra }: { mra: Mra }): ReactElement[] {
-  const [t, format, members] = [useText("operators"), useFormat(), useMembers()];
+  const t = useText("operators");
+  const format = useFormat();
+  const members = useMembers();
   return mra.parties.map((member) => {
     const left = mra.departures.find((it) => it.member === member);
     const removed = members.left(member);
@@ -88,7 +90,8 @@ function Parties({ mra }: { mra: Mra }): ReactElement[] {
 }
 
 function TakeStep({ mra, step, onClose }: { mra: Mra; step: Step; onClose: () => void }): ReactElement {
-  const [t, { covers, period }] = [useText("operators", "common"), useWords()];
+  const t = useText("operators", "common");
+  const { covers, period } = useWords();
   async function submit(): Promise<void> {
     const params = { ...WAIT, path: { id: mra.id } };
     committed(
@@ -123,7 +126,9 @@ function TakeStep({ mra, step, onClose }: { mra: Mra; step: Step; onClose: () =>
 }
 
 export function ProposeArrangement({ onClose }: { onClose: () => void }): ReactElement {
-  const [t, members, { member }] = [useText("operators", "common"), useMembers(), useSession()];
+  const t = useText("operators", "common");
+  const members = useMembers();
+  const { member } = useSession();
   const draft = useDraft("arrangement", {
     id: "",
     parties: [] as string[],

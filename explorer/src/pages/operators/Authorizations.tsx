@@ -8,7 +8,9 @@ import { useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 
 export function Authorizations(): ReactElement {
-  const [t, c, members] = [useText("operators"), useText("common"), useMembers()];
+  const t = useText("operators");
+  const c = useText("common");
+  const members = useMembers();
   const filters = useFilters("member", "standing", "role", "ends_within_days", "effective");
   const periods = ["30", "90", "365"].map((days) => [days, t("within", { days })] as const);
   // Only a proof can leave the issuer unproven.

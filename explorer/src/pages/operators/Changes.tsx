@@ -40,11 +40,13 @@ export function Changes({
   details: DetailsRecord | null | undefined;
   others: Other[];
 }): ReactElement | null {
-  const [t, { can }] = [useText("operators"), useSession()];
+  const t = useText("operators");
+  const { can } = useSession();
   // A link with `?do=suspend` opens that dialog, if the status allows the change.
   const linked = useFilters("do");
   const [open, setOpen] = useState(OFFERED[authorization.standing]?.find((it) => it === linked.value.do));
-  const [company, [form, setForm]] = [useText("company"), useState<"renew" | "correct" | PeriodChange>()];
+  const company = useText("company");
+  const [form, setForm] = useState<"renew" | "correct" | PeriodChange>();
   function close(): void {
     setOpen(undefined);
     if (linked.value.do) linked.set({ do: "" });

@@ -134,7 +134,10 @@ interface CompanyProps {
 }
 
 export function CompanyFacts({ query, member, id }: CompanyProps): ReactElement | null {
-  const [t, format, addressText, session] = [useText("company"), useFormat(), useAddressText(), useSession()];
+  const t = useText("company");
+  const format = useFormat();
+  const addressText = useAddressText();
+  const session = useSession();
   if (!query.data && !query.error) return null;
   const { names = [], addresses = [], identifiers = [] } = query.data?.document ?? {};
   const missing = query.data?.partial && <Withheld />;

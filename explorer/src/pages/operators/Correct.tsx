@@ -17,8 +17,10 @@ import { type DetailsRecord, useAddressText } from "./Company";
 const MAX_TEXT = 500;
 
 export function Correct(props: { number: string; record: DetailsRecord; onClose: () => void }): ReactElement {
-  const [t, { member, members }] = [useText("company", "operators", "common"), useSession()];
-  const [{ version, document }, addressText] = [props.record, useAddressText()];
+  const t = useText("company", "operators", "common");
+  const { member, members } = useSession();
+  const { version, document } = props.record;
+  const addressText = useAddressText();
   const [opened] = useState(version);
   // The draft has only the changed fields, by their pointers, so that it applies to a colleague's newer version too.
   const draft = useDraft(`details:${props.number}`, { edits: {} as Record<string, string>, began: opened }, "began");

@@ -29,7 +29,8 @@ export function useFindings(operator: string): FindingsQuery {
 
 /** `onWithhold` receives the id of an own control result. A printed sheet goes to outsiders, and omits the findings. */
 export function Findings(props: { query: FindingsQuery; onWithhold?: (result: string) => void }): ReactElement {
-  const [{ query, onWithhold }, { member }] = [props, useSession()];
+  const { query, onWithhold } = props;
+  const { member } = useSession();
   const t = useText("withholding");
   const controlled = useControlledText();
   const members = useMembers();

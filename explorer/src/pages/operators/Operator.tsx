@@ -55,7 +55,9 @@ async function load(path: Id, day: string | undefined) {
 type State = Awaited<ReturnType<typeof load>>;
 
 export function Operator(path: Id): ReactElement {
-  const [t, format, { member, can }] = [useText("operators", "common"), useFormat(), useSession()];
+  const t = useText("operators", "common");
+  const format = useFormat();
+  const { member, can } = useSession();
   const keptText = useKeptText();
   const filters = useFilters("on");
   const day = filters.value.on;
@@ -73,10 +75,8 @@ export function Operator(path: Id): ReactElement {
   const details = named.data?.authorization.details;
   const published = query.data?.authorization.identifier;
   const identifiers = (details?.identifiers ?? (published ? [published] : [])).map(format.identifier);
-  const [record, otherQuery] = [
-    useDetails(path.member, details?.record),
-    useOthers(query.data?.authorization, query.data?.day),
-  ];
+  const record = useDetails(path.member, details?.record);
+  const otherQuery = useOthers(query.data?.authorization, query.data?.day);
   const others = otherQuery.data?.rows ?? [];
   // After a correction, the record has the new name before the node's index of names does.
   const title = record.data?.document.names?.[0]?.name ?? details?.name ?? path.number;
@@ -164,7 +164,9 @@ export function Operator(path: Id): ReactElement {
 
 /** The proof of a list with this one operator. Unlike the seal's proof, it covers eligibility and withholdings. */
 function EligibilityProof({ state: { authorization, asOf } }: { state: State }): ReactElement {
-  const [t, members, { member, number }] = [useText("operators"), useMembers(), authorization];
+  const t = useText("operators");
+  const members = useMembers();
+  const { member, number } = authorization;
   const rows = [{ number, country: members.find(member)?.country }];
   const body = { rows, date: String(asOf.effective_ms), known: String(asOf.time_ms) };
   const withholding = useText("withholding");
@@ -198,8 +200,12 @@ function Answer({
   state: State;
   others: Other[];
 }): ReactElement {
-  const [t, format, members, { member }] = [useText("operators"), useFormat(), useMembers(), useSession()];
-  const [c, decisionText] = [useText("common"), useDecisionText()];
+  const t = useText("operators");
+  const format = useFormat();
+  const members = useMembers();
+  const { member } = useSession();
+  const c = useText("common");
+  const decisionText = useDecisionText();
   const { standing, since_ms, valid_from, issuer_left_ms } = authorization;
   const values = {
     issuer: members.name(authorization.member),
@@ -229,7 +235,8 @@ function Answer({
 }
 
 function Eligibility({ state }: { state: State }): ReactElement {
-  const [t, c] = [useText("operators"), useText("common")];
+  const t = useText("operators");
+  const c = useText("common");
   return (
     <Section title={t("eligibility")}>
       <Table
@@ -256,7 +263,8 @@ function Eligibility({ state }: { state: State }): ReactElement {
 }
 
 function Terms({ of }: { of: Schemas["StandingAnswer"] }): ReactElement {
-  const [t, c] = [useText("operators"), useText("common")];
+  const t = useText("operators");
+  const c = useText("common");
   return (
     <Section title={t("terms")}>
       <Facts
@@ -273,7 +281,9 @@ function Terms({ of }: { of: Schemas["StandingAnswer"] }): ReactElement {
 }
 
 function History({ state: { authorization, history, versions } }: { state: State }): ReactElement {
-  const [t, c, text] = [useText("operators"), useText("common"), useVersionText()];
+  const t = useText("operators");
+  const c = useText("common");
+  const text = useVersionText();
   const entries = history.flatMap((it, at) => (versions[at] ? [{ ...it, ...versions[at] }] : []));
   const isMarked = (phase: string): boolean => phase === "scheduled" || phase === "replaced";
   return (
@@ -329,7 +339,10 @@ function supports({ claims }: Proven, { authorization: shown, asOf, history }: S
 }
 
 function Provenance({ state }: { state: State }): ReactElement {
-  const [t, c, person, members] = [useText("operators"), useText("common"), usePerson(), useMembers()];
+  const t = useText("operators");
+  const c = useText("common");
+  const person = usePerson();
+  const members = useMembers();
   const { member, number, standing, issuer_left_ms } = state.authorization;
   const last = state.history.at(-1);
   const times = { effective: String(state.asOf.effective_ms), known: String(state.asOf.time_ms) };

@@ -18,7 +18,8 @@ export function Period(props: {
   onClose: () => void;
 }): ReactElement {
   const { change, authorization, versions } = props;
-  const [t, format] = [useText("company", "operators", "common"), useFormat()];
+  const t = useText("company", "operators", "common");
+  const format = useFormat();
   // A first day concerns the last period, which may not have begun.
   const last = versions.at(-1);
   const { types, roles, consent, record, valid_until } =

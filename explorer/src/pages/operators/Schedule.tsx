@@ -15,7 +15,9 @@ export const scheduledOf = (versions: Version[]): Version[] =>
 
 /** Returns a function that describes changed terms, with their values before and after. */
 export function useChangeText(): (changes: Version["changes"]) => string {
-  const [t, c, format] = [useText("operators"), useText("common"), useFormat()];
+  const t = useText("operators");
+  const c = useText("common");
+  const format = useFormat();
   const list = (prefix: string) => (value: string) =>
     value
       .split("+")
@@ -42,7 +44,8 @@ export function useChangeText(): (changes: Version["changes"]) => string {
 
 /** Returns a function that says what a version did. */
 export function useVersionText(): (version: Version) => string {
-  const [t, changeText] = [useText("operators"), useChangeText()];
+  const t = useText("operators");
+  const changeText = useChangeText();
   return ({ action, phase, changes }) =>
     phase === "cancellation"
       ? t("cancellation")
@@ -51,7 +54,9 @@ export function useVersionText(): (version: Version) => string {
 
 /** Announces the scheduled changes. With `own`, the number of the user's own authorization, they can be cancelled. */
 export function Schedule({ versions, own }: { versions: Version[]; own?: string }): ReactElement {
-  const [t, format, text] = [useText("operators", "common"), useFormat(), useVersionText()];
+  const t = useText("operators", "common");
+  const format = useFormat();
+  const text = useVersionText();
   const [chosen, setChosen] = useState<Version>();
   const line = (it: Version): string => `${t("scheduled", { time: format.time(it.effective_ms) })} ${text(it)}`;
   // Each scheduled amendment builds on the one before it.
@@ -101,7 +106,9 @@ interface ChangeDraft<T> {
 
 /** The input of a change, stored with the version at which the user began. */
 export function useChangeDraft<T extends object>(name: string, initial: T, versions: Version[]): ChangeDraft<T> {
-  const [t, format, text] = [useText("operators"), useFormat(), useVersionText()];
+  const t = useText("operators");
+  const format = useFormat();
+  const text = useVersionText();
   const [opened] = useState(versions.length);
   const draft = useDraft(name, { ...initial, began: opened }, "began");
   const [wasRefused, setRefused] = useState(false);

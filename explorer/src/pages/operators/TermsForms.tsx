@@ -51,9 +51,13 @@ interface Renewal {
 }
 
 export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => void }): ReactElement {
-  const [company, format] = [useText("company"), useFormat()];
-  const [t, { member }, [, navigate]] = [useText("operators", "common"), useSession(), useLocation()];
-  const [{ country, scheme }, schemes] = [useHome(), useSchemeOptions()];
+  const company = useText("company");
+  const format = useFormat();
+  const t = useText("operators", "common");
+  const { member } = useSession();
+  const [, navigate] = useLocation();
+  const { country, scheme } = useHome();
+  const schemes = useSchemeOptions();
   const draft = useDraft(renews ? `renewal:${renews.old.number}` : "certify", {
     ...{ name: "", street: "", city: "", identifier: "", number: "", valid_from: isoDay(), valid_until: "" },
     ...{ types: [] as string[], roles: [] as string[], consent: false, publish: false, granted: false },
@@ -188,7 +192,9 @@ export function Amend(props: {
   name: string;
   onClose: () => void;
 }): ReactElement {
-  const [t, changeText, { number }] = [useText("operators", "common"), useChangeText(), props.authorization];
+  const t = useText("operators", "common");
+  const changeText = useChangeText();
+  const { number } = props.authorization;
   // The draft has only what the user changed, box by box, so that it applies to a colleague's newer terms too.
   const initial = { ticks: {} as Record<string, boolean>, until: null as string | null, effective: "" };
   const { draft, notice, send } = useChangeDraft(`amendment:${number}`, initial, props.versions);
@@ -205,7 +211,8 @@ export function Amend(props: {
   };
   function tick(changes: Partial<Terms>): void {
     const boxes = (of: Terms): string[] => [...of.types, ...of.roles, ...(of.consent ? ["consent"] : [])];
-    const [old, next] = [boxes(terms), boxes({ ...terms, ...changes })];
+    const old = boxes(terms);
+    const next = boxes({ ...terms, ...changes });
     const toggled = [...old, ...next].filter((it) => old.includes(it) !== next.includes(it));
     draft.set({ ticks: { ...ticks, ...Object.fromEntries(toggled.map((it) => [it, next.includes(it)])) } });
   }

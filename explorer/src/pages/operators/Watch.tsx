@@ -18,7 +18,8 @@ export function WatchToggle({ operator }: { operator: string }): ReactElement {
 }
 
 function Toggle({ operator, list }: { operator: string; list?: Set<string> }): ReactElement {
-  const [t, isWatched] = [useText("watch"), list?.has(operator)];
+  const t = useText("watch");
+  const isWatched = list?.has(operator);
   const { mutate, isPending, error } = useMutation({
     mutationFn: (add: boolean) => changeWatchList(add ? { add: [operator] } : { remove: [operator] }),
     onSuccess: (_, add) => announce(t(add ? "added" : "removed")),
@@ -36,7 +37,8 @@ function Toggle({ operator, list }: { operator: string; list?: Set<string> }): R
 
 /** A removed operator's rows stay until the next visit, so that a mistake can be undone. */
 export function WatchList(): ReactElement {
-  const [t, query] = [useText("watch", "common"), useQuery(WATCH_LIST)];
+  const t = useText("watch", "common");
+  const query = useQuery(WATCH_LIST);
   const [isClearing, setClearing] = useState(false);
   return (
     <Loaded query={query}>

@@ -53,8 +53,11 @@ export default function Operators(): ReactElement {
 }
 
 function Overview({ children }: { children: ReactElement }): ReactElement {
-  const [t, { can }, [path]] = [useText("operators", "common"), useSession(), useLocation()];
-  const [check, watch] = [useText("listCheck"), useText("watch")];
+  const t = useText("operators", "common");
+  const { can } = useSession();
+  const [path] = useLocation();
+  const check = useText("listCheck");
+  const watch = useText("watch");
   const [open, setOpen] = useState(false);
   const arranging = path === "/operators/arrangements";
   const Create = arranging ? ProposeArrangement : Certify;

@@ -21,7 +21,8 @@ const search = (q: string) => ok(api.GET("/v1/search", { params: { query: { q } 
 type Found = Awaited<ReturnType<typeof search>>;
 
 export default function Search(): ReactElement {
-  const [t, check] = [useText("search"), useText("listCheck")];
+  const t = useText("search");
+  const check = useText("listCheck");
   const { q = "" } = useFilters("q").value;
   const enabled = /^(\d|.{2,})$/s.test(q);
   const query = useQuery({
@@ -42,7 +43,10 @@ export default function Search(): ReactElement {
 }
 
 function Results({ found, q }: { found: Found; q: string }): ReactElement {
-  const [t, o, c, session] = [useText("search"), useText("operators"), useText("common"), useSession()];
+  const t = useText("search");
+  const o = useText("operators");
+  const c = useText("common");
+  const session = useSession();
   const controls = useText("controls");
   const flawText = useFlawText();
   const others: { kind: string; text: string; href?: string; member?: string; mark?: ReactElement }[] = [
@@ -117,7 +121,8 @@ function Results({ found, q }: { found: Found; q: string }): ReactElement {
 
 /** Valid authorizations come first. */
 function Operators({ label, rows }: { label: string; rows: Found["operators"] }): ReactElement {
-  const [t, text] = [useText("operators", "common"), useDecisionText()];
+  const t = useText("operators", "common");
+  const text = useDecisionText();
   return (
     <Table
       label={label}

@@ -62,7 +62,10 @@ function Changes({ agreement: { terms, changes } }: { agreement: Found }): React
 }
 
 function Answer({ agreement, all }: Props): ReactElement {
-  const [t, format, { name }, { member }] = [useText("sharing"), useFormat(), useMembers(), useSession()];
+  const t = useText("sharing");
+  const format = useFormat();
+  const { name } = useMembers();
+  const { member } = useSession();
   const { state, parties } = stateOf(agreement, all, member);
   const { valid_from, valid_until } = agreement.terms;
   const own = partyOf(agreement, member);
@@ -114,7 +117,8 @@ function Parties({ agreement, all }: Props): ReactElement {
 }
 
 function Steps({ agreement }: { agreement: Found }): ReactElement | null {
-  const [t, { member, can }] = [useText("sharing", "common"), useSession()];
+  const t = useText("sharing", "common");
+  const { member, can } = useSession();
   const [open, setOpen] = useState<Step>();
   const steps = stepsOf(agreement, member);
   const signs = (step: Step): boolean => step === "sign" || step === "initial";

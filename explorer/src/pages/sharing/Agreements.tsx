@@ -14,7 +14,10 @@ import { AgreementLink, Period } from "./parts";
 import css from "./sharing.module.css";
 
 export function Agreements(): ReactElement {
-  const [t, c, members, { member }] = [useText("sharing"), useText("common"), useMembers(), useSession()];
+  const t = useText("sharing");
+  const c = useText("common");
+  const members = useMembers();
+  const { member } = useSession();
   const query = useQuery(AGREEMENTS);
   const filters = useFilters("party", "status");
   const { party, status } = filters.value;

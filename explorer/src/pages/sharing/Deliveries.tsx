@@ -17,7 +17,8 @@ type Line = Schemas["Deliveries"] & { member: string; agreement: string };
 type Count = "given" | "owed" | "held" | "lacking" | "refused";
 
 export function Deliveries(): ReactElement {
-  const [t, { can }] = [useText("erasure"), useSession()];
+  const t = useText("erasure");
+  const { can } = useSession();
   return (
     <Loaded query={useExchange()}>
       {({ partners, erasures = [], lost = [], lost_files, recovery }) => (
@@ -43,7 +44,9 @@ export function Deliveries(): ReactElement {
 }
 
 function Counts({ partners, isWhole }: { partners: Partner[]; isWhole: boolean }): ReactElement {
-  const [t, c, format] = [useText("sharing"), useText("common"), useFormat()];
+  const t = useText("sharing");
+  const c = useText("common");
+  const format = useFormat();
   const lines = partners.flatMap(({ member, agreements }) =>
     Object.entries(agreements).map(([agreement, counts]): Line => ({ ...counts, member, agreement })),
   );
@@ -87,7 +90,8 @@ function Counts({ partners, isWhole }: { partners: Partner[]; isWhole: boolean }
 }
 
 function Reports({ partners }: { partners: Partner[] }): ReactElement {
-  const [t, c] = [useText("sharing"), useText("common")];
+  const t = useText("sharing");
+  const c = useText("common");
   const status = ({ untold, told_ms }: Partner): ReactElement =>
     untold > 0 ? (
       <Status tone="suspended">{t("reportsMissing", { count: untold })}</Status>

@@ -19,7 +19,10 @@ export function Recovery({ missing, awaited }: Schemas["RecordRecovery"]): React
 }
 
 export function Losses({ of, kind }: { of: Schemas["LostRecords"][]; kind: "records" | "files" }): ReactElement {
-  const [t, words, members, session] = [useText("sharing"), useText("ledger"), useMembers(), useSession()];
+  const t = useText("sharing");
+  const words = useText("ledger");
+  const members = useMembers();
+  const session = useSession();
   return (
     <Section title={t(`losses.${kind}`)}>
       {of.map(({ member, count, records }) => (

@@ -32,7 +32,10 @@ export function Matrix(): ReactElement {
 }
 
 function Grants({ agreements }: { agreements: Agreement[] }): ReactElement {
-  const [t, format, { member }, { name, options }] = [useText("sharing"), useFormat(), useSession(), useMembers()];
+  const t = useText("sharing");
+  const format = useFormat();
+  const { member } = useSession();
+  const { name, options } = useMembers();
   const ids = options.map(([id]) => id);
   // Access reports are events of the same contract. With the agreements in the key, only a real change refetches.
   const query = useQuery({
@@ -89,7 +92,8 @@ function Cell({ grants }: { grants: Grant[] }): ReactElement {
   return (
     <ul>
       {shown.map(({ type, reason, agreement, share }) => {
-        const [label, waiting] = [t.code("type", type), WAITING[reason]];
+        const label = t.code("type", type);
+        const waiting = WAITING[reason];
         const limits = [share?.chapters, share?.categories, share?.aeo_types, share?.aeo_roles];
         const notes = [
           waiting && t(`state.${waiting}`),

@@ -62,7 +62,9 @@ function ruleOf({ type, chapters, ...rule }: Schemas["ShareForm"]): [string, Rul
 
 /** The form of a successor starts from the terms of the `old` agreement. */
 function Proposal({ old }: { old?: Agreement }): ReactElement {
-  const [t, members, { member }] = [useText("sharing", "common"), useMembers(), useSession()];
+  const t = useText("sharing", "common");
+  const members = useMembers();
+  const { member } = useSession();
   const [, navigate] = useLocation();
   const partnerOptions = members.options.filter(([it]) => it !== member);
   const before = old?.terms;

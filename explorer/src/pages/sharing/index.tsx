@@ -36,7 +36,8 @@ export default function Sharing(): ReactElement {
 }
 
 function Overview({ children }: { children: ReactElement }): ReactElement {
-  const [t, { can }] = [useText("sharing"), useSession()];
+  const t = useText("sharing");
+  const { can } = useSession();
   const propose = (
     <LinkButton kind="primary" href="/sharing/propose">
       {t("propose")}

@@ -13,7 +13,8 @@ export const agreementPath = (id: string): string => `/sharing/agreements/${enco
 export const AgreementLink = ({ id }: { id: string }): ReactElement => <Link href={agreementPath(id)}>{id}</Link>;
 
 export function Period({ terms }: Pick<Agreement, "terms">): string {
-  const [t, format] = [useText("sharing"), useFormat()];
+  const t = useText("sharing");
+  const format = useFormat();
   const from = format.day(terms.valid_from);
   return terms.valid_until ? `${from} – ${format.day(terms.valid_until)}` : t("openEnded", { day: from });
 }
@@ -39,7 +40,9 @@ export function Terms({ terms }: Pick<Agreement, "terms">): ReactElement {
 
 /** The records and fields of one type that an agreement covers. */
 function Share({ share }: { share: Schemas["ShareForm"] }): ReactElement {
-  const [t, aeo, format] = [useText("sharing", "codes"), useText("operators"), useFormat()];
+  const t = useText("sharing", "codes");
+  const aeo = useText("operators");
+  const format = useFormat();
   const limits = (
     [
       ["only.chapters", share.chapters?.map((it) => String(it).padStart(2, "0"))],

@@ -42,7 +42,8 @@ function extensionOf(bytes = new Uint8Array()): string {
 }
 
 async function save(props: Props, t: Text<"tables" | "common">): Promise<void> {
-  const [state, chunks] = [sha256.create(), [] as Chunk[]];
+  const state = sha256.create();
+  const chunks = [] as Chunk[];
   do {
     if (chunks.length > MAX_CHUNKS) throw new Error(t("tooLarge"));
     const chunk = await readChunk(props, chunks.length, t);
@@ -56,7 +57,8 @@ async function save(props: Props, t: Text<"tables" | "common">): Promise<void> {
 }
 
 export function Download({ primary, ...props }: Props & { primary?: boolean }): ReactElement {
-  const [t, c] = [useText("tables", "common"), useText("common")];
+  const t = useText("tables", "common");
+  const c = useText("common");
   const { mutate, isPending, error } = useMutation({ mutationFn: () => save(props, t) });
   return (
     <div className={css.download}>

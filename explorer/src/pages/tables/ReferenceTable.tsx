@@ -32,7 +32,9 @@ async function load(path: TableId, day: string): Promise<{ day: string; version?
 }
 
 export function ReferenceTable(table: TableId): ReactElement {
-  const [t, format, filters] = [useText("tables", "common"), useFormat(), useFilters("on")];
+  const t = useText("tables", "common");
+  const format = useFormat();
+  const filters = useFilters("on");
   const chosen = filters.value.on ?? isoDay();
   const query = useQuery({
     queryKey: ["reference-tables", table, chosen],
@@ -79,7 +81,8 @@ export function ReferenceTable(table: TableId): ReactElement {
 }
 
 function Versions({ table, inForce }: { table: TableId; inForce?: number }): ReactElement {
-  const [t, c] = [useText("tables"), useText("common")];
+  const t = useText("tables");
+  const c = useText("common");
   const status = ({ number, withdrawn }: Version): ReactElement =>
     typeof withdrawn === "string" ? (
       <>
@@ -141,7 +144,8 @@ interface InForce {
 
 function Provenance(shown: InForce): ReactElement {
   const { table, day, version } = shown;
-  const [t, c] = [useText("tables"), useText("common")];
+  const t = useText("tables");
+  const c = useText("common");
   const params = { path: table, query: { day } };
   return (
     <>

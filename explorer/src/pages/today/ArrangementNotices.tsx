@@ -12,7 +12,8 @@ import css from "./today.module.css";
 const LINK = "\uFFFC";
 
 export function ArrangementNotices(props: { rows: Schemas["ArrangementNotice"][]; dismiss: Dismiss }): ReactElement {
-  const [t, members] = [useText("watch"), useMembers()];
+  const t = useText("watch");
+  const members = useMembers();
   return (
     <ul className={css.matters}>
       {props.rows.map(({ mra, partner, lost, changed_ms, authorizations: count }) => {

@@ -51,7 +51,8 @@ export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement 
   const records = useQuery({ ...RECORD_PROPOSALS, enabled });
   const models = useQuery({ queryKey: ["candidates"], queryFn: () => candidateModels(member), enabled, gcTime: 0 });
   const keys = useQuery({ ...EXPIRING_KEYS, enabled: can("admin") });
-  const [ballots, summary] = [useQuery({ ...PENDING, enabled: can("admin") }), useSummary()];
+  const ballots = useQuery({ ...PENDING, enabled: can("admin") });
+  const summary = useSummary();
 
   const partners = (ids: string[]): string => format.list(ids.filter((it) => it !== member).map(members.name));
   const matters: Matter[] = [

@@ -21,7 +21,9 @@ const hasArrangement = ({ decision }: Change): boolean =>
 
 /** Returns a function that words a change, and its reason or extent. */
 function useWording(): (change: Change) => [what: string, detail?: ReactNode] {
-  const [t, o, format] = [useText("watch"), useText("listCheck", "operators"), useFormat()];
+  const t = useText("watch");
+  const o = useText("listCheck", "operators");
+  const format = useFormat();
   const refusal = useRefusalText();
   function named(pairs: Schemas["TypeAndRole"][]): string {
     const roles = (type: string): string[] => pairs.flatMap((it) => (it.type === type ? o.code("role", it.role) : []));
@@ -53,7 +55,9 @@ function useWording(): (change: Change) => [what: string, detail?: ReactNode] {
 }
 
 export function ChangeTable({ rows, dismiss }: { rows: Change[]; dismiss: Dismiss }): ReactElement {
-  const [t, format, wording] = [useText("watch", "operators", "common"), useFormat(), useWording()];
+  const t = useText("watch", "operators", "common");
+  const format = useFormat();
+  const wording = useWording();
   return (
     <Table
       label={t("statusChanges")}
@@ -99,7 +103,8 @@ export function ChangeTable({ rows, dismiss }: { rows: Change[]; dismiss: Dismis
           title: t("actions"),
           numeric: true,
           cell(change) {
-            const [{ member, number, name }, { cause, changed_ms }] = [change.authorization, change];
+            const { member, number, name } = change.authorization;
+            const { cause, changed_ms } = change;
             return (
               <Button
                 aria-label={`${t("dismiss")}: ${name ?? number}, ${wording(change)[0]}`}

@@ -31,7 +31,9 @@ export function FirstSteps(): ReactElement | false {
 
 /** Hides itself permanently when all steps are done, so that Today stops reading their state. */
 function Steps({ onHide }: { onHide: (isHidden: true) => void }): ReactElement | false {
-  const [t, c, { member, can }] = [useText("firstSteps"), useText("common"), useSession()];
+  const t = useText("firstSteps");
+  const c = useText("common");
+  const { member, can } = useSession();
   const users = useQuery({
     queryKey: ["users", "first-steps"],
     queryFn: () => ok(api.GET("/v1/users")),

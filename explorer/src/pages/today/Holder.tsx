@@ -27,7 +27,9 @@ export function Holder({
 
 /** The present status. Unless the matter `isSettled`, the issuer's officer can suspend from here. */
 export function HolderStatus(props: { of: Authorization; isRefused: boolean; isSettled?: boolean }): ReactElement {
-  const [t, { member, can }, it] = [useText("watch"), useSession(), props.of];
+  const t = useText("watch");
+  const { member, can } = useSession();
+  const it = props.of;
   return (
     <div className={css.status}>
       <Standing standing={it.standing} isRefused={props.isRefused} />

@@ -15,10 +15,13 @@ import { RECORD_PROPOSALS, type RecordProposal } from "./queries";
 
 export function Review(props: { title: string; proposal: RecordProposal; onClose: () => void }): ReactElement {
   const { type, id, proposal, withdrawal, proposed_ms, record } = props.proposal;
-  const [t, c, erases] = [useText("today", "erasure"), useText("common"), erasesReplaced(props.proposal)];
+  const t = useText("today", "erasure");
+  const c = useText("common");
+  const erases = erasesReplaced(props.proposal);
   const { mutate, isPending, error } = useMutation({
     async mutationFn(approve: boolean) {
-      const [path, body] = [{ type }, { id, proposal }];
+      const path = { type };
+      const body = { id, proposal };
       if (approve) {
         const request = api.POST("/v1/records/{type}/approve", {
           params: { ...WAIT, path },

@@ -23,7 +23,9 @@ const LIMITS = [10, 100, 1000];
 
 /** Changes precede `children`, so that nothing above them reads as "all clear". An empty list follows `children`. */
 export function StatusChanges({ children }: { children: (hasNotices: boolean) => ReactNode }): ReactElement {
-  const [t, { can }, top] = [useText("watch", "common"), useSession(), useRef<HTMLDivElement>(null)];
+  const t = useText("watch", "common");
+  const { can } = useSession();
+  const top = useRef<HTMLDivElement>(null);
   const [limit, setLimit] = useState(LIMITS[0] ?? 0);
   const query = useNotices(limit);
   const notPermitted = useNotPermitted(query.data);

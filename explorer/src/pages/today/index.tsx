@@ -13,7 +13,9 @@ import { StatusChanges } from "./StatusChanges";
 import { OpenWithholdings } from "./Withholdings";
 
 export default function Today(): ReactElement {
-  const [t, format, { member, members, can }] = [useText("today"), useFormat(), useSession()];
+  const t = useText("today");
+  const format = useFormat();
+  const { member, members, can } = useSession();
   const check = useText("listCheck");
   return (
     <Page

@@ -87,7 +87,8 @@ impl Auditor {
     /// # Errors
     /// If the directory is of another network or in use.
     pub fn open(to: &Path, genesis: &Genesis, source: Arc<dyn Source>) -> anyhow::Result<Auditor> {
-        let (code, data) = (CodeDirectory(to.join(CODE_DIRECTORY)), to.join(DATA_DIRECTORY));
+        let code = CodeDirectory(to.join(CODE_DIRECTORY));
+        let data = to.join(DATA_DIRECTORY);
         fs::create_dir_all(&code.0).with_context(|| format!("cannot write to {}", to.display()))?;
         let ledger = own_ledger(&data, genesis.hash())?;
         // `root sign --against` opens the ledger with this file.
@@ -174,7 +175,8 @@ impl Auditor {
             "the audit stopped after block {}: see findings/ in the audit directory",
             self.head().height
         );
-        let (source, keys) = (self.source.clone(), self.tools.keys.clone());
+        let source = self.source.clone();
+        let keys = self.tools.keys.clone();
         let report = DryRun { from: start + 1, to, ..DryRun::default() };
         thread::scope(|scope| {
             let blocks = pipeline::start(scope, source, start + 1, keys)?;
@@ -266,7 +268,8 @@ impl Auditor {
 
     /// Executes the blocks that the source has and this ledger has not, up to height `last`. Gives whether there may be more.
     fn catch_up(&mut self, last: u64, told: Told<'_>) -> anyhow::Result<bool> {
-        let (source, keys) = (self.source.clone(), self.tools.keys.clone());
+        let source = self.source.clone();
+        let keys = self.tools.keys.clone();
         let from = self.head().height + 1;
         thread::scope(|scope| {
             let blocks = pipeline::start(scope, source, from, keys)?;
@@ -351,7 +354,8 @@ impl Auditor {
         said: Hash,
         block: &Evidence<'_>,
     ) -> anyhow::Result<()> {
-        let (height, found) = (effects.height, effects.state_root);
+        let height = effects.height;
+        let found = effects.state_root;
         if found != said {
             let detail =
                 format!("execution results in state root {found}, but the source has {said}");
@@ -373,7 +377,8 @@ impl Auditor {
 
     /// Compares the source's checkpoints; `complete` tells whether all its blocks were executed.
     fn compare(&mut self, cosigned: &[Cosigned], complete: bool) -> anyhow::Result<()> {
-        let (signers, head) = (self.steps.signers()?, self.head());
+        let signers = self.steps.signers()?;
+        let head = self.head();
         for Cosigned { node, note } in cosigned {
             // One that was registered lately does not count yet.
             let Some(signer) = signers.nodes().find(|it| it.node == *node) else { continue };
@@ -439,7 +444,9 @@ impl Auditor {
 
     /// What it came to; `goal` is the height that was to be confirmed.
     fn summary(&self, goal: u64) -> anyhow::Result<Summary> {
-        let (head, confirmed, signers) = (self.head(), self.confirmed()?, self.steps.signers()?);
+        let head = self.head();
+        let confirmed = self.confirmed()?;
+        let signers = self.steps.signers()?;
         let mut findings = self.findings.all().to_vec();
         // This finding is not stored: a later block may still record the signatures.
         if self.awaits_signatures()? {
@@ -501,7 +508,9 @@ fn own_ledger(data: &Path, genesis: Hash) -> Result<Ledger, StorageError> {
 
 /// Transactions that were executed from the beginning on.
 fn transactions(ledger: &Ledger) -> Result<u64, StorageError> {
-    let (view, mut count, mut from) = (ledger.view(), 0, 0);
+    let view = ledger.view();
+    let mut count = 0;
+    let mut from = 0;
     loop {
         let page = view.summaries(from, MAX_READ_ITEMS)?;
         let Some(last) = page.last() else { return Ok(count) };

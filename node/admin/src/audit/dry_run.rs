@@ -71,7 +71,8 @@ impl Calls {
         for transaction in
             block.content().items.iter().filter_map(|it| Transaction::decode(it).ok())
         {
-            let (id, call) = (transaction.id(), transaction.statement.call());
+            let id = transaction.id();
+            let call = transaction.statement.call();
             calls.methods.insert(id, format!("{}.{}", call.contract, call.method));
             let is_native = call.contract == CONTRACT && call.method == ROOT_STATEMENT;
             if is_replaced(&call.contract) && !is_native {
@@ -97,9 +98,11 @@ impl DryRun {
             after,
         };
         let sides = [real, dry].map(transactions);
-        let (mut compared, mut other_outcome) = (Vec::new(), false);
+        let mut compared = Vec::new();
+        let mut other_outcome = false;
         for id in calls.methods.keys() {
-            let [before, after] = [sides[0].get(id), sides[1].get(id)];
+            let before = sides[0].get(id);
+            let after = sides[1].get(id);
             if calls.replaced.contains(id) && (before.is_some() || after.is_some()) {
                 compared.push(id);
                 self.fuel_before += before.map_or(0, |it| it.0.fuel);
@@ -200,6 +203,7 @@ fn shown(bytes: &[u8]) -> String {
     if bytes.len() <= SHOWN_BYTES {
         return hex::encode(bytes);
     }
-    let (start, hash) = (hex::encode(&bytes[..SHOWN_BYTES]), sha256(&[bytes]).to_hex());
+    let start = hex::encode(&bytes[..SHOWN_BYTES]);
+    let hash = sha256(&[bytes]).to_hex();
     format!("{start}... ({} bytes, SHA-256 {hash})", bytes.len())
 }

@@ -97,7 +97,8 @@ pub fn export(from: &Path, to: &Path, options: &Options<'_>) -> anyhow::Result<R
     );
     successor::build(to, |place| {
         let source = Source::open(from, place, options)?;
-        let (mut channels, mut failed) = (Vec::new(), BTreeMap::new());
+        let mut channels = Vec::new();
+        let mut failed = BTreeMap::new();
         for (name, channel) in source.channels(options)? {
             match channel {
                 Ok(channel) => {

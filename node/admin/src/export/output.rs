@@ -80,7 +80,8 @@ pub(super) struct Output {
 
 impl Output {
     pub(super) fn create(root: &Path, name: &str) -> anyhow::Result<Output> {
-        let (directory, mut open) = (root.join(name), BTreeMap::new());
+        let directory = root.join(name);
+        let mut open = BTreeMap::new();
         for file in [INDEX, TABLES] {
             open.insert(file.to_owned(), BufWriter::new(create_below(&directory, file)?));
         }
@@ -122,8 +123,10 @@ impl Output {
         if is_listed {
             let part = self.parts.entry(record_type).or_default();
             let path = format!("{directory}/{record_type}-{:04}.jsonl", part.finished + 1);
-            (part.lines, part.bytes) = (part.lines + 1, part.bytes + entry.text.len());
-            (line["path"], line["line"]) = (json!(path), json!(part.lines));
+            part.lines = part.lines + 1;
+            part.bytes = part.bytes + entry.text.len();
+            line["path"] = json!(path);
+            line["line"] = json!(part.lines);
             let is_full = part.bytes >= PART_BYTES;
             if is_full {
                 *part = Part { finished: part.finished + 1, ..Part::default() };
@@ -243,8 +246,9 @@ impl Output {
             }
             return Ok(None);
         };
-        let (mut file, mut found, mut index) =
-            (create_below(&self.directory, &path)?, Sha256::new(), 0);
+        let mut file = create_below(&self.directory, &path)?;
+        let mut found = Sha256::new();
+        let mut index = 0;
         let error = loop {
             match vault.chunk(digest, index) {
                 Ok(Some(chunk)) => {

@@ -17,7 +17,8 @@ use super::{
 
 /// Writes everything of one channel that belongs to its member.
 pub(super) fn export(channel: &Channel, mut output: Output) -> anyhow::Result<ChannelReport> {
-    let (member, vault) = (&channel.member, channel.vault.as_ref());
+    let member = &channel.member;
+    let vault = channel.vault.as_ref();
     let ledger = channel.ledger.as_ref().map(|it| &it.0);
     if let Some(ledger) = ledger {
         let duplicates = vault.map(|it| Duplicates::new(ledger.view(), it)).transpose()?;
@@ -35,7 +36,8 @@ pub(super) fn export(channel: &Channel, mut output: Output) -> anyhow::Result<Ch
             output.table(vault, kind, &version)?;
         }
     }
-    let (report, mut warnings) = (output.finish()?, channel.warnings.clone());
+    let report = output.finish()?;
+    let mut warnings = channel.warnings.clone();
     if ledger.is_none() {
         warnings.push(
             "without a ledger, unverified/ may contain records that were withdrawn, erased or corrected, or that never reached \
@@ -49,7 +51,8 @@ pub(super) fn export(channel: &Channel, mut output: Output) -> anyhow::Result<Ch
              date, pass a newer one with --ledger-from DIR"
         ));
     }
-    let (genesis, ledger) = (channel.genesis.to_hex(), channel.ledger.as_ref().map(|it| it.1));
+    let genesis = channel.genesis.to_hex();
+    let ledger = channel.ledger.as_ref().map(|it| it.1);
     Ok(ChannelReport { genesis, member: member.clone(), ledger, warnings, ..report })
 }
 
@@ -71,7 +74,8 @@ fn current(
         Some(((vault, duplicates), Ok(Some(it))))
             if (&it.member, it.id) == (&newest.member, newest.id) =>
         {
-            let (name, mut status) = (format!("{record_type} {}", it.id), Status::Current);
+            let name = format!("{record_type} {}", it.id);
+            let mut status = Status::Current;
             match duplicates.of(record_type, &it) {
                 Ok(None) => {}
                 // An import would turn either record into a correction of the other, or undo an erasure.
@@ -111,12 +115,13 @@ fn others(
             }
         };
         let record = record_of(&entry)?;
-        let (mut version, mut status) = (None, None);
+        let mut version = None;
+        let mut status = None;
         if let Some(ledger) = ledger
             && let Some(newest) = ledger.newest(&record)?
         {
-            let (withdrawn, found) =
-                (newest.withdrawn, ledger.version_with(&record, &entry.commitment)?);
+            let withdrawn = newest.withdrawn;
+            let found = ledger.version_with(&record, &entry.commitment)?;
             let is_written_or_erased =
                 |it: &(_, CopyState)| it.1.is_usable() || !it.1.is_readable();
             if is_erased(&newest) || found.as_ref().is_some_and(is_written_or_erased) {

@@ -167,7 +167,9 @@ impl Source {
 
     /// Selects the newest ledger of a channel, and determines the node's member.
     fn with_ledger(&self, found: Found, unverified: bool) -> anyhow::Result<Channel> {
-        let (genesis, node, mut warnings) = (found.genesis.hash(), found.node, Vec::new());
+        let genesis = found.genesis.hash();
+        let node = found.node;
+        let mut warnings = Vec::new();
         let other = self.other.as_ref().and_then(|it| it.data(&genesis));
         let other = other.map(|data| newest_ledger(data, &genesis)).transpose()?.flatten();
         if self.other.is_some() && other.is_none() {
@@ -220,7 +222,8 @@ fn of_node(files: &ChannelFiles, options: &Options<'_>) -> anyhow::Result<Found>
         None => config.vault_key.open_read_only(&config.vault)?,
         opened => opened,
     };
-    let (genesis, member) = (files.genesis.clone(), files.member().cloned());
+    let genesis = files.genesis.clone();
+    let member = files.member().cloned();
     Ok(Found { genesis, node: config.node, member, data: config.data.clone(), vault })
 }
 

@@ -35,7 +35,8 @@ pub(super) fn check(
             let is_damage =
                 |it: &VaultError| it.is_damage() || matches!(it, VaultError::Storage(_));
             if error.downcast_ref().is_some_and(is_damage) {
-                let (problem, severity) = (Problem::StoreUnreadable, Severity::Vault);
+                let problem = Problem::StoreUnreadable;
+                let severity = Severity::Vault;
                 rows.add(Finding { problem, severity, table: "vault", key: String::new(), detail });
             } else {
                 rows.unchecked = Some(detail);
@@ -86,9 +87,10 @@ fn compare(
             (Some(Ok(Some(entry))), _) if (&entry.member, entry.id) == (member, id) => {
                 match duplicates.as_ref().map(|it| it.of(record_type, &entry)) {
                     Some(Ok(Some(state))) => {
-                        let (key, detail) =
-                            (id.to_string(), format!("own {record_type} {id} {state}"));
-                        let (problem, severity) = (Problem::DuplicateReference, Severity::Vault);
+                        let key = id.to_string();
+                        let detail = format!("own {record_type} {id} {state}");
+                        let problem = Problem::DuplicateReference;
+                        let severity = Severity::Vault;
                         timed.add(Finding { problem, severity, table: "records", key, detail });
                     }
                     // A damaged index must not hide the missing records.
@@ -104,7 +106,8 @@ fn compare(
             (None | Some(Ok(None)), None) => (Severity::Vault, "is missing".into()),
             _ => (Severity::Vault, "is damaged".into()),
         };
-        let (key, detail) = (id.to_string(), format!("own {record_type} {id} {state}"));
+        let key = id.to_string();
+        let detail = format!("own {record_type} {id} {state}");
         timed.add(Finding { problem: Problem::Missing, severity, table: "records", key, detail });
         Ok(())
     })?)

@@ -118,7 +118,8 @@ fn is_stored(file: &StatementFile, dir: &Path) -> anyhow::Result<bool> {
         return Ok(false);
     }
     let stored = read_statement(&place)?;
-    let (new, old) = (&file.signed.statement, &stored.signed.statement);
+    let new = &file.signed.statement;
+    let old = &stored.signed.statement;
     if new == old || new.checkpoint.epoch != old.checkpoint.epoch {
         return Ok(new == old);
     }
@@ -126,7 +127,8 @@ fn is_stored(file: &StatementFile, dir: &Path) -> anyhow::Result<bool> {
     let key = |file: &StatementFile, member: &str| {
         file.configuration.member(member).map(|it| it.root_key)
     };
-    let (mut both, earlier) = (file.signed.signers(), stored.signed.signers());
+    let mut both = file.signed.signers();
+    let earlier = stored.signed.signers();
     both.retain(|member| earlier.contains(member) && key(file, member) == key(&stored, member));
     let epoch = new.checkpoint.epoch;
     if both.is_empty() {
@@ -161,7 +163,8 @@ fn at_survivor(
     let place = dir.join(format!("lost-epoch-{}.json", applied.epoch));
     let report = |outcome: Outcome, lost: &[TransactionId]| -> anyhow::Result<Applied> {
         let lost = lost.iter().map(|id| id.0.to_hex()).collect();
-        let (digest, report) = (applied.digest.clone(), Some(place.display().to_string()));
+        let digest = applied.digest.clone();
+        let report = Some(place.display().to_string());
         let applied =
             Applied { node: applied.node, outcome, epoch: applied.epoch, digest, lost, report };
         replace(&place, &serde_json::to_vec_pretty(&applied)?)?;

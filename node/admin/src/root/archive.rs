@@ -49,7 +49,8 @@ impl Audited {
     /// Audits the archive in `dir`, in a temporary directory within `scratch`.
     pub(super) fn of(dir: &Path, scratch: &Path) -> anyhow::Result<Audited> {
         let config = NodeConfig::read(&dir.join(NODE_FILE))?;
-        let (genesis, code) = (read_genesis(&config.genesis)?, config.code.clone());
+        let genesis = read_genesis(&config.genesis)?;
+        let code = config.code.clone();
         let source = Arc::new(StoppedNode::open(config, &genesis.hash())?);
         let directory = Temporary::directory_in(scratch)?;
         let summary =

@@ -85,7 +85,8 @@ pub fn call_files(
 ) -> anyhow::Result<Vec<(Hash, PathBuf)>> {
     let (first, named) = geneses.split_first().context("a genesis is required")?;
     let mut files = vec![(read_genesis(first)?.hash(), to.to_owned())];
-    let (mut others, nodes) = (BTreeMap::new(), first.with_file_name("nodes"));
+    let mut others = BTreeMap::new();
+    let nodes = first.with_file_name("nodes");
     // Discovery is a convenience: `root submit` reports every channel that gets no call.
     let dirs = names(&nodes).unwrap_or_default().into_iter().map(|it| nodes.join(it));
     for dir in dirs.chain([first.with_file_name(".")]) {
@@ -121,7 +122,8 @@ pub fn call(
     ensure!(is_member_id(member), "{member:?} is not a valid member id");
     files.iter().try_for_each(|(_, file)| check_absent(file))?;
     let new = next.obtain()?;
-    let (key, expires_ms) = (new.public(), now_ms()? + CALL_VALID_MS);
+    let key = new.public();
+    let expires_ms = now_ms()? + CALL_VALID_MS;
     // The key is stored first and removed last: a call without its key would lock the member out.
     next.store(&new, root_key.is_protected())?;
     let mut calls = Vec::new();

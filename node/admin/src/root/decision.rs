@@ -102,10 +102,13 @@ pub(super) fn effect(file: &StatementFile) -> anyhow::Result<Configuration> {
 impl Decision {
     /// Describes a statement, or refuses one that does not fit the configuration in its file.
     pub fn of(file: &StatementFile) -> anyhow::Result<Decision> {
-        let (statement, before, after) =
-            (&file.signed.statement, &file.configuration, effect(file)?);
-        let (digest, cut) = (statement.digest(), statement.checkpoint);
-        let (mut signed, mut unsigned) = (Vec::new(), Vec::new());
+        let statement = &file.signed.statement;
+        let before = &file.configuration;
+        let after = effect(file)?;
+        let digest = statement.digest();
+        let cut = statement.checkpoint;
+        let mut signed = Vec::new();
+        let mut unsigned = Vec::new();
         for member in &before.members {
             let valid = file.signed.signatures.iter().any(|it| {
                 it.member == member.id

@@ -75,7 +75,8 @@ pub fn replace_root(
         .member(&member)
         .ok_or_else(|| unfit(format!("{member} is not a member")))?
         .root_key;
-    let (key, expires_ms) = (new.public(), now_ms()? + REPAIR_VALID_MS);
+    let key = new.public();
+    let expires_ms = now_ms()? + REPAIR_VALID_MS;
     let action = RootAction::ReplaceRoot { member, lost, key, expires_ms };
     let mut file = unsigned(configuration, RootStatement { checkpoint, action })?;
     file.sign(&new)?;

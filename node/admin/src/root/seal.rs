@@ -20,7 +20,9 @@ use super::{
 impl Decision {
     /// Describes a seal, or refuses one whose parts do not belong together.
     pub fn of_seal(file: &SealFile) -> anyhow::Result<Decision> {
-        let (at, before, after) = (file.checkpoint()?, &file.signers, &file.seal.next);
+        let at = file.checkpoint()?;
+        let before = &file.signers;
+        let after = &file.seal.next;
         let key_id = |it: &Signer| KeyId::of(&it.key).0.to_hex();
         let line = |it: &Signer| NodeLine {
             node: it.node,
@@ -34,7 +36,8 @@ impl Decision {
         };
         let new_roots =
             after.signers.iter().filter(|it| it.node >= FIRST_ROOT_SIGNER && !has(before, it));
-        let (signed, needed) = (file.signed(), before.majority());
+        let signed = file.signed();
+        let needed = before.majority();
         let members: BTreeSet<_> = before.signers.iter().map(|it| it.member.clone()).collect();
         let complete = signed.len() >= needed;
         Ok(Decision {
@@ -61,7 +64,8 @@ impl Decision {
 
 /// Refuses a seal whose checkpoint is not in the ledger of the audit or the stopped node in `dir`.
 pub(super) fn check_against(file: &SealFile, dir: &Path) -> anyhow::Result<()> {
-    let (at, storage) = (file.checkpoint()?, Storage::of_audit_or_node(dir)?);
+    let at = file.checkpoint()?;
+    let storage = Storage::of_audit_or_node(dir)?;
     let cause = match boundary(&storage.ledger.view(), at.size)? {
         _ if storage.genesis.hash() != at.genesis => "belongs to another channel",
         Boundary::At(block) if block.log_root == at.root => return Ok(()),

@@ -42,7 +42,8 @@ impl Storage {
         if dir.join(NODE_FILE).exists() {
             return Storage::of_node(dir);
         }
-        let (genesis, data) = (dir.join(GENESIS_FILE), dir.join(DATA_DIRECTORY));
+        let genesis = dir.join(GENESIS_FILE);
+        let data = dir.join(DATA_DIRECTORY);
         ensure!(
             genesis.exists() && data.exists(),
             "{} is neither a node's directory nor a directory that this release's `precinto audit` has used",

@@ -114,18 +114,20 @@ pub fn create(
 ) -> anyhow::Result<(Description, Vec<String>)> {
     ensure!(!to.exists(), "{} already exists: a backup is never overwritten", to.display());
     let main = ChannelFiles::read(dir)?;
-    let (node, created_ms) = (main.config.node, Some(now_ms()?));
+    let node = main.config.node;
+    let created_ms = Some(now_ms()?);
     let scratch = Temporary::directory_beside(to)
         .with_context(|| format!("cannot create {}", to.display()))?;
     let mut contents = Contents::default();
     let additional = contents.channels(&main.config)?;
     let mut places = vec![(channel_name(dir), dir.to_owned(), String::new())];
     for name in additional {
-        let (place, prefix) =
-            (main.config.channels.join(&name), format!("{CHANNELS_DIRECTORY}/{name}/"));
+        let place = main.config.channels.join(&name);
+        let prefix = format!("{CHANNELS_DIRECTORY}/{name}/");
         places.push((name, place, prefix));
     }
-    let (mut channels, mut held) = (Vec::new(), Vec::new());
+    let mut channels = Vec::new();
+    let mut held = Vec::new();
     for (name, place, prefix) in places {
         let failed = format!("failed to back up channel {name}");
         let mut add = || {

@@ -184,7 +184,8 @@ impl Draft {
     /// Writes the file, in the place of the one that was read.
     pub fn write(&self, file: &Path) -> anyhow::Result<()> {
         let Some(lookup_key) = self.plaintext else { return handover::write(file, KIND, self) };
-        let (nodes_each, genesis) = (self.nodes_each, self.genesis.clone());
+        let nodes_each = self.nodes_each;
+        let genesis = self.genesis.clone();
         let first = FirstFormat { version: 1, nodes_each, genesis, lookup_key };
         handover::replace(file, &cbor::encode(&first))
     }
@@ -241,7 +242,8 @@ impl Draft {
         let files = ChannelFiles::read(dir)?;
         let main = files.configuration()?;
         let member = self.check(&files, &main)?;
-        let (name, node) = (&self.genesis.name, files.config.node);
+        let name = &self.genesis.name;
+        let node = files.config.node;
         let place = files.config.channels.join(name);
         ensure!(!place.exists(), "node {node} is already in channel {name}: {}", place.display());
         let unfinished = place.with_extension("joining");
@@ -269,7 +271,8 @@ impl Draft {
     }
 
     fn check_genesis(&self) -> anyhow::Result<()> {
-        let (fatal, tolerated) = (self.genesis.problems(), self.warnings());
+        let fatal = self.genesis.problems();
+        let tolerated = self.warnings();
         let mut problems = self.genesis.founding_problems();
         problems.retain(|it| fatal.contains(it) || !tolerated.contains(it));
         Ok(Problems::check(format!("the draft of {}", self.genesis.name), problems)?)
@@ -277,7 +280,8 @@ impl Draft {
 
     /// Refuses a draft that is not for this node, or that its node could not run; says whose the node is.
     fn check(&self, files: &ChannelFiles, main: &Configuration) -> anyhow::Result<MemberId> {
-        let (name, node) = (&self.genesis.name, files.config.node);
+        let name = &self.genesis.name;
+        let node = files.config.node;
         let member = files.member().with_context(|| format!("node {node} is not registered"))?;
         ensure!(
             self.genesis.members.iter().any(|it| it.id == *member),
@@ -302,7 +306,8 @@ impl Draft {
             );
         }
         if !self.is_secret() {
-            let (terms, nodes) = (self.terms(), &self.genesis.nodes);
+            let terms = self.terms();
+            let nodes = &self.genesis.nodes;
             let has_signed = |node: &Node| {
                 let mut own = self.recipients.iter().filter(|it| it.0 == node.id);
                 own.any(|it| it.1.is_of(&node.identity_key, &terms))
@@ -342,7 +347,9 @@ impl Draft {
             // Of a draft that came to nothing.
             fs::remove_dir_all(to)?;
         }
-        let (id, role, api) = (config.node, NodeRole::Voter, config.api);
+        let id = config.node;
+        let role = NodeRole::Voter;
+        let api = config.api;
         let entry = NodeEntry { id, member, role, addresses, p2p, api };
         private_directory(&to.join("keys"))?;
         let settings = format!(
@@ -383,8 +390,8 @@ p2p = \"{p2p}\"
         self.recipients.push((id, recipient));
         if self.lacking().is_empty() {
             let lookup_key = Zeroizing::new(keyfile::random::<32>());
-            let (recipients, channel) =
-                (self.recipients.iter().map(|it| &it.1), self.genesis.hash());
+            let recipients = self.recipients.iter().map(|it| &it.1);
+            let channel = self.genesis.hash();
             self.sealed = Some(SealedKey::new(&lookup_key, recipients, &keys.identity, &channel)?);
         }
         Ok(())

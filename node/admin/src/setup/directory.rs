@@ -77,7 +77,8 @@ pub(super) fn check_unused(dir: &Path, first: &str) -> anyhow::Result<()> {
     if !dir.exists() {
         return Ok(());
     }
-    let (name, leftover) = (dir.display(), format!("{first}.unfinished"));
+    let name = dir.display();
+    let leftover = format!("{first}.unfinished");
     for entry in fs::read_dir(dir).with_context(|| format!("cannot read the directory {name}"))? {
         ensure!(
             entry?.file_name() == leftover.as_str(),
@@ -212,7 +213,8 @@ pub(super) fn set_sockets(
 ) -> anyhow::Result<()> {
     let file = node_dir(dir, entry.id).join(NODE_FILE);
     let config = config_of(dir, entry.id)?;
-    let (p2p, api) = (p2p.unwrap_or(config.p2p), api.unwrap_or(config.api));
+    let p2p = p2p.unwrap_or(config.p2p);
+    let api = api.unwrap_or(config.api);
     if (p2p, api) != (config.p2p, config.api) {
         ensure!(!file.exists(), "the node exists: change its addresses in {}", file.display());
         prepare_node(dir, &NodeEntry { p2p, api, ..entry }, None)?;

@@ -102,7 +102,8 @@ fn cipher(shared: [u8; 32], ephemeral: &[u8; 32], to: &[u8; 32]) -> Option<ChaCh
     if *shared == [0; 32] {
         return None;
     }
-    let (salt, mut key) = ([*ephemeral, *to].concat(), Zeroizing::new([0u8; 32]));
+    let salt = [*ephemeral, *to].concat();
+    let mut key = Zeroizing::new([0u8; 32]);
     let derivation = Hkdf::<Sha256>::new(Some(salt.as_slice()), shared.as_slice());
     derivation.expand(b"precinto/lookup-key/X25519", key.as_mut_slice()).ok()?;
     ChaCha20Poly1305::new_from_slice(key.as_slice()).ok()
@@ -170,7 +171,8 @@ mod tests {
     #[test]
     fn only_a_recipient_opens_the_key_and_only_from_the_expected_sender() {
         let [sender, owner, stranger] = [1, 2, 3].map(|seed| SigningKey::from_seed(&[seed; 32]));
-        let (context, from) = (Hash([4; 32]), sender.public().to_bytes());
+        let context = Hash([4; 32]);
+        let from = sender.public().to_bytes();
         let recipient = Recipient::new(&owner, &context);
         let sealed = SealedKey::new(&[9; 32], once(&recipient), &sender, &context).unwrap();
         assert_eq!(*sealed.open(&owner, once(from), &context).unwrap(), [9; 32]);

@@ -189,7 +189,8 @@ impl Draft {
         draft.plan.check(file)?;
         let terms = draft.plan.terms();
         for (index, entry) in draft.entries.iter().enumerate() {
-            let (founder, id) = (&entry.founder, entry.id());
+            let founder = &entry.founder;
+            let id = entry.id();
             let digest = entry.digest(&terms);
             ensure!(
                 verify_signature(&founder.member.root_key, digest.as_bytes(), &entry.signature)
@@ -246,7 +247,8 @@ impl Draft {
     /// creates the member's nodes. Repeating the call changes nothing that exists.
     pub fn join(&mut self, file: &Path, joining: &Joining, dir: &Path) -> anyhow::Result<Joined> {
         let member = self.member(joining)?;
-        let (id, mut slots) = (member.id.as_str(), self.plan.nodes_of(&member.id)?);
+        let id = member.id.as_str();
+        let mut slots = self.plan.nodes_of(&member.id)?;
         let has_sockets = joining.listen.is_some() || joining.api.is_some();
         ensure!(
             !has_sockets || slots.len() == 1,
@@ -328,7 +330,9 @@ impl Draft {
 
     /// Returns the record of `dir`, which is empty for an unused directory. Refuses a draft that contradicts it.
     fn record(&self, member: &str, dir: &Path) -> anyhow::Result<Record> {
-        let (file, terms, name) = (dir.join(RECORD_FILE), self.plan.terms(), dir.display());
+        let file = dir.join(RECORD_FILE);
+        let terms = self.plan.terms();
+        let name = dir.display();
         let record: Record = if file.exists() {
             handover::read(&file, RECORD_KIND)?
         } else {

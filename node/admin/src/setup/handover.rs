@@ -49,7 +49,8 @@ pub(super) fn read<T>(file: &Path, kind: &str) -> anyhow::Result<T>
 where
     T: for<'b> Decode<'b, ()> + Encode<()>,
 {
-    let (name, handover) = (file.display(), Handover::read(file, kind)?);
+    let name = file.display();
+    let handover = Handover::read(file, kind)?;
     ensure!(handover.kind == kind, "{name} is not a {kind}: its kind is {:?}", handover.kind);
     cbor::decode(&handover.content)
         .with_context(|| format!("{name} was created by another release"))

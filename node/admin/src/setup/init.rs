@@ -102,7 +102,8 @@ fn write_network(plan: &Plan, dir: &Path) -> anyhow::Result<Genesis> {
     let founders =
         plan.outline.members.iter().map(|member| plan.create_founder(member, None, None, dir));
     let founders = founders.collect::<anyhow::Result<Vec<_>>>()?;
-    let (genesis, lookup_key) = (plan.genesis(founders.iter()), keyfile::random());
+    let genesis = plan.genesis(founders.iter());
+    let lookup_key = keyfile::random();
     directory::write_genesis(dir, &genesis)?;
     directory::write_modules(dir, &plan.modules)?;
     for node in &genesis.nodes {
@@ -119,8 +120,10 @@ pub(super) mod tests {
 
     #[test]
     fn a_node_is_found_in_a_flat_layout() {
-        let (root, flat) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-        let (network, flat) = (development_network(root.path()), flat.path());
+        let root = tempfile::tempdir().unwrap();
+        let flat = tempfile::tempdir().unwrap();
+        let network = development_network(root.path());
+        let flat = flat.path();
         fs::rename(node_dir(&network, 2), flat.join("2")).unwrap();
         fs::copy(network.join(GENESIS_FILE), flat.join("2").join(GENESIS_FILE)).unwrap();
         let found: Vec<NodeId> = local_nodes(flat).unwrap().iter().map(|node| node.id).collect();

@@ -58,8 +58,8 @@ pub async fn leave(dir: &Path, name: &str, delete: bool) -> anyhow::Result<Optio
 
 /// Waits until no process has the channel's storage open.
 async fn closed(channel: &ChannelFiles) -> anyhow::Result<()> {
-    let (directory, genesis) =
-        (ChannelDirectory::new(&channel.config.data), channel.genesis.hash());
+    let directory = ChannelDirectory::new(&channel.config.data);
+    let genesis = channel.genesis.hash();
     let deadline = Instant::now() + CLOSED_WITHIN;
     while let Err(StorageError::InUse { path }) = directory.open(channel.config.node, &genesis) {
         if Instant::now() > deadline {

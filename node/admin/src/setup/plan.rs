@@ -52,14 +52,17 @@ impl Plan {
     /// Reads and checks a network file, with the modules `<contract>.wasm` and their manifests in `contracts`.
     pub(super) fn read(file: &Path, contracts: &Path) -> anyhow::Result<Plan> {
         let config = NetworkConfig::read(file, contracts)?;
-        let (mut entries, mut modules) = (Vec::new(), Vec::new());
+        let mut entries = Vec::new();
+        let mut modules = Vec::new();
         for contract in config.contracts {
             let module = contracts.join(format!("{}.wasm", contract.name));
             let module = fs::read(&module).with_context(|| {
                 let module = module.display();
                 format!("cannot read module {module}: build the contracts with `make contracts`")
             })?;
-            let (id, name, policies) = (contract.id, contract.name, contract.policies);
+            let id = contract.id;
+            let name = contract.name;
+            let policies = contract.policies;
             let code_hash = sha256(&[module.as_slice()]);
             entries.push(ContractEntry { id, name, version: 1, code_hash, policies });
             modules.push(ByteVec::from(module));

@@ -80,7 +80,8 @@ impl Asking {
     /// Checks what the genesis alone can tell; the proposal checks the request against the current configuration.
     /// Returns the new member, if there is one, without its root key.
     fn check(&self, genesis: &Genesis) -> anyhow::Result<Option<Member>> {
-        let (id, node) = (&self.member, self.node);
+        let id = &self.member;
+        let node = self.node;
         ensure!(
             is_member_id(id),
             "--member {id:?}: use 1 to 16 lower-case letters, digits and hyphens"
@@ -131,7 +132,8 @@ impl Request {
     pub fn create(asking: &Asking, dir: &Path, file: &Path) -> anyhow::Result<Request> {
         ensure!(!file.exists(), "{} already exists", file.display());
         let genesis = read_genesis(&asking.genesis)?;
-        let (channel, member) = (genesis.hash(), asking.check(&genesis)?);
+        let channel = genesis.hash();
+        let member = asking.check(&genesis)?;
         let given = asking.keys.given()?;
         ensure!(
             member.is_some() || given.is_none(),

@@ -189,7 +189,9 @@ pub fn prepare(from: &Path, new: &NewNode, dir: &Path) -> anyhow::Result<Success
         Ok(Successor::new(old.config.node, dir))
     })?;
     successor.warnings = contents.warnings;
-    let (from, to, node) = (from.display(), dir.display(), new.node);
+    let from = from.display();
+    let to = dir.display();
+    let node = new.node;
     successor.warnings.push(format!(
         "private records and the audit trail were not copied: stop the old node, then copy vault/, keys/vault.key and \
          audit/ from {from} to {to} before the new node starts"
@@ -337,7 +339,8 @@ fn complete_network(dir: &Path, node: NodeId) -> anyhow::Result<()> {
     if dir.ends_with(format!("nodes/{node}"))
         && let Some(network) = dir.ancestors().nth(2)
     {
-        let (own, shared) = (dir.join(GENESIS_FILE), network.join(GENESIS_FILE));
+        let own = dir.join(GENESIS_FILE);
+        let shared = network.join(GENESIS_FILE);
         if !shared.exists() {
             let unfinished = Temporary::at(shared.with_extension("unfinished"))?;
             fs::copy(&own, unfinished.path())?;

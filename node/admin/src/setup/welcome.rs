@@ -72,8 +72,10 @@ pub fn create(
 ) -> anyhow::Result<Ready> {
     ensure!(!file.exists(), "{} already exists", file.display());
     let own = ChannelFiles::read(sponsor)?;
-    let (config, genesis) = (own.config, own.genesis);
-    let (channel, asked) = (genesis.hash(), request.node.node());
+    let config = own.config;
+    let genesis = own.genesis;
+    let channel = genesis.hash();
+    let asked = request.node.node();
     let node = asked.id;
     ensure!(request.channel == channel, "the request is for another network: {}", request.channel);
     let registered = registry.nodes.iter().find(|it| it.id == node).with_context(|| {
@@ -85,8 +87,9 @@ pub fn create(
     );
     ensure!(registered.is_active(), "node {node} is retired");
 
-    let (code, mut hashes, mut modules) =
-        (CodeDirectory(config.code.clone()), Vec::new(), Vec::new());
+    let code = CodeDirectory(config.code.clone());
+    let mut hashes = Vec::new();
+    let mut modules = Vec::new();
     for contract in genesis.contracts.iter().chain(&registry.contracts) {
         if hashes.contains(&contract.code_hash) {
             continue;
@@ -171,7 +174,8 @@ mod tests {
         let network = root.path().join("network");
         let sponsor = node_dir(&network, 1);
         for (node, member, dir) in [(4, "d", "d"), (5, "a", "network"), (6, "a", "second")] {
-            let (dir, is_new) = (root.path().join(dir), member == "d");
+            let dir = root.path().join(dir);
+            let is_new = member == "d";
             let [asked, answer] = ["request", "welcome"].map(|it| dir.with_extension(it));
             // The new member's root and admin keys are on another machine.
             let keys = [1, 2].map(|seed| MemberKey::from(SigningKey::from_seed(&[seed; 32])));

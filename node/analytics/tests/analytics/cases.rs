@@ -25,7 +25,9 @@ fn cases(inputs: &[Input]) -> u64 {
 
 #[test]
 fn results_are_one_case_if_an_identifier_means_one_consignment() {
-    let (ucr, other, container) = (("ucr", "5UY1"), ("ucr", "5UY2"), ("container", CONTAINERS[0]));
+    let ucr = ("ucr", "5UY1");
+    let other = ("ucr", "5UY2");
+    let container = ("container", CONTAINERS[0]);
     let first = about(result(0, 0, 0, false), &[ucr, container], 1);
     for (day, identifiers, importer, expected) in [
         (300, &[("ucr", "5uy-1")][..], 2, 1),
@@ -86,8 +88,9 @@ fn counts_after_any_changes_equal_those_of_the_remaining_results() {
 fn chance_outcomes_with_follow_ups_and_late_entries_give_an_auc_of_one_half() {
     let mut follow_ups = Vec::new();
     for number in 0..1_000 {
-        let (day, found, ucr) =
-            (number * 360 / 1_000, chance("found", number) < 0.15, format!("5UY{number}"));
+        let day = number * 360 / 1_000;
+        let found = chance("found", number) < 0.15;
+        let ucr = format!("5UY{number}");
         let about = |it| about(it, &[("ucr", &ucr)], (chance("importer", number) * 700.0) as u32);
         let mut scan = about(result(number, day, number % 7, found));
         scan["controls"] = json!(["30"]);
@@ -98,7 +101,8 @@ fn chance_outcomes_with_follow_ups_and_late_entries_give_an_auc_of_one_half() {
     }
     // Each importer trades for three weeks, and the laboratory needs 45 days.
     let late = (0..900).map(|number| {
-        let (importer, day) = (number / 6, number / 6 * 340 / 150 + number % 6 * 4);
+        let importer = number / 6;
+        let day = number / 6 * 340 / 150 + number % 6 * 4;
         let mut late =
             about(result(number, day, number % 7, chance("cheats", importer) < 0.2), &[], importer);
         late["entered"] = result(0, day + 45, 0, false)["entered"].take();
@@ -106,7 +110,8 @@ fn chance_outcomes_with_follow_ups_and_late_entries_give_an_auc_of_one_half() {
     });
     for (mut results, rows) in [(follow_ups, 1_000), (late.collect(), 900)] {
         results.iter_mut().for_each(|it| it["selection"] = json!({"reason": "random"}));
-        let (inputs, set) = (own(&results), set_of(own(&results)).unwrap());
+        let inputs = own(&results);
+        let set = set_of(own(&results)).unwrap();
         let monitored: u64 = history_of(&inputs).hit_rates().map(|it| it.1.controls).sum();
         assert_eq!(monitored, rows as u64);
         assert_eq!((set.rows().len(), set.records().len()), (rows, results.len()));

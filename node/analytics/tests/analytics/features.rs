@@ -19,14 +19,16 @@ fn no_feature_sees_the_future() {
         let mut changed = DOCUMENTS.clone();
         for (_, document) in &mut changed {
             let on = |field: &str| document[field].as_str().unwrap()[..10].to_owned();
-            let (controlled, entered) = (on("controlled"), on("entered"));
+            let controlled = on("controlled");
+            let entered = on("entered");
             // The members' time zones differ, so a partner's day may begin before the own one.
             if entered.as_str() > day {
                 document["result"] = if document["result"] == "A1" { "B1" } else { "A1" }.into();
             }
             if controlled.as_str() > day {
                 for line in document["lines"].as_array_mut().unwrap() {
-                    (line["hs"], line["net_mass"]) = ("851713".into(), "0.001".into());
+                    line["hs"] = "851713".into();
+                    line["net_mass"] = "0.001".into();
                 }
             }
         }
@@ -39,7 +41,8 @@ fn no_feature_sees_the_future() {
             .collect()
         };
         let changed = set_of(inputs(&changed)).unwrap();
-        let (before, after) = (rows(&POOLED, true), rows(&changed, true));
+        let before = rows(&POOLED, true);
+        let after = rows(&changed, true);
         let compared =
             before.iter().filter_map(|(key, features)| Some((features, after.get(key)?)));
         assert!(compared.inspect(|(a, b)| assert_eq!(a, b, "{day}")).count() > 200);
@@ -143,7 +146,8 @@ fn without_exchange_rates_values_are_compared_within_one_currency() {
 #[test]
 fn health_warns_of_lost_records_and_of_new_members() {
     let manifest = cbor::encode(&Manifest { seed: [0; 32], records: POOLED.records() });
-    let (all, trained_on) = (inputs(&DOCUMENTS), TrainedOn::read(&manifest).unwrap());
+    let all = inputs(&DOCUMENTS);
+    let trained_on = TrainedOn::read(&manifest).unwrap();
     let health = |history: &History| trained_on.health(history, &trained_on.uncovered(history));
     let without = |lost: usize| {
         let mut history = history_of(&all);
@@ -157,7 +161,8 @@ fn health_warns_of_lost_records_and_of_new_members() {
     assert!(many.warnings[0].message.contains("(300 of br-rfb)"), "{many:?}");
     assert_eq!(codes(many.warnings), ["uncovered-data"]);
 
-    let (mut joined, new) = (without(0), input("ar-arca", &result(0, 0, 0, false)));
+    let mut joined = without(0);
+    let new = input("ar-arca", &result(0, 0, 0, false));
     joined.insert(new.entry().0, new.result.clone());
     let joined = health(&joined);
     assert_eq!(joined.new_members, ["ar-arca"]);

@@ -112,7 +112,8 @@ fn only_a_file_of_other_software_takes_its_feature_version_from_its_table() {
 
 /// The file as release 0.3.0 would write it: with a checksum, and without a feature version.
 fn released() -> String {
-    let (mut file, blank) = (foreign(), "0".repeat(64));
+    let mut file = foreign();
+    let blank = "0".repeat(64);
     file["learner"]["attributes"] = json!({ "precinto_sha256": blank });
     let text = file.to_string();
     text.replacen(&blank, &precinto_protocol::hash::sha256(&[text.as_bytes()]).to_hex(), 1)
@@ -202,7 +203,8 @@ fn no_altered_byte_changes_a_score_unnoticed() {
 
 #[test]
 fn no_altered_byte_of_a_file_without_checksum_causes_a_panic() {
-    let (file, row) = (foreign().to_string().into_bytes(), POOLED.rows().pop().unwrap());
+    let file = foreign().to_string().into_bytes();
+    let row = POOLED.rows().pop().unwrap();
     let mut loaded = 0;
     for (at, byte) in (0..file.len()).flat_map(|at| b"-09e".map(|byte| (at, byte))) {
         let mut altered = file.clone();

@@ -80,7 +80,8 @@ fn seizures_under_one_identifier_count_for_the_others_in_scoring_and_in_training
 #[test]
 fn released_versions_take_each_identifier_for_another_firm() {
     for ((seized, other), version) in PAIRS.into_iter().flat_map(|it| [(it, 1), (it, 2)]) {
-        let (linked, plain) = (history(seized), history_of(&seizures("tin IS0002")));
+        let linked = history(seized);
+        let plain = history_of(&seizures("tin IS0002"));
         assert_eq!(features(&linked, version, seized), features(&plain, version, "tin IS0002"));
         assert_eq!(features(&linked, version, other), features(&plain, version, "tin IS0003"));
         assert_ne!(features(&linked, version, other), features(&linked, version, seized));

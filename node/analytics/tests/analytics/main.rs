@@ -27,7 +27,9 @@ const OWN: &str = MEMBERS[0];
 fn sample(seed: u64, member: &str) -> Sample {
     let [from, until] = ["2025-01-01", "2026-01-01"].map(|it| Date::parse(it).unwrap());
     let member = member.into();
-    let (declarations, control_results, images) = (50_000, 5_000, 0);
+    let declarations = 50_000;
+    let control_results = 5_000;
+    let images = 0;
     Sample::new(Options { seed, member, from, until, declarations, control_results, images })
         .unwrap()
 }

@@ -104,8 +104,8 @@ fn risky_cigarettes(number: u32) -> (Value, f64) {
 fn an_imported_history_trains_the_model_of_timely_entries() {
     let timely = year(400, risky_cigarettes);
     let late = |it: &Value| with(it.clone(), "/entered", "2026-06-01T00:00:00Z");
-    let (imported, timely) =
-        (Border::of(&timely.iter().map(late).collect::<Vec<_>>()), Border::of(&timely));
+    let imported = Border::of(&timely.iter().map(late).collect::<Vec<_>>());
+    let timely = Border::of(&timely);
     assert!(imported.trained.file == timely.trained.file);
     assert!(imported.warns("assumed-entry") && !timely.warns("assumed-entry"));
     assert!(imported.score(&declaration(CIGARETTES)) > 0.7);
@@ -240,7 +240,8 @@ fn directions_have_their_own_rates_and_a_correlation_links_editions() {
 fn a_finding_without_a_line_counts_once() {
     let mut results = year(200, |_| (declaration(RICE), 0.0));
     let line = |number| json!({"line": number, "hs": format!("{number}0110"), "net_mass": "5"});
-    (results[100]["result"], results[100]["lines"]) = ("A5".into(), (10..70).map(line).collect());
+    results[100]["result"] = "A5".into();
+    results[100]["lines"] = (10..70).map(line).collect();
     let set = set_of(own(&results)).unwrap();
     assert_eq!(set.data().sources[0].findings, 1);
     let found: f64 = set.rows().iter().filter(|it| it.label).map(|it| it.weight).sum();
@@ -380,7 +381,8 @@ fn declarations_unlike_the_test_period_have_a_warning() {
     let border = Border::of(&year(600, |it| (named(it), if it % 20 == 0 { 0.9 } else { 0.05 })));
     let model = Model::read(&border.trained.file).unwrap();
     let warnings = |count: u32, importer: fn(u32) -> u32| {
-        let (scorer, mut observed) = (border.history.scorer(&model, OWN), Observed::default());
+        let scorer = border.history.scorer(&model, OWN);
+        let mut observed = Observed::default();
         for number in (0..count).map(importer) {
             let declared = with(declaration(RICE), "/operators", self::importer(number));
             observed.add(
@@ -407,7 +409,8 @@ fn amounts_in_another_unit_have_a_warning() {
     let border = Border::of(&year(400, |it| (priced(it, 1.0), chance("value", it))));
     let model = Model::read(&border.trained.file).unwrap();
     let warnings = [1.0, 40.0, 0.001].map(|factor| {
-        let (scorer, mut observed) = (border.history.scorer(&model, OWN), Observed::default());
+        let scorer = border.history.scorer(&model, OWN);
+        let mut observed = Observed::default();
         for it in (1_000..1_100).map(|it| Consignment::of_declaration(&priced(it, factor), OWN)) {
             observed.add(&model, &scorer.score(&model, &it, 0));
         }

@@ -51,7 +51,8 @@ fn registered(
 }
 
 fn trained(name: &str, results: &[Value]) -> (Vec<u8>, Card) {
-    let (set, parameters) = (set(results), Parameters { trees: 10, depth: 2, learning_rate: 0.3 });
+    let set = set(results);
+    let parameters = Parameters { trees: 10, depth: 2, learning_rate: 0.3 };
     registered(name, &set, set.train(parameters, None, &mut || ()).unwrap())
 }
 
@@ -196,7 +197,8 @@ fn external(unseen_from: &str, judged_from: &str) -> (Vec<u8>, Described) {
 
 #[test]
 fn supplied_scores_are_judged_like_the_nodes_own_unless_they_are_old_early_or_incomplete() {
-    let (first, mut second) = (year(0, 0, heavy), year(0, 1, heavy));
+    let first = year(0, 0, heavy);
+    let mut second = year(0, 1, heavy);
     for it in &mut second {
         let mass: f64 = it["lines"][0]["net_mass"].as_str().unwrap().parse().unwrap();
         it["selection"] = json!({"reason": "random", "model": "own/1", "score": format!("{:.4}", mass / 2_100.0)});
@@ -237,9 +239,11 @@ fn supplied_scores_are_judged_like_the_nodes_own_unless_they_are_old_early_or_in
 
 #[test]
 fn two_models_are_compared_on_cases_that_neither_has_seen() {
-    let (first, second) = (year(0, 0, heavy), year(0, 1, light));
+    let first = year(0, 0, heavy);
+    let second = year(0, 1, light);
     let all = [first.clone(), second].concat();
-    let (old, new) = (trained("risk/1", &first), trained("risk/2", &all));
+    let old = trained("risk/1", &first);
+    let new = trained("risk/2", &all);
     let compared = review(&all, &[&new, &old], Period::default());
     let card = new.1.evaluation.as_ref().unwrap();
     assert_eq!((&compared.from, compared.cases), (&card.from, card.cases));
@@ -269,12 +273,14 @@ fn two_models_are_compared_on_cases_that_neither_has_seen() {
 
 #[test]
 fn an_imported_model_is_calibrated_and_keeps_its_trees() {
-    let (results, later) = (year(0, 0, heavy), year(0, 1, heavy));
+    let results = year(0, 0, heavy);
+    let later = year(0, 1, heavy);
     let mut foreign: Value = serde_json::from_slice(&trained("", &results).0).unwrap();
     foreign["learner"]["attributes"] = json!({"note": "kept"});
     foreign["learner"]["learner_model_param"]["base_score"] = "[9E-1]".into();
     foreign.as_object_mut().unwrap().remove("holdout");
-    let (file, set) = (foreign.to_string().into_bytes(), set(&results));
+    let file = foreign.to_string().into_bytes();
+    let set = set(&results);
     let model = Model::read(&file).unwrap().or_of_version(FEATURE_VERSION);
     let adopted = set.adopt((&file, model), None).unwrap();
     assert_eq!(adopted.calibration.unwrap().controls, 500);

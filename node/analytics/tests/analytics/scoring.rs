@@ -29,7 +29,8 @@ fn findings_raise_the_score_of_their_line_and_are_named_in_its_reasons() {
     let controls = [("br-rfb", "B1"), ("br-rfb", "B1"), ("cl-sna", "B1"), ("cl-sna", "A1")];
     for (number, (member, code)) in controls.into_iter().enumerate() {
         let mut result = declaration(&["030211", "970191", "970191"]);
-        (result["result"], result["controls"]) = (code.into(), json!(["40"]));
+        result["result"] = code.into();
+        result["controls"] = json!(["40"]);
         result["irregularities"] =
             json!([{"type": "drugs", "line": 6}, {"type": "drugs", "line": 7}]);
         (result["reference"], result["controlled"]) = (number.into(), result["accepted"].clone());

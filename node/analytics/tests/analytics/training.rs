@@ -127,7 +127,8 @@ fn hit_rates_are_by_month_and_selecting_model() {
     let mut numbers = 0..;
     let mut selected = |day, selection: Value, code: &str| {
         let mut document = result(numbers.next().unwrap(), day, 0, false);
-        (document["selection"], document["result"]) = (selection, code.into());
+        document["selection"] = selection;
+        document["result"] = code.into();
         input(OWN, &document)
     };
     let model = || json!({"reason": "model", "model": "risk/1"});

@@ -111,7 +111,8 @@ impl StateFeed {
         extender: Arc<Extender>,
     ) -> StateFeed {
         let findings = Linker::new(node.clone(), search.clone(), records.clone(), extender.clone());
-        let (authorizations, run) = (Mutex::default(), RandomState::new());
+        let authorizations = Mutex::default();
+        let run = RandomState::new();
         StateFeed { node, search, records, extender, findings, authorizations, run }
     }
 
@@ -137,7 +138,8 @@ impl StateFeed {
         let items = Vec::from_iter(place.is_none().then(|| FeedItem::mark("reset")));
         let place = place.unwrap_or(Place { feed, ..Place::default() });
         let mut page = Filling { wanted, place, items, remaining: limit, more: false };
-        let (until, heights) = (Instant::now() + wait, self.node.heights());
+        let until = Instant::now() + wait;
+        let heights = self.node.heights();
         loop {
             // Read first: the items are at least this new.
             let as_of = AsOf::newest(&*self.node).await?;
@@ -152,8 +154,8 @@ impl StateFeed {
             if !page.items.is_empty() || left.is_zero() || heights.has_changed().is_err() {
                 seen.height = self.node.status().await?.height;
                 page.place.seen = Some(seen);
-                let (next, channel) =
-                    (hex::encode(cbor::encode(&page.place)), self.node.channel().to_hex());
+                let next = hex::encode(cbor::encode(&page.place));
+                let channel = self.node.channel().to_hex();
                 return Ok(FeedPage { items: page.items, next, more: page.more, channel, as_of });
             }
             sleep(left.min(LOOK_EVERY)).await;
@@ -286,7 +288,8 @@ impl StateFeed {
             within: LOOK_EVERY,
         };
         let found = self.records.changes(question).await?;
-        (page.place.records, page.more) = (found.until, page.more || !found.is_current);
+        page.place.records = found.until;
+        page.more = page.more || !found.is_current;
         for (record, shown) in found.changes {
             page.items.push(match shown {
                 Ok(shown) => FeedItem::record(&record, shown)?,

@@ -52,7 +52,8 @@ pub(crate) async fn observe(
     let id_header = id.header();
     request.extensions_mut().insert(id);
     DefaultBodyLimit::max(MAX_BODY_BYTES).apply(&mut request);
-    let (started, was_cut_off) = (Instant::now(), state.node.cut_off());
+    let started = Instant::now();
+    let was_cut_off = state.node.cut_off();
     let mut response = next.run(request).instrument(span.clone()).await;
     let headers = response.headers_mut();
     headers.insert(X_REQUEST_ID, id_header);
@@ -60,7 +61,8 @@ pub(crate) async fn observe(
     cut_off::mark(headers, state.node.cut_off().or(was_cut_off));
     headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
-    let (status, took) = (response.status(), started.elapsed());
+    let status = response.status();
+    let took = started.elapsed();
     state.metrics.observe(method.as_str(), route, status, took);
     let status = status.as_u16();
     tracing::debug!(parent: &span, status, took_us = took.as_micros() as u64, "answered");
@@ -136,7 +138,8 @@ fn may_be_governance(request: &Request) -> bool {
 
 /// Reads a body without storing it: hyper closes a connection whose request was not read to its end.
 async fn discard(body: Body) {
-    let (mut chunks, mut bytes) = (body.into_data_stream(), 0);
+    let mut chunks = body.into_data_stream();
+    let mut bytes = 0;
     while let Some(Ok(chunk)) = chunks.next().await {
         bytes += chunk.len();
         if bytes > MAX_BODY_BYTES {

@@ -134,9 +134,12 @@ mod tests {
 
     /// Returns the decision after ten seconds in which the counters grew at these rates per second.
     fn admits(finished: u64, submitted: u64, unfinished: u64, writes: usize) -> bool {
-        let (mut history, start, mut admits) = (History::default(), Instant::now(), false);
+        let mut history = History::default();
+        let start = Instant::now();
+        let mut admits = false;
         for step in 0..=1_000 {
-            let (finished, submitted) = (finished * step / 100, submitted * step / 100);
+            let finished = finished * step / 100;
+            let submitted = submitted * step / 100;
             let now = start + Duration::from_millis(10 * step);
             admits = history.admits(now, Backlog { unfinished, finished, submitted }, writes);
             assert!(history.samples.len() <= 17);
@@ -178,7 +181,8 @@ mod tests {
 
     #[test]
     fn exemptions_are_rate_limited() {
-        let (mut history, start) = (History::default(), Instant::now());
+        let mut history = History::default();
+        let start = Instant::now();
         assert!(history.exempts(start));
         assert!(!history.exempts(start + EXEMPT_EVERY / 2));
         assert!(history.exempts(start + EXEMPT_EVERY));
@@ -186,7 +190,8 @@ mod tests {
 
     #[test]
     fn an_old_drain_rate_is_forgotten() {
-        let (mut history, start) = (History::default(), Instant::now());
+        let mut history = History::default();
+        let start = Instant::now();
         let busy = Backlog { unfinished: 20_000, finished: 50_000, submitted: 70_000 };
         assert!(history.admits(start, Backlog::default(), 0));
         assert!(history.admits(start + WINDOW, busy, 0));

@@ -63,7 +63,8 @@ impl Change {
     }
 
     fn key(&self, node: &dyn NodePort) -> Vec<Vec<u8>> {
-        let ((operator, last), member) = (self.log(), node.member());
+        let (operator, last) = self.log();
+        let member = node.member();
         [HISTORY, operator.as_bytes(), member.as_bytes(), last].map(<[u8]>::to_vec).into()
     }
 

@@ -86,7 +86,8 @@ impl Segment {
         options.read(true).write(true).create(true).truncate(false).mode(0o600);
         let file = Arc::new(options.open(path)?);
         let mut segment = Segment { file: file.clone(), since_ms, end: 0, lines: HashMap::new() };
-        let (mut reader, mut line) = (BufReader::new(&*file), Vec::new());
+        let mut reader = BufReader::new(&*file);
+        let mut line = Vec::new();
         while reader.read_until(b'\n', &mut line)? > 0 && line.ends_with(b"\n") {
             if segment.end == 0 {
                 let stated = String::from_utf8_lossy(&line).trim_end().parse();
@@ -107,7 +108,8 @@ impl Segment {
     }
 
     fn append(&mut self, text: &str) -> io::Result<(u64, usize)> {
-        let (line, offset) = (format!("{text}\n"), self.end);
+        let line = format!("{text}\n");
+        let offset = self.end;
         self.file.write_all_at(line.as_bytes(), offset)?;
         self.end += line.len() as u64;
         Ok((offset, line.len()))

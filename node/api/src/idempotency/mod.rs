@@ -197,7 +197,9 @@ async fn serve_with_key(
         let limit = wait.limit()?.or(Some(NO_WAIT));
         return Ok(command_outcome(&*state.node, id, limit).await.into_response());
     }
-    let (wait, spent, turn) = (wait_of(&parts), OnceLock::new(), Mutex::new(Some(turn)));
+    let wait = wait_of(&parts);
+    let spent = OnceLock::new();
+    let turn = Mutex::new(Some(turn));
     let attempt = Arc::new(Attempt { state: state.clone(), entry, nonces, wait, spent, turn });
     Ok(ATTEMPT.scope(attempt, next.run(Request::from_parts(parts, Body::from(body)))).await)
 }
@@ -229,7 +231,8 @@ async fn complete(node: &dyn NodePort, nonces: &Nonces, entry: &mut Entry) -> Re
     }
     for (position, id) in nonces.executed(node).await?.calls {
         if position == COMMAND {
-            (entry.is_command, entry.is_submitting) = (true, false);
+            entry.is_command = true;
+            entry.is_submitting = false;
         }
         *entry.slot(position) = Some(id);
     }
@@ -304,7 +307,8 @@ pub(crate) async fn submit(
     let Ok(attempt) = ATTEMPT.try_with(Arc::clone) else {
         return call_valid(node, officer, calls).await;
     };
-    let (count, own) = (calls.len(), attempt.clone());
+    let count = calls.len();
+    let own = attempt.clone();
     let submission = attempt
         .take_turn(move |_, entry| async move { own.send(entry, officer, calls, reply).await });
     submission.await.unwrap_or_else(|error| vec![Err(error.into()); count])
@@ -368,7 +372,8 @@ impl Attempt {
         reply: Reply,
     ) -> Result<Vec<Result<TransactionId, ApiError>>, NodeError> {
         entry.is_command = reply == Reply::Transaction;
-        let (mut results, mut open) = (Results::new(), Vec::new());
+        let mut results = Results::new();
+        let mut open = Vec::new();
         for (index, call) in (0..).zip(calls) {
             let position = if entry.is_command { COMMAND } else { index };
             match (*entry.slot(position), call) {
@@ -391,7 +396,9 @@ impl Attempt {
             // The failure is logged, and the transactions are on their way regardless.
             async move { drop(self.state.keys.store(entry).await) }
         };
-        let (node, nonces, began) = (&*self.state.node, self.nonces, Instant::now());
+        let node = &*self.state.node;
+        let nonces = self.nonces;
+        let began = Instant::now();
         let until = began + self.wait.unwrap_or(DEFAULT_WAIT);
         let rounds = Rounds { node, officer, nonces, until, is_awaited: self.wait.is_some() };
         results.extend(rounds.run(open, store).await);

@@ -98,7 +98,8 @@ impl Rounds<'_> {
             calls.push((it, call));
         }
         let executed = self.nonces.executed(self.node).await?;
-        let (mut positions, mut missing) = (Vec::new(), Vec::new());
+        let mut positions = Vec::new();
+        let mut missing = Vec::new();
         for (it, call) in calls {
             if let Some(id) = executed.calls.get(&it.position) {
                 results.insert(it.position, Ok(*id));
@@ -157,7 +158,8 @@ pub(super) fn is_overtaken(view: &TransactionView) -> bool {
 
 /// Returns the calls of the next round, and those that must wait for an earlier call of the request on the same log.
 fn split(open: Vec<Open>) -> (Vec<Open>, Vec<Open>) {
-    let (mut changing, mut waiting) = (BTreeSet::new(), BTreeSet::new());
+    let mut changing = BTreeSet::new();
+    let mut waiting = BTreeSet::new();
     open.into_iter().partition(|it| {
         let Some((operator, name)) = it.change.as_ref().map(Change::log) else { return true };
         let log = (operator, name.to_vec());

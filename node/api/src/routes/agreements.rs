@@ -136,7 +136,8 @@ impl TermsForm {
         let shares = self.shares.into_iter().map(ShareForm::read);
         let mut shares = shares.collect::<Result<Vec<_>, _>>()?;
         shares.sort_by_key(|share| share.record_type);
-        let (until, text) = (self.valid_until.as_deref(), self.text.as_deref());
+        let until = self.valid_until.as_deref();
+        let text = self.text.as_deref();
         Ok(Terms {
             shares,
             purposes: set::<Purpose>("purposes", &self.purposes)?,
@@ -362,7 +363,8 @@ pub(crate) async fn list(
 
 async fn all(node: &dyn NodePort) -> Result<Vec<Agreement>, ApiError> {
     let former = node.former_members().await?;
-    let (mut all, mut after) = (Vec::new(), Vec::new());
+    let mut all = Vec::new();
+    let mut after = Vec::new();
     loop {
         let query = ListQuery { after, limit: PAGE };
         let local = ConsistencyParam::default();

@@ -133,7 +133,8 @@ impl From<BlockItem> for BlockItemAnswer {
             Outcome::Committed => (Status::Committed, None),
             Outcome::Rejected { code } => (Status::Rejected, Some(code)),
         };
-        let (id, status) = (item.id.to_string(), status.to_string());
+        let id = item.id.to_string();
+        let status = status.to_string();
         BlockItemAnswer { index: item.index, id, status, code }
     }
 }

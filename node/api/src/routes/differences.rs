@@ -133,7 +133,8 @@ fn compare(main: &Keys, here: &Keys, name: &str, member: &str) -> Vec<ChannelDif
     let Some((main_root, root)) = root_key(main).zip(root_key(here)) else { return Vec::new() };
     let mut found = Vec::new();
     let mut add = |code, key: Option<KeyId>, message: String, commands: Vec<String>| {
-        let (channel, key_id) = (name.to_owned(), key.map(|it| it.to_string()));
+        let channel = name.to_owned();
+        let key_id = key.map(|it| it.to_string());
         found.push(ChannelDifference { channel, code, key_id, message, commands });
     };
     let precinto = format!("precinto --channel {name}");

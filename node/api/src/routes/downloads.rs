@@ -86,9 +86,12 @@ pub(crate) async fn download(
     ApiPath((record_type, id, sha256)): ApiPath<(String, String, String)>,
     ApiQuery(params): ApiQuery<DownloadParams>,
 ) -> Result<Response, ApiError> {
-    let (record_type, id, file) = (read_type(&record_type)?, read_id(&id)?, digest(&sha256)?);
+    let record_type = read_type(&record_type)?;
+    let id = read_id(&id)?;
+    let file = digest(&sha256)?;
     check_reader(&caller, record_type)?;
-    let (size, width) = (params.size()?, params.width);
+    let size = params.size()?;
+    let width = params.width;
     let owner = params.member.unwrap_or_else(|| state.node.member());
     let asked = json!({
         "type": record_type.name(), "id": id.to_string(), "member": owner, "file": sha256, "width": width,
@@ -115,7 +118,8 @@ async fn whole(state: &AppState, record: RecordRef, file: Hash) -> Result<Respon
     let erased = || ApiError::new(codes::UNKNOWN_FILE, format!("the file {file} was erased"));
     let bytes = stored.ok_or_else(erased)?.bytes;
     let chunks = stream::try_unfold((Some(first), 0, 0), move |(first, index, sent)| {
-        let (records, record) = (records.clone(), record.clone());
+        let records = records.clone();
+        let record = record.clone();
         async move {
             let content = match first {
                 _ if sent >= bytes => return Ok(None),

@@ -114,7 +114,8 @@ impl EventRecord {
         let record_type =
             NOTARIZED.into_iter().find(|it| contract(*it) == Some(&event.contract))?;
         let version = decode_version(record_type, &event.payload).ok()?;
-        let (id, member) = (version.id.to_string(), version.member);
+        let id = version.id.to_string();
+        let member = version.member;
         Some(EventRecord { record_type: record_type.name(), id, member, version: version.number })
     }
 }
@@ -122,7 +123,8 @@ impl EventRecord {
 impl From<EventView> for EventData {
     fn from(view: EventView) -> EventData {
         let event = view.event;
-        let (aeo, record) = (AeoPayload::decode(&event, view.time_ms), EventRecord::of(&event));
+        let aeo = AeoPayload::decode(&event, view.time_ms);
+        let record = EventRecord::of(&event);
         EventData {
             height: view.cursor.height,
             index: view.cursor.index,
@@ -195,9 +197,11 @@ pub(crate) async fn follow(
     let opening = cursor.previous().map(|before| sse::Event::default().id(before.to_string()));
     let (events, buffer) = mpsc::channel(EVENT_BUFFER);
     let outlet = Outlet { filter: params, events, patience: SLOW_CLIENT };
-    let (accounts, by) = (state.accounts.clone(), caller.login().by.clone());
+    let accounts = state.accounts.clone();
+    let by = caller.login().by.clone();
     let grace = if state.node.cut_off().is_some() { KEEP_ALIVE } else { Duration::ZERO };
-    let (node, outage_from) = (state.node.clone(), Instant::now() + grace);
+    let node = state.node.clone();
+    let outage_from = Instant::now() + grace;
     let feeder = Feeder { accounts, by, node, outage_from, source, cursor, outlet };
     let open = state.metrics.stream();
     let feeding = tokio::spawn(async move {

@@ -192,7 +192,8 @@ pub(crate) async fn holders(
     reading: Reading,
     ApiPath((record_type, id)): ApiPath<(String, String)>,
 ) -> Result<Json<HoldersAnswer>, ApiError> {
-    let (record_type, id) = (read_type(&record_type)?, read_id(&id)?);
+    let record_type = read_type(&record_type)?;
+    let id = read_id(&id)?;
     check_reader(&caller, record_type)?;
     let asked = json!({ "type": record_type.name(), "id": id.to_string() });
     let holders = keeper.holders(record_type, id).await?;

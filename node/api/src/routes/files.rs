@@ -162,7 +162,8 @@ pub(crate) async fn read(
     ApiPath((record_type, id, sha256, chunk)): ApiPath<(String, String, String, u32)>,
     ApiQuery(params): ApiQuery<ReadParams>,
 ) -> Result<impl IntoResponse, ApiError> {
-    let (record_type, id) = (read_type(&record_type)?, read_id(&id)?);
+    let record_type = read_type(&record_type)?;
+    let id = read_id(&id)?;
     check_reader(&caller, record_type)?;
     let owner = params.member.unwrap_or_else(|| state.node.member());
     let asked = json!({

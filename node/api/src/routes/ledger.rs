@@ -71,7 +71,8 @@ pub(crate) async fn query(
 
 /// Returns the first lookup tags and digests in CBOR arguments, for the audit trail. Other arguments may name a person.
 fn hashes(args: &[u8]) -> Vec<String> {
-    let (mut decoder, mut found) = (Decoder::new(args), Vec::new());
+    let mut decoder = Decoder::new(args);
+    let mut found = Vec::new();
     while found.len() < MAX_PAGE as usize {
         let read = match decoder.datatype() {
             Ok(Type::Array) => decoder.array().map(|_| None),

@@ -137,7 +137,8 @@ pub(crate) async fn save(
     let name = read_name(&form.name)?;
     check_mapping(form.mapping.get())?;
     let new = (form.mapping, caller.name().to_owned());
-    let (follows, record) = (form.follows, recorder(&state, &parts, &caller));
+    let follows = form.follows;
+    let record = recorder(&state, &parts, &caller);
     respond(move || state.mappings.replace(&kind, name, follows, Some(new), record)).await
 }
 
@@ -158,7 +159,8 @@ pub(crate) async fn delete(
     ApiJson(form): ApiJson<DeleteMappingForm>,
 ) -> Result<Json<MappingsAnswer>, ApiError> {
     check_worker(&kind, &caller)?;
-    let (name, follows) = (read_name(&form.name)?, form.follows);
+    let name = read_name(&form.name)?;
+    let follows = form.follows;
     let record = recorder(&state, &parts, &caller);
     respond(move || state.mappings.replace(&kind, name, Some(follows), None, record)).await
 }
@@ -178,7 +180,8 @@ pub(super) async fn mentioning(
     query: Mention,
 ) -> Result<Vec<MentioningMapping>, ApiError> {
     let search = move || {
-        let (directory, mut found) = (&state.mappings.directory, Vec::new());
+        let directory = &state.mappings.directory;
+        let mut found = Vec::new();
         let failure = |error| json_file::failure(directory, &error);
         if !directory.try_exists().map_err(failure)? {
             return Ok(found);
@@ -218,7 +221,8 @@ fn recorder(
     parts: &Parts,
     caller: &Caller,
 ) -> impl FnOnce(Value) -> Result<(), ApiError> + use<> {
-    let (trail, act) = (state.trail.clone(), act(parts, caller, Kind::Account));
+    let trail = state.trail.clone();
+    let act = act(parts, caller, Kind::Account);
     move |asked| Ok(trail.record(Act { asked, ..act })?)
 }
 
@@ -322,7 +326,8 @@ impl Mappings {
             }
             stored.version += 1;
             change["version"] = stored.version.into();
-            let (version, saved_ms) = (stored.version, now_ms());
+            let version = stored.version;
+            let saved_ms = now_ms();
             stored.mappings.push(SavedMapping { name, version, mapping, saved_by, saved_ms });
             stored.mappings.sort_by(|one, other| one.name.cmp(&other.name));
         }

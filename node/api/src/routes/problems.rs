@@ -94,7 +94,8 @@ pub(crate) async fn list(State(app): State<AppState>) -> Json<ProblemsAnswer> {
 
 /// Returns the problems that need no read of the ledger. They include all that stop service.
 pub(super) fn at_hand(channel: &Shared) -> BTreeMap<Code, String> {
-    let (health, cut_off) = (channel.node.health(), channel.node.cut_off());
+    let health = channel.node.health();
+    let cut_off = channel.node.cut_off();
     let mut found = health.problems;
     let mut add = |code, is_present: bool, detail: String| {
         if is_present {
@@ -208,8 +209,8 @@ async fn add_from_ledgers(app: &AppState, found: &mut Vec<NodeProblem>) -> Resul
         if !is_main && channel.node.channel() != app.node.channel() {
             continue;
         }
-        let (place, configuration) =
-            (is_main.then_some(name.as_str()), channel.governance.state().await?.configuration);
+        let place = is_main.then_some(name.as_str());
+        let configuration = channel.governance.state().await?.configuration;
         for former in main
             .node
             .former_members()
@@ -253,7 +254,8 @@ async fn add_from_ledgers(app: &AppState, found: &mut Vec<NodeProblem>) -> Resul
 /// Describes the rules of this release that a channel lacks.
 async fn unfinished_upgrade(channel: &Shared) -> Result<Option<String>, ApiError> {
     let configuration = channel.governance.state().await?.configuration;
-    let (mut lacks, protocol) = (Vec::new(), configuration.protocol);
+    let mut lacks = Vec::new();
+    let protocol = configuration.protocol;
     if protocol < GOVERNED_VERSION {
         lacks.push("governance is not enabled".to_owned());
     }

@@ -166,7 +166,8 @@ pub(crate) async fn search(
     reading: Reading,
     ApiQuery(params): ApiQuery<SearchParams>,
 ) -> Result<Json<SearchAnswer>, ApiError> {
-    let (text, limit) = (params.q.trim(), params.limit.unwrap_or(DEFAULT_LIMIT));
+    let text = params.q.trim();
+    let limit = params.limit.unwrap_or(DEFAULT_LIMIT);
     let height = text.parse::<u64>().ok();
     if height.is_none() && !(2..=MAX_QUERY_CHARS).contains(&text.chars().count()) {
         let rule = format!("must have 2 to {MAX_QUERY_CHARS} characters, or be a number");
@@ -193,7 +194,8 @@ pub(crate) async fn search(
         indexing: false,
         unknown_identifiers: false,
     };
-    let (mut operators, mut records) = (search.operators().await?, search.records().await?);
+    let mut operators = search.operators().await?;
+    let mut records = search.records().await?;
     let more = search.more || operators.len() > limit || records.len() > limit;
     operators.truncate(limit);
     records.truncate(limit);

@@ -133,7 +133,8 @@ pub(super) fn record_login(
     session: NewSession,
     act: Act,
 ) -> Result<NewSession, ApiError> {
-    let (account, roles) = (session.login.account.name().to_owned(), session.login.roles.clone());
+    let account = session.login.account.name().to_owned();
+    let roles = session.login.roles.clone();
     if let Err(unavailable) = state.trail.record(Act { account, roles, ..act }) {
         if let Credential::Session(digest, _) = &session.login.by {
             state.accounts.log_out(digest);
@@ -220,7 +221,8 @@ pub(crate) async fn change_password(
     ApiJson(form): ApiJson<PasswordForm>,
 ) -> Result<StatusCode, ApiError> {
     let source = source(&state, &parts.extensions, &parts.headers);
-    let (current, new) = (Zeroizing::new(form.current), Zeroizing::new(form.new));
+    let current = Zeroizing::new(form.current);
+    let new = Zeroizing::new(form.new);
     let change = state.accounts.change_password(caller.login(), source, current, new);
     audited(&state, &parts, &caller, json!({}), change).await?;
     Ok(StatusCode::NO_CONTENT)

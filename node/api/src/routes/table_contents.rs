@@ -123,7 +123,8 @@ pub(crate) async fn rows(
     if first > contents.row_count() {
         return Err(bad_cursor());
     }
-    let (mut rows, mut bytes) = (Vec::new(), 0);
+    let mut rows = Vec::new();
+    let mut bytes = 0;
     for row in contents.rows(first).take(limit) {
         bytes += row.iter().map(|it| size(it)).sum::<usize>();
         rows.push(row.into_iter().map(str::to_owned).collect());
@@ -210,7 +211,8 @@ pub(crate) async fn correlate(
     let table = keeper.correlation(Reader::of(&caller), version, [form.from, form.to]).await?;
     // The refusal of a code also discloses a part of the table.
     path.record(reading, form.codes.len())?;
-    let (mut found, mut bytes) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut bytes = 0;
     for text in &form.codes {
         let (code, became) =
             table.of(text).map_err(|it| ApiError::new(it.code, it.message).with_hint(it.hint))?;

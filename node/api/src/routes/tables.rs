@@ -427,7 +427,8 @@ pub(crate) async fn list(
     ApiQuery(page): ApiQuery<PageParams>,
 ) -> Result<Json<TablesAnswer>, ApiError> {
     let (after, limit) = page.read()?;
-    let (query, local) = (ListQuery { owner: None, after, limit }, ConsistencyParam::default());
+    let query = ListQuery { owner: None, after, limit };
+    let local = ConsistencyParam::default();
     let (page, _): (TablePage, AsOf) =
         ask_contract(&*node, (CONTRACT, "list"), &query, local).await?;
     let view = |table: precinto_protocol::tables::Table| TableView {

@@ -56,7 +56,8 @@ impl Topics {
         }
         check_contract(node, only).await?;
         let what = format!("a topic of {}", only.unwrap_or("this channel's ledger"));
-        let (mut known, mut has_custom) = (Vec::new(), false);
+        let mut known = Vec::new();
+        let mut has_custom = false;
         for installed in node.contracts().await?.iter().filter(|it| is_wanted(&it.name)) {
             match BUILT_IN.iter().find(|it| it.0 == installed.name) {
                 Some((name, events)) => {

@@ -204,7 +204,9 @@ impl From<TransactionOutline> for ListedTransaction {
             Outcome::Committed => ("committed", None),
             Outcome::Rejected { code } => ("rejected", Some(code)),
         };
-        let (id, height, index) = (id.to_string(), position.height, position.index);
+        let id = id.to_string();
+        let height = position.height;
+        let index = position.index;
         ListedTransaction {
             id,
             height,

@@ -350,7 +350,8 @@ async fn events_of(
     if height < node.first_height().await? {
         return Ok(None);
     }
-    let (mut from, mut events) = (Cursor { height, index: 0 }, Vec::new());
+    let mut from = Cursor { height, index: 0 };
+    let mut events = Vec::new();
     while from.height == height {
         let page = node.events(from, EVENT_PAGE).await?;
         let Some(last) = page.last() else { break };

@@ -64,7 +64,8 @@ pub(crate) async fn import(
         let rule = format!("must be {}: an account acts for one member", state.node.member());
         return Err(ApiError::field("member", rule));
     }
-    let (name, tokens) = (account.name().to_owned(), account.tokens().iter().map(|it| &it.name));
+    let name = account.name().to_owned();
+    let tokens = account.tokens().iter().map(|it| &it.name);
     let asked = json!({ "user": name, "roles": role_list(account.roles()), "tokens": Vec::from_iter(tokens) });
     audited(&state, &parts, &caller, asked, state.accounts.import(account)).await?;
     super::users::answer(&state, &name)

@@ -218,7 +218,8 @@ pub(crate) async fn rotate(
             format!("must be at most {MAX_OVERLAP_HOURS}"),
         ));
     }
-    let (webhook, previous_until_ms) = (id.clone(), now_ms() + u64::from(hours) * 3_600_000);
+    let webhook = id.clone();
+    let previous_until_ms = now_ms() + u64::from(hours) * 3_600_000;
     let secret = blocking(move || state.webhooks.rotate(&id, previous_until_ms)).await?;
     tracing::info!(account = caller.name(), webhook, hours, "rotated the secret of a webhook");
     Ok(Json(WebhookSecretAnswer { secret, previous_until_ms }))

@@ -125,7 +125,8 @@ async fn follow(
 }
 
 async fn read_output(stream: impl AsyncRead + Unpin) -> io::Result<Vec<u8>> {
-    let (mut stream, mut output) = (stream.take(MAX_OUTPUT_BYTES), Vec::new());
+    let mut stream = stream.take(MAX_OUTPUT_BYTES);
+    let mut output = Vec::new();
     stream.read_to_end(&mut output).await?;
     check_rest(stream.limit()).map(|()| output)
 }
@@ -136,7 +137,8 @@ async fn read_reports(
     mut report: impl FnMut(TrainingProgress),
 ) -> io::Result<Option<TrainingError>> {
     let mut stream = BufReader::new(stream).take(MAX_OUTPUT_BYTES);
-    let (mut line, mut error) = (Vec::new(), None);
+    let mut line = Vec::new();
+    let mut error = None;
     while stream.read_until(b'\n', &mut line).await? > 0 {
         match serde_json::from_slice(&line) {
             Ok(Report::Progress { label, done, total }) => {

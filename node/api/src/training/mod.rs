@@ -164,7 +164,8 @@ pub(crate) async fn start(
         error: None,
     };
     tracing::info!(job = started.id, account = analyst.name(), "training started");
-    let (job, cancel) = (watch::Sender::new(started.clone()), Arc::new(Notify::new()));
+    let job = watch::Sender::new(started.clone());
+    let cancel = Arc::new(Notify::new());
     *state.trainer.lock() = Some(Handle { job: job.subscribe(), cancel: cancel.clone() });
     let mut heights = state.node.heights();
     tokio::spawn(async move {
@@ -176,7 +177,8 @@ pub(crate) async fn start(
             }
         };
         let report = |progress| job.send_modify(|it| it.progress = progress);
-        let (command, access) = (child::command(&options), gate.access());
+        let command = child::command(&options);
+        let access = gate.access();
         let outcome = tokio::select! {
             outcome = child::run(command, &access, TRAINING_TIMEOUT, cancelled, report) => outcome,
             _ = heights.wait_for(|_| false) => Outcome::failed("the node or its channel has stopped"),

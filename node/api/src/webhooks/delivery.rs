@@ -199,7 +199,8 @@ impl Delivery {
 
     /// Reports the events before `first`, which the node does not have, and skips them.
     async fn report_missed(&mut self, first: Cursor) -> Result<(), Gone> {
-        let (from, to) = (self.webhook.cursor.to_string(), first.to_string());
+        let from = self.webhook.cursor.to_string();
+        let to = first.to_string();
         // No event's id: another node may deliver the events that begin here.
         self.deliver(&format!("missed-{from}-{to}"), vec![], Some(Missed { from, to })).await?;
         self.advance(first).await;
@@ -216,7 +217,8 @@ impl Delivery {
             let fits =
                 |it: &&EventView| self.webhook.sending_until.is_none_or(|end| it.cursor <= end);
             let count = rest.iter().take(DELIVERY_EVENTS).take_while(fits).count().max(1);
-            let (views, last) = (&rest[..count], rest[count - 1].cursor);
+            let views = &rest[..count];
+            let last = rest[count - 1].cursor;
             if count > 1 {
                 self.webhook.sending_until = Some(last);
                 self.save().await;
@@ -232,7 +234,8 @@ impl Delivery {
     }
 
     async fn advance(&mut self, cursor: Cursor) {
-        (self.webhook.cursor, self.webhook.sending_until) = (cursor, None);
+        self.webhook.cursor = cursor;
+        self.webhook.sending_until = None;
         self.save().await;
     }
 
@@ -276,7 +279,8 @@ impl Delivery {
                 // Without the address, which may hold a secret of the receiver.
                 Err(error) => (reason(&error.without_url()), None),
             };
-            let (webhook, url) = (&self.webhook.id, &self.webhook.url);
+            let webhook = &self.webhook.id;
+            let url = &self.webhook.url;
             tracing::warn!(webhook, url, problem, "failed to deliver to a webhook; retrying");
             self.progress.refused(problem);
             sleep(spread(pause).max(requested.unwrap_or_default())).await;

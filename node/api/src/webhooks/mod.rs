@@ -124,7 +124,8 @@ impl Webhooks {
         records: Arc<dyn RecordsPort>,
         client: Outbound,
     ) -> Result<Webhooks, WebhooksError> {
-        let (store, running) = (Arc::new(Store::open(file, key)?), Mutex::default());
+        let store = Arc::new(Store::open(file, key)?);
+        let running = Mutex::default();
         let webhooks = Webhooks { node, records, client, store, running, state: OnceLock::new() };
         for mut webhook in webhooks.store.all().into_iter().filter(|it| it.feed.is_none()) {
             // A delivery whose end is not stored had a single event.
@@ -279,7 +280,8 @@ mod tests {
     #[test]
     fn an_encrypted_file_shows_no_secret_and_needs_its_key() {
         let directory = tempfile::tempdir().unwrap();
-        let (file, webhook) = (directory.path().join("webhooks.json"), webhook());
+        let file = directory.path().join("webhooks.json");
+        let webhook = webhook();
         let open = |key: Option<u8>| Store::open(&file, key.map(|it| FileKey::new(&[it; 32])));
         open(Some(1)).unwrap().add(&webhook, 1).unwrap();
         assert!(!std::fs::read_to_string(&file).unwrap().contains(&webhook.secret));

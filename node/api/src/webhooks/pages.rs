@@ -57,7 +57,8 @@ impl Delivery {
         after: Option<&str>,
         id: &str,
     ) -> Result<FeedPage, ApiError> {
-        let (types, options) = (&self.webhook.topics, self.webhook.feed.as_ref());
+        let types = &self.webhook.topics;
+        let options = self.webhook.feed.as_ref();
         let purpose = options.and_then(|it| it.purpose.as_deref());
         let parsed = purpose.map(str::parse).transpose();
         let parsed = parsed.map_err(|error| ApiError::field("purpose", error))?;

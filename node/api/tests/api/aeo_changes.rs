@@ -25,7 +25,8 @@ const LATER_MS: u64 = TIME_MS + 21 * DAY_MS;
 /// Gives the node the authorization UY-1, with these changes after its grant. An amendment renews it until 2031.
 pub(crate) fn record(api: &Api, changes: &[(Action, u64)]) {
     let mut recorded: Authorization = authorization("UY-1", "2028-12-31").authorization;
-    let (mut entries, mut present) = (Vec::new(), None);
+    let mut entries = Vec::new();
+    let mut present = None;
     for &(action, effective_ms) in [(Action::Certify, 1)].iter().chain(changes) {
         match action {
             Action::Amend => recorded.terms.valid_until = Date::parse("2031-12-31"),
@@ -102,7 +103,8 @@ async fn scheduled_changes_are_listed_and_cancelled() {
 
 #[tokio::test]
 async fn the_node_checks_guards_only_for_a_contract_that_does_not() {
-    let (api, amend) = (api(), format!("{PATH}/amend"));
+    let api = api();
+    let amend = format!("{PATH}/amend");
     record(&api, &[(Action::Amend, LATER_MS), (Action::Suspend, LATER_MS)]);
     api.post(&amend, amendment(2, &["roles"])).await;
     let (_, guard): Guarded<Amend> = last(&api, "amend", Role::Officer);

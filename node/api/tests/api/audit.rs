@@ -135,7 +135,8 @@ async fn pages_follow_each_other_to_the_end() {
         assert_eq!(api.call(Method::GET, OFFICER, &path, None).await.status, StatusCode::OK);
     }
     trail(&api, "reads", "account=olga", 5).await;
-    let (mut found, mut after) = (0, String::new());
+    let mut found = 0;
+    let mut after = String::new();
     loop {
         let page = api.get(&format!("/v1/audit/reads?account=olga&limit=2{after}")).await.json();
         let entries = page["entries"].as_array().unwrap();

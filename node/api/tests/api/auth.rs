@@ -155,7 +155,8 @@ async fn health_needs_no_token_and_tells_why_a_node_is_not_ready() {
 /// `tests/security/roles.py` tries the token on every route.
 #[tokio::test]
 async fn a_restore_token_relays_no_other_query_or_transaction() {
-    let (api, tokens) = (api(), "/v1/users/adam/tokens");
+    let api = api();
+    let tokens = "/v1/users/adam/tokens";
     for bad in [
         json!({ "name": "uy", "roles": [], "days": 1 }),
         json!({ "name": "uy", "roles": [], "restore": true }),
@@ -165,7 +166,8 @@ async fn a_restore_token_relays_no_other_query_or_transaction() {
     }
     let form = json!({ "name": "uy", "roles": [], "days": 1, "restore": true });
     let created = api.post_as(ADMIN, tokens, form).await.json();
-    let (api, token) = (again(api), created["token"].as_str().unwrap());
+    let api = again(api);
+    let token = created["token"].as_str().unwrap();
     assert_eq!(api.call(Method::GET, token, "/v1/status", None).await.status, StatusCode::OK);
     for path in ["/v1/pseudonyms", "/v1/records/reference-data", "/v1/records/v1/status"] {
         api.call(Method::GET, token, path, None).await.problem(403, "role-required");
@@ -174,7 +176,8 @@ async fn a_restore_token_relays_no_other_query_or_transaction() {
         let query = json!({ "contract": contract, "method": method, "args": "80" });
         api.post_as(token, "/v1/query", query).await.problem(403, "role-required");
     }
-    let (kind, signed) = ("application/octet-stream", transaction(1).encode());
+    let kind = "application/octet-stream";
+    let signed = transaction(1).encode();
     api.post_bytes(token, "/v1/transactions", kind, signed).await.problem(403, "role-required");
     assert!(api.node.seen().submitted.is_empty());
     api.call(Method::DELETE, ADMIN, &format!("{tokens}/uy"), None).await;
@@ -183,13 +186,15 @@ async fn a_restore_token_relays_no_other_query_or_transaction() {
 
 #[tokio::test]
 async fn a_monitoring_token_reads_only_metrics_status_and_problems() {
-    let (api, tokens) = (api(), "/v1/users/adam/tokens");
+    let api = api();
+    let tokens = "/v1/users/adam/tokens";
     let with_role = json!({ "name": "scrape", "roles": ["admin"], "monitoring": true });
     api.post_as(ADMIN, tokens, with_role).await.problem(400, "invalid-field");
     // With an expiry, a token without roles would otherwise be a restore token.
     let form = json!({ "name": "scrape", "roles": [], "days": 1, "monitoring": true });
     let created = api.post_as(ADMIN, tokens, form).await.json();
-    let (api, token) = (again(api), created["token"].as_str().unwrap());
+    let api = again(api);
+    let token = created["token"].as_str().unwrap();
     let mut permitted = Vec::new();
     for (method, path) in operations() {
         let status = api.call(method.clone(), token, &path, None).await.status;

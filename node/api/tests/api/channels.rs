@@ -18,7 +18,8 @@ const OPERATOR: &str = "/v1/aeo/operators/uy-rut/214033020011";
 
 #[tokio::test]
 async fn another_channel_has_the_whole_interface_below_its_name() {
-    let (main, drugs) = (api(), api());
+    let main = api();
+    let drugs = api();
     let as_of = AsOf { effective_ms: TIME_MS, recorded_ms: TIME_MS };
     drugs.node.answer("find", &FindAnswer { as_of, operators: vec![] });
     let channels = Channels::new(main.router.clone(), main.channels.clone());

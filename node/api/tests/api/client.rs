@@ -43,7 +43,8 @@ impl Server {
         let listener = TcpListener::bind(address).await.unwrap();
         let address = listener.local_addr().unwrap();
         let stop = Arc::new(Notify::new());
-        let (stopped, router) = (stop.clone(), api.router.clone());
+        let stopped = stop.clone();
+        let router = api.router.clone();
         let running =
             tokio::spawn(async move { serve(listener, router, stopped.notified()).await });
         Server { address, stop, running }

@@ -94,7 +94,9 @@ async fn what_is_done_with_documents_reaches_their_contract() {
     let revoked: Revoke = last(&api, of("revoke"), Role::Officer);
     assert_eq!(revoked, Revoke { document: FILE, reason: RevokeReason::Fraud });
     hand_over(&client, Some(7)).await;
-    let (to, signature, acceptance) = ([7; 32], [8; 64], [9; 64]);
+    let to = [7; 32];
+    let signature = [8; 64];
+    let acceptance = [9; 64];
     let transfer = Transfer { document: FILE, to, number: 4, signature, acceptance };
     assert_eq!(last::<Transfer>(&api, of("transfer"), Role::Officer), transfer);
     hand_over(&client, None).await;
@@ -179,7 +181,8 @@ async fn a_document_is_shown_with_its_holder_and_its_goods() {
 async fn tables_are_published_and_found() {
     let api = api();
     let server = Server::start(&api, "127.0.0.1:0").await;
-    let (client, of) = (server.client(SUPERVISOR), |method| (tables::CONTRACT, method));
+    let client = server.client(SUPERVISOR);
+    let of = |method| (tables::CONTRACT, method);
     let edition = Edition {
         label: "2022".into(),
         effective: DAY,

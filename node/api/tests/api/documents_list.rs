@@ -95,7 +95,8 @@ async fn a_document_is_found_by_what_its_record_says() {
 
 #[tokio::test]
 async fn a_former_members_document_is_not_listed_as_valid() {
-    let (api, mut page) = (api(), two_documents());
+    let api = api();
+    let mut page = two_documents();
     page.items.iter_mut().for_each(|it| it.issuer = "ve-seniat".into());
     api.node.answer("issued", &page);
     for (standing, count) in [("valid", 0), ("issuer-left", 1), ("revoked", 1)] {

@@ -37,7 +37,9 @@ fn actions() -> Vec<Action> {
 
 /// Has another officer change `UY-2`.
 fn interfere(action: &str) {
-    let (number, class, reference) = ("UY-2".into(), ReasonClass::Criteria, String::new());
+    let number = "UY-2".into();
+    let class = ReasonClass::Criteria;
+    let reference = String::new();
     let args = ChangeStatus { operator: tag(2), number, effective_ms: None, class, reference };
     call("uy-dna", action, cbor::encode(&args));
 }
@@ -46,10 +48,8 @@ fn interfere(action: &str) {
 async fn a_late_repetition_at_another_node_lifts_nothing() {
     let api = granted();
     let decide = async |api: &Api, key, path: &str| {
-        let (path, body) = (
-            format!("/v1/aeo/withholdings{path}"),
-            json!({ "number": "BR-1", "class": "security" }),
-        );
+        let path = format!("/v1/aeo/withholdings{path}");
+        let body = json!({ "number": "BR-1", "class": "security" });
         post(api, SUPERVISOR, key, &path, &body).await.json()["id"].clone()
     };
     change(&api, "a", "suspend").await;
@@ -124,7 +124,8 @@ async fn a_node_without_the_last_days_blocks_refuses_what_may_be_a_repetition() 
     interfere("suspend");
     change(&api, "b", "reinstate").await;
     interfere("suspend");
-    let (api, today) = (other_node(api), day("2026-07-01"));
+    let api = other_node(api);
+    let today = day("2026-07-01");
     api.node.seen().keyed.clear();
     api.node.seen().unseen = Some(today.start_ms()..=today.end_ms());
     change(&api, "b", "reinstate").await.problem(503, "not-caught-up");
@@ -172,7 +173,8 @@ async fn every_query_but_the_diagnostic_ones_honours_the_accepted_age() {
 
 #[tokio::test]
 async fn a_copied_account_has_the_same_tokens_and_pseudonym() {
-    let (one, other) = (api(), api());
+    let one = api();
+    let other = api();
     one.post_as(ADMIN, "/v1/users", json!({ "name": "risk", "roles": ["officer"] })).await;
     let form = json!({ "name": "engine", "roles": ["officer"] });
     let token = one.post_as(ADMIN, "/v1/users/risk/tokens", form).await.json()["token"].clone();

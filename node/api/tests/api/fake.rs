@@ -342,7 +342,8 @@ impl NodePort for FakeNode {
     }
 
     fn block(&self, height: u64) -> PortFuture<'_, Option<BlockDetail>> {
-        let (first, second) = (TransactionId(Hash([1; 32])), TransactionId(Hash([2; 32])));
+        let first = TransactionId(Hash([1; 32]));
+        let second = TransactionId(Hash([2; 32]));
         let refused = Outcome::Rejected { code: "number-taken".into() };
         ready(Ok((1..=HEIGHT).contains(&height).then(|| BlockDetail {
             summary: FakeNode::summary(height),

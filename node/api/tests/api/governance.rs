@@ -41,7 +41,8 @@ impl FakeGovernance {
         let key = |seed: u8| SigningKey::from_seed(&[seed; 32]).public().to_bytes();
         let mut genesis = Genesis { version: 2, ..genesis() };
         for (id, n) in MEMBERS.into_iter().zip(1_u8..) {
-            let (name, country) = (id.to_uppercase(), id[..2].to_uppercase());
+            let name = id.to_uppercase();
+            let country = id[..2].to_uppercase();
             genesis.members.push(Member { id: id.into(), name, country, root_key: key(n) });
             genesis.nodes.push(Node {
                 id: n.into(),
@@ -83,7 +84,8 @@ impl FakeGovernance {
             not_before_ms: 0,
             not_before_height: 0,
         };
-        let (author, at) = ((1, MEMBERS[1].into()), (&CHANNEL, TIME_MS));
+        let author = (1, MEMBERS[1].into());
+        let at = (&CHANNEL, TIME_MS);
         let made = Proposal::new(author, terms, at, &page.state.configuration, &verify_signature);
         page.proposals = vec![made.unwrap()];
     }

@@ -37,7 +37,8 @@ fn calls(api: &Api) -> usize {
 
 #[tokio::test]
 async fn a_repetition_gets_the_first_transaction_also_after_a_restart() {
-    let (api, body) = (api(), grant("UY-1"));
+    let api = api();
+    let body = grant("UY-1");
     let attempts = (0..4).map(|_| post(&api, OFFICER, "k", CERTIFY, &body));
     let attempts = futures::future::join_all(attempts).await;
     let id = attempts[0].json()["id"].clone();
@@ -64,7 +65,8 @@ async fn a_repetition_gets_the_first_rejection() {
 
 #[tokio::test]
 async fn a_key_belongs_to_one_request_of_one_account() {
-    let (api, body) = (api(), grant("UY-1"));
+    let api = api();
+    let body = grant("UY-1");
     // A request that submits nothing leaves the key free.
     post(&api, OFFICER, "k", CERTIFY, &grant(QUEUE_FULL)).await.problem(503, "queue-full");
     assert_eq!(post(&api, OFFICER, "k", WAITING, &body).await.status, 200);
@@ -82,7 +84,8 @@ async fn a_key_belongs_to_one_request_of_one_account() {
 
 #[tokio::test]
 async fn a_repeated_batch_submits_only_the_rows_that_had_no_transaction() {
-    let (api, path) = (api(), "/v1/aeo/authorizations/batch?wait=committed");
+    let api = api();
+    let path = "/v1/aeo/authorizations/batch?wait=committed";
     let body = json!({ "mode": "skip-bad", "rows": [grant(QUEUE_FULL), {}, grant("UY-1")] });
     let first = post(&api, OFFICER, "k", path, &body).await.json();
     assert_eq!((&first["accepted"], calls(&api)), (&json!(1), 2));
@@ -96,7 +99,8 @@ async fn a_crash_during_the_submission_leaves_the_outcome_unknown() {
     let named = |identifier| json!({ "scheme": "duns", "identifier": identifier });
     let body =
         json!({ "alias": named("000000001"), "operator": named("000000002"), "mode": "receiver" });
-    let (api, path) = (api(), "/v1/aeo/aliases");
+    let api = api();
+    let path = "/v1/aeo/aliases";
     let first = post(&api, OFFICER, "k", path, &body).await.json();
     let file = api.directory.path().join("saved/idempotency/current");
     let journal = std::fs::read_to_string(&file).unwrap();

@@ -125,7 +125,8 @@ async fn a_reader_converts_a_sheet_to_declarations() {
     assert_eq!((&answer["missing"], &answer["rows"]), (&json!(["transport_mode"]), &json!([])));
     preview(&api, "control-result", form.clone()).await.problem(400, "invalid-field");
 
-    (form["defaults"]["transport_mode"], form["mapping"]) = (json!("1"), json!({ "zone": "UTC" }));
+    form["defaults"]["transport_mode"] = json!("1");
+    form["mapping"] = json!({ "zone": "UTC" });
     let send = |token| {
         api.post_bytes(
             token,
@@ -136,7 +137,8 @@ async fn a_reader_converts_a_sheet_to_declarations() {
     };
     send(ADMIN).await.problem(403, "role-required");
     let answer = send(AUDITOR).await.json();
-    let (good, bad) = (&answer["rows"][0], &answer["rows"][1]);
+    let good = &answer["rows"][0];
+    let bad = &answer["rows"][1];
     assert_eq!((&good["lines"], &answer["unread"]), (&json!([2, 3]), &json!(["Lane"])), "{answer}");
     assert_eq!(good["document"]["lines"][1], json!({ "line": 2, "hs": "640399" }));
     assert_eq!(
@@ -258,7 +260,8 @@ async fn a_status_that_differs_becomes_a_guarded_request() {
 
     aeo_changes::record(&api, &[(Action::Suspend, TIME_MS)]);
     let renewed = row_of("2030-12-31", "valid").await;
-    let (first, change) = (&renewed["request"], &renewed["status_change"]);
+    let first = &renewed["request"];
+    let change = &renewed["status_change"];
     assert_eq!(
         json!([renewed["verdict"], first["follows"], change["code"], change["request"]["follows"]]),
         json!(["amend", 2, "reinstate", 3])
@@ -396,7 +399,8 @@ async fn any_account_reads_the_entries_of_a_list() {
     api.post("/v1/imports/entries", by_role).await.problem(400, "invalid-field");
     list["column"] = json!("Consignor");
     let answer = api.post_as(AUDITOR, "/v1/imports/entries", list.clone()).await.json();
-    let (understood, cells) = (json!({ "identifier": "Lanas, S.A." }), ["Lanas, S.A.", "Hilos"]);
+    let understood = json!({ "identifier": "Lanas, S.A." });
+    let cells = ["Lanas, S.A.", "Hilos"];
     assert_eq!(
         answer["rows"],
         json!([{ "lines": [2], "errors": [], "entry": cells[0], "understood": understood, "cells": cells }])
@@ -411,7 +415,8 @@ async fn any_account_reads_the_entries_of_a_list() {
 async fn a_changed_name_keeps_the_other_fields_of_the_record() {
     let api = api();
     let mut record: Value = serde_json::from_str(EXPORTER).unwrap();
-    (record["number"], record["names"][0]["name"]) = (json!("UY-1"), json!("Arrozal SA"));
+    record["number"] = json!("UY-1");
+    record["names"][0]["name"] = json!("Arrozal SA");
     aeo_changes::record(&api, &[]);
     let first =
         listed(&api, "UY-1", "2028-12-31", ("name,city,country", "Arrozal SA,Salto,UY")).await;

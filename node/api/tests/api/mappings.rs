@@ -24,7 +24,8 @@ async fn list(api: &Api, path: &str) -> Value {
 
 #[tokio::test]
 async fn a_mapping_is_stored_as_it_was_sent_for_those_who_may_import() {
-    let (api, path) = (api(), "/v1/mappings/authorizations");
+    let api = api();
+    let path = "/v1/mappings/authorizations";
     let mapping =
         json!({ "zone": "-03:00", "fields": { "number": "Nº", "scheme": { "value": "uy-rut" } } });
     let form = json!({ "name": format!(" {NAME} "), "mapping": mapping });

@@ -14,7 +14,8 @@ const TRAINING: &str = "/v1/analytics/training";
 
 #[tokio::test]
 async fn a_reason_is_optional_and_never_dropped() {
-    let (api, id) = (api(), RecordId([7; 16]));
+    let api = api();
+    let id = RecordId([7; 16]);
     let path = format!("/v1/records/model/{id}/activate");
     let activate = async |body| api.call(Method::POST, SUPERVISOR, &path, body).await;
     let last_arguments = || api.node.seen().calls.pop().map(|(_, call)| call.args);

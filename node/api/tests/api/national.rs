@@ -45,7 +45,8 @@ pub(crate) async fn send(api: &Api, request: &Value) {
 
 /// Plans rows as the master of statuses, sends all requests, and returns the plans.
 pub(crate) async fn import(api: &Api, rows: &[Value], mut options: Value) -> Vec<Value> {
-    (options["rows"], options["statuses"]) = (rows.into(), "criteria".into());
+    options["rows"] = rows.into();
+    options["statuses"] = "criteria".into();
     let answer = api.post(&format!("{PATH}/plan"), options).await.json();
     let plans = answer["rows"].as_array().unwrap_or_else(|| panic!("{answer}"));
     for plan in plans {
@@ -312,9 +313,10 @@ async fn a_partners_list_is_not_taken_for_the_members_own() {
     api.post(&format!("{PATH}/plan"), json!({ "rows": rows, "sender": "BR" }))
         .await
         .problem(422, "partner-message");
-    let (valid_from, operator) =
-        (day("2026-01-01"), lookup_tag(&LOOKUP_KEY, Scheme::Duns, &duns(5)));
-    let (types, roles) = (vec![AeoType::S], vec![SupplyChainRole::Exporter]);
+    let valid_from = day("2026-01-01");
+    let operator = lookup_tag(&LOOKUP_KEY, Scheme::Duns, &duns(5));
+    let types = vec![AeoType::S];
+    let roles = vec![SupplyChainRole::Exporter];
     let terms =
         Terms { types, roles, valid_until: None, consent: true, identifier: None, record: None };
     let args = cbor::encode(&Certify { operator, number: "N-5".into(), valid_from, terms });

@@ -115,8 +115,8 @@ async fn each_problem_appears_in_status_the_list_the_metrics_and_the_readiness_a
         set(&api, code, true);
         assert_eq!(listed(&api).await, (vec![code.kind().name.to_owned()], !code.stops_service()));
         let problem = api.get("/v1/problems").await.json()["problems"][0].take();
-        let (detail, Kind { name, action, .. }) =
-            (problem["detail"].as_str().unwrap(), code.kind());
+        let detail = problem["detail"].as_str().unwrap();
+        let Kind { name, action, .. } = code.kind();
         let (exit, text) = status(&api, &server, &["--check"]);
         let lines = format!(": {detail} [{name}]\n  {action}\n");
         assert!(

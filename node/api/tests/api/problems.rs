@@ -91,7 +91,8 @@ async fn common_mistakes_have_a_field_and_a_cause() {
         ("transactions?limit=0", "limit", "out-of-range"),
     ] {
         let answer = api.get(&format!("/v1/{path}")).await;
-        let (detail, problem) = (answer.problem(400, "invalid-parameter"), answer.json());
+        let detail = answer.problem(400, "invalid-parameter");
+        let problem = answer.json();
         assert_eq!([&problem["field"], &problem["cause"]], [field, cause], "{detail}");
     }
     for (field, value, cause) in [
@@ -108,7 +109,8 @@ async fn common_mistakes_have_a_field_and_a_cause() {
         });
         form[field] = value;
         let answer = api.post("/v1/aeo/authorizations", form).await;
-        let (detail, problem) = (answer.problem(400, "invalid-field"), answer.json());
+        let detail = answer.problem(400, "invalid-field");
+        let problem = answer.json();
         assert_eq!([&problem["field"], &problem["cause"]], [field, cause], "{detail}");
     }
     let other = api.get("/v2/status").await.json();

@@ -162,7 +162,8 @@ async fn every_version_stays_with_what_it_changed() {
 async fn owners_are_told_of_whatever_is_read_first() {
     let api = api();
     let told = || std::mem::take(&mut *api.keeper.reads.lock().unwrap());
-    let (id, file_digest) = ("ab".repeat(16), "08".repeat(32));
+    let id = "ab".repeat(16);
+    let file_digest = "08".repeat(32);
     for (chunk, expected) in [(1, 1), (2, 0), (0, 1), (1, 0)] {
         let path = format!("/v1/records/reference-data/{id}/files/{file_digest}/{chunk}");
         assert_eq!(api.get(&path).await.status.as_u16(), 200);
@@ -217,7 +218,8 @@ async fn only_supervisors_drop_what_a_colleague_proposed_and_it_leaves_a_line() 
     let api = api();
     let filed = file(&api, OFFICER, &[RICE], "strict").await.json();
     let id = filed["results"][0]["id"].as_str().unwrap();
-    let (withdraw, decline) = (format!("{PATH}/{id}/withdraw"), format!("{PATH}/decline"));
+    let withdraw = format!("{PATH}/{id}/withdraw");
+    let decline = format!("{PATH}/decline");
     let propose = async |token: &str| {
         let proposed = api.post_as(token, &withdraw, json!({ "reason": "rights" })).await.json();
         json!({ "id": id, "proposal": proposed["proposal"] })

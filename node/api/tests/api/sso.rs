@@ -347,7 +347,8 @@ async fn a_failing_provider_affects_only_single_sign_on() {
 
 #[tokio::test]
 async fn missing_or_invalid_settings_are_reported() {
-    let (api, provider) = (api(), Provider::start().await);
+    let api = api();
+    let provider = Provider::start().await;
     let member =
         json!({ "id": "uy-dna", "name": "Dirección Nacional de Aduanas", "country": "UY" });
     let off = json!({

@@ -122,7 +122,8 @@ fn key(number: u8) -> CoreEdDsaPrivateSigningKey {
     // PKCS #8 for an Ed25519 seed.
     let mut der = hex::decode("302e020100300506032b657004220420").unwrap();
     der.extend([number; 32]);
-    let (label, text) = ("PRIVATE KEY", Base64::encode_string(&der));
+    let label = "PRIVATE KEY";
+    let text = Base64::encode_string(&der);
     let pem = format!("-----BEGIN {label}-----\n{text}\n-----END {label}-----\n");
     let id = JsonWebKeyId::new(number.to_string());
     CoreEdDsaPrivateSigningKey::from_ed25519_pem(&pem, Some(id)).unwrap()

@@ -107,7 +107,8 @@ fn start(node: Arc<FakeNode>, directory: TempDir, open: bool, sso: Option<Sso>) 
     let (trail, writer) = Trail::open(&directory.path().join("audit"), false).unwrap();
     let registry = Registry::new();
     let channels = watch::Sender::new(FurtherChannels::new());
-    let (keeper, webhooks) = (Arc::new(FakeKeeper::new()), directory.path().join("webhooks.json"));
+    let keeper = Arc::new(FakeKeeper::new());
+    let webhooks = directory.path().join("webhooks.json");
     let governance = Arc::new(FakeGovernance::new());
     let router = router(ApiConfig {
         decoder: &crate::imports::DECODER,

@@ -104,8 +104,8 @@ struct Server {
 
 impl Server {
     async fn start(files: Option<TlsFiles>) -> Server {
-        let (tls, registry) =
-            (files.map(|it| Tls::open(it, PUBLIC_URL, None).unwrap()), Registry::new());
+        let tls = files.map(|it| Tls::open(it, PUBLIC_URL, None).unwrap());
+        let registry = Registry::new();
         if let Some(tls) = &tls {
             tls.register(&registry).unwrap();
         }
@@ -149,7 +149,8 @@ fn assert_refused(result: Result<(), ClientError>, cause: &str) {
 
 #[tokio::test]
 async fn clients_verify_the_certificate_and_name_the_cause_of_a_refusal() {
-    let (own, other) = (Authority::new("own", 30), Authority::new("other", 30));
+    let own = Authority::new("own", 30);
+    let other = Authority::new("other", 30);
     let server = Server::start(Some(own.files("server.pem", "server.key"))).await;
     own.request(&server.url).await.unwrap();
     assert_refused(other.request(&server.url).await, "unknown CA");
@@ -176,7 +177,8 @@ async fn clients_verify_the_certificate_and_name_the_cause_of_a_refusal() {
 #[tokio::test]
 async fn a_new_pair_is_used_without_a_restart_and_a_mismatched_pair_is_not() {
     // An expiry after 2049 has another encoding.
-    let (old, new) = (Authority::new("old", 30), Authority::new("new", 20_000));
+    let old = Authority::new("old", 30);
+    let new = Authority::new("new", 20_000);
     let link = |name: &str, target: PathBuf| {
         symlink(target, old.path("next")).unwrap();
         fs::rename(old.path("next"), old.path(name)).unwrap();
@@ -270,7 +272,8 @@ async fn a_certificate_that_clients_refuse_replaces_no_working_one_but_prevents_
 #[tokio::test]
 async fn a_chain_keeps_its_intermediate_certificate() {
     let own = Authority::new("own", 30);
-    let (middle, leaf) = (own.intermediate(), own.issue("middle", NAME, "-days 9"));
+    let middle = own.intermediate();
+    let leaf = own.issue("middle", NAME, "-days 9");
     let files = own.install(&format!("\u{feff}{}{middle}", leaf.trim_end()));
     assert_eq!(files.problems(PUBLIC_URL, None), []);
     let server = Server::start(Some(files)).await;

@@ -174,7 +174,8 @@ async fn what_is_not_taken_is_sent_again_and_nothing_overtakes_it() {
     receiver.until(1).await;
     api.node.emit(HEIGHT + 2, 0, "aeo.reinstated");
     let ids = receiver.until(4).await;
-    let (first, second) = (format!("{}-0", HEIGHT + 1), format!("{}-0", HEIGHT + 2));
+    let first = format!("{}-0", HEIGHT + 1);
+    let second = format!("{}-0", HEIGHT + 2);
     assert_eq!(ids, [[&first[..]], [&first], [&first], [&second]]);
 }
 
@@ -334,7 +335,8 @@ fn busy(retry_after: &str) -> Receiver {
 #[tokio::test]
 async fn a_delivery_that_is_repeated_after_a_restart_has_the_same_events() {
     for events in [1, 3] {
-        let (receiver, api) = (busy("600"), api());
+        let receiver = busy("600");
+        let api = api();
         (0..events).for_each(|index| api.node.emit(HEIGHT + 1, index, "aeo.suspended"));
         let url = format!("http://{}/hook", receiver.start().await);
         add(&api, json!({ "url": url, "from": "1" })).await;
@@ -369,7 +371,9 @@ async fn a_repetition_is_not_sent_before_the_time_in_retry_after() {
 
 #[tokio::test]
 async fn a_receiver_that_is_gone_disables_its_webhook_for_good() {
-    let (gone, other, api) = (Receiver::default(), Receiver::default(), api());
+    let gone = Receiver::default();
+    let other = Receiver::default();
+    let api = api();
     gone.bad.lock().unwrap().push(StatusCode::GONE);
     add(&api, json!({ "url": format!("http://{}/hook", gone.start().await) })).await;
     api.node.emit(HEIGHT + 1, 0, "aeo.suspended");

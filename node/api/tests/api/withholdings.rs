@@ -40,7 +40,9 @@ fn grant(member: &str, operator: usize, number: &str) {
         identifier: None,
         record: None,
     };
-    let (operator, number, valid_from) = (tag(operator), number.into(), day("2025-01-01"));
+    let operator = tag(operator);
+    let number = number.into();
+    let valid_from = day("2025-01-01");
     call(member, "certify", cbor::encode(&Certify { operator, number, valid_from, terms }));
 }
 
@@ -278,8 +280,10 @@ async fn a_backdated_suspension_is_announced_with_its_effective_time() {
     grant("br-rfb", 3, "BR-3");
     let since_ms = day("2026-06-20").start_ms();
     for (operator, effective_ms) in [(1, Some(since_ms)), (3, None)] {
-        let (number, class) = (format!("BR-{operator}"), ReasonClass::Security);
-        let (operator, reference) = (tag(operator), String::new());
+        let number = format!("BR-{operator}");
+        let class = ReasonClass::Security;
+        let operator = tag(operator);
+        let reference = String::new();
         let change = ChangeStatus { operator, number, effective_ms, class, reference };
         call("br-rfb", "suspend", cbor::encode(&change));
     }

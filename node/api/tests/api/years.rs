@@ -115,7 +115,8 @@ impl Listed {
 
     /// Lets the 30 days before `today` pass.
     fn live(&mut self, today: u32, dice: &[u8; 32], model: &Model) {
-        let (recent, days) = (today - u32::from(dice[2] % 29), u32::from(dice[3]));
+        let recent = today - u32::from(dice[2] % 29);
+        let days = u32::from(dice[3]);
         let is_running = self.from < today - 30 && !model.was_omitted;
         if self.is_omitted || self.status == "ended" {
             self.is_omitted &= dice[0] > 128;
@@ -123,18 +124,20 @@ impl Listed {
         }
         match dice[0] % 32 {
             0 | 1 if is_running && self.until >= today => {
-                (self.status, self.since) =
-                    (if self.status == "valid" { "suspended" } else { "valid" }, Some(recent));
+                self.status = if self.status == "valid" { "suspended" } else { "valid" };
+                self.since = Some(recent);
             }
             2..8 if is_running && self.status == "suspended" && self.until >= today => {
-                (self.status, self.since) = ("valid", Some(recent).filter(|_| days > 64));
+                self.status = "valid";
+                self.since = Some(recent).filter(|_| days > 64);
             }
             8..16
                 if is_running
                     && self.status == "valid"
                     && (recent..today).contains(&self.until) =>
             {
-                (self.status, self.since) = ("suspended", Some(recent));
+                self.status = "suspended";
+                self.since = Some(recent);
             }
             16 if is_running && self.until >= today && days < 64 => {
                 (self.status, self.since) = ("ended", Some(recent))
@@ -142,8 +145,8 @@ impl Listed {
             17 if self.status == "valid" => return self.is_omitted = true,
             18 if is_running && self.until >= today => return self.consent ^= true,
             19 if !self.is_corrected && self.status == "valid" => {
-                (self.from, self.is_corrected) =
-                    (self.from + 1 + days % 20 - if days < 128 { 21 } else { 0 }, true);
+                self.from = self.from + 1 + days % 20 - if days < 128 { 21 } else { 0 };
+                self.is_corrected = true;
                 return;
             }
             _ => {}
@@ -155,10 +158,9 @@ impl Listed {
             && (dice[1] < 48 || self.until + 200 < today)
         {
             if dice[4] < 170 {
-                (self.from, self.is_corrected) = (
-                    [self.until + 1, self.until - 20, self.until + 40][usize::from(dice[4] % 3)],
-                    false,
-                );
+                self.from =
+                    [self.until + 1, self.until - 20, self.until + 40][usize::from(dice[4] % 3)];
+                self.is_corrected = false;
             }
             self.until = today + 400 + days;
         }
@@ -179,8 +181,9 @@ impl Listed {
 async fn the_ledger_follows_ten_years_of_lists() {
     let api = api();
     executing::start();
-    let (mut operators, mut questions, mut seen) =
-        (Vec::<(Listed, Model)>::new(), Vec::new(), BTreeSet::new());
+    let mut operators = Vec::<(Listed, Model)>::new();
+    let mut questions = Vec::new();
+    let mut seen = BTreeSet::new();
     for today in (1..=MONTHS).map(|month| day("2026-01-01").0 + 30 * month) {
         executing::pass_to(Date(today));
         let dice = |operator: usize, round: u8| {
@@ -222,8 +225,8 @@ async fn the_ledger_follows_ten_years_of_lists() {
                 continue;
             }
             for asked in [today, today - dice[0] % 45, today - dice[1] * (1 + dice[2] % 8)] {
-                let (found, expected) =
-                    (reason(&api, operator, Date(asked)).await, model.is_eligible(asked));
+                let found = reason(&api, operator, Date(asked)).await;
+                let expected = model.is_eligible(asked);
                 assert_eq!(
                     found == "due",
                     expected,
@@ -253,7 +256,8 @@ async fn the_ledger_follows_ten_years_of_lists() {
 
 /// Compares the vectors with their file; `UPDATE_VECTORS` writes that file.
 fn keep_vectors(questions: &[(String, u32, u32, bool)]) {
-    let (mut lines, mut decisions) = (Vec::new(), executing::withholdings());
+    let mut lines = Vec::new();
+    let mut decisions = executing::withholdings();
     // The pseudonyms of an account are random.
     decisions.iter_mut().for_each(|it| it.decision.by.pseudonym = None);
     for mut history in executing::histories() {

@@ -18,7 +18,8 @@ pub enum Shell {
 
 /// Prints the script that teaches a shell our commands.
 pub fn print(shell: Shell) {
-    let (mut command, mut script) = (Cli::command(), Vec::new());
+    let mut command = Cli::command();
+    let mut script = Vec::new();
     let name = command.get_name().to_owned();
     match shell {
         Shell::Bash => generate(shells::Bash, &mut command, name, &mut script),

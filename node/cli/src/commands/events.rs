@@ -73,7 +73,9 @@ async fn known_contract(client: &Client, contract: &str) -> anyhow::Result<()> {
 
 fn describe(event: &Event) -> String {
     let place = format!("{}-{}", event.height, event.index);
-    let (time, topic, member) = (output::time(event.time_ms), &event.topic, &event.member);
+    let time = output::time(event.time_ms);
+    let topic = &event.topic;
+    let member = &event.member;
     format!("{time} {place:>10}  {topic:<20} {member} {}", about(event)).trim_end().to_owned()
 }
 

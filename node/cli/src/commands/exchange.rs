@@ -29,7 +29,8 @@ pub async fn run(command: ExchangeCommand, target: &Target, json: bool) -> anyho
         ExchangeCommand::Status => {
             print_status(&answer.status.partners);
             for it in &answer.status.erasures {
-                let (member, count) = (&it.member, it.count);
+                let member = &it.member;
+                let count = it.count;
                 output::line(format_args!("Records that {member} has yet to erase: {count}"));
             }
             print_losses(&answer);

@@ -270,7 +270,8 @@ fn print_tables(report: &Report, set_aside: Option<PathBuf>) {
         }
     }
     let height = report.heights.1.map(|height| format!(", up to block {height}"));
-    let (node, height) = (report.node, height.unwrap_or_default());
+    let node = report.node;
+    let height = height.unwrap_or_default();
     let verdict = match (report.worst(), &report.vault_unchecked) {
         (Some(_), _) => "damaged",
         (None, Some(_)) => "the ledger is intact; the vault was not checked",

@@ -182,13 +182,15 @@ async fn change(
     json: bool,
 ) -> anyhow::Result<()> {
     let status = client.status().await?;
-    let (now_ms, own) = (status.as_of.time_ms, status.member.clone());
+    let now_ms = status.as_of.time_ms;
+    let own = status.member.clone();
     let until_ms = |days: u32| now_ms + u64::from(days) * DAY_MS;
     match command {
         IdentityCommand::Enrol { key, mut roles, admin } => {
             roles.sort_unstable();
             roles.dedup();
-            let (valid_from_ms, valid_until_ms) = (now_ms, until_ms(admin.valid_days));
+            let valid_from_ms = now_ms;
+            let valid_until_ms = until_ms(admin.valid_days);
             let admin = admin.key(target, &own)?;
             let with_passphrase = admin.is_protected() && roles.contains(&Role::Admin);
             let Proven { public_key, possession } = key.source(with_passphrase)?.proven(&status)?;
@@ -200,7 +202,8 @@ async fn change(
         }
         IdentityCommand::Rotate { old, key, overlap_days, admin } => {
             let old = find(client, &own, &old).await?;
-            let (valid_days, admin) = (admin.valid_days, admin.key(target, &own)?);
+            let valid_days = admin.valid_days;
+            let admin = admin.key(target, &own)?;
             let new = key.source(admin.is_protected() && old.roles.contains(&Role::Admin))?;
             let rotation = rotate::Rotation {
                 old: KeyId::of(&old.public_key),
@@ -226,7 +229,8 @@ fn report(answer: &Received<TransactionAnswer>, json: bool) -> anyhow::Result<()
     if json {
         output::json(answer);
     } else {
-        let (id, height) = (answer.id, answer.height.unwrap_or_default());
+        let id = answer.id;
+        let height = answer.height.unwrap_or_default();
         output::line(format_args!("committed at height {height}: transaction {id}"));
     }
     Ok(())
@@ -281,7 +285,8 @@ impl NewKey {
 }
 
 fn bytes<const N: usize>(text: Option<&str>, what: &str) -> anyhow::Result<[u8; N]> {
-    let (text, mut bytes) = (text.unwrap_or_default(), [0; N]);
+    let text = text.unwrap_or_default();
+    let mut bytes = [0; N];
     hex::decode_to_slice(text, &mut bytes).map_err(|_| {
         let hint =
             format!("expected {N} bytes in hexadecimal, as printed by `precinto identity prove`");
@@ -291,7 +296,8 @@ fn bytes<const N: usize>(text: Option<&str>, what: &str) -> anyhow::Result<[u8; 
 }
 
 fn prove(proven: &Proven, json: bool) {
-    let (key, proof) = (hex::encode(proven.public_key), hex::encode(proven.possession));
+    let key = hex::encode(proven.public_key);
+    let proof = hex::encode(proven.possession);
     if json {
         output::json(&serde_json::json!({ "public_key": key, "proof": proof }));
     } else {
@@ -321,7 +327,8 @@ async fn member_or_own(client: &Client, member: Option<String>) -> anyhow::Resul
 
 /// All keys of a member, by id.
 pub(crate) async fn identities(client: &Client, member: &str) -> anyhow::Result<Vec<Identity>> {
-    let (mut all, mut after) = (Vec::new(), None);
+    let mut all = Vec::new();
+    let mut after = None;
     loop {
         let query = IdentitiesQuery { member: member.to_owned(), after, limit: PAGE };
         let args = cbor::encode(&query);

@@ -60,7 +60,8 @@ pub fn run(command: KeyCommand, json: bool) -> anyhow::Result<()> {
         }
         KeyCommand::Show { key } => Named::open(&key)?.public(),
     };
-    let (text, key_id) = (member_key::public_text(&public), KeyId::of(&public).to_string());
+    let text = member_key::public_text(&public);
+    let key_id = KeyId::of(&public).to_string();
     output::result(
         json,
         &json!({ "public_key": hex::encode(public), "key_id": key_id }),

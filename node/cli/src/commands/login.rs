@@ -57,7 +57,8 @@ pub async fn log_in(args: LoginArgs, target: &Target, json: bool) -> anyhow::Res
         fs::remove_file(&file)?;
     }
     keyfile::write_new(&file, &session.token)?;
-    let (name, roles) = (&session.who.name, session.who.roles.join(", "));
+    let name = &session.who.name;
+    let roles = session.who.roles.join(", ");
     let until = session.who.expires_ms.map(output::time).unwrap_or_default();
     output::result(
         json,

@@ -97,7 +97,8 @@ pub async fn run(command: NetworkCommand, target: &TargetArgs, json: bool) -> an
         NetworkCommand::Init(sources) => {
             let genesis =
                 sources.with(|config, contracts| init::init(config, contracts, &target.dir))?;
-            let (name, dir) = (&genesis.name, target.dir.display());
+            let name = &genesis.name;
+            let dir = target.dir.display();
             let channel = genesis.hash().to_hex();
             let made = json!({ "network": name, "directory": dir.to_string(), "channel": channel });
             output::result(json, &made, format_args!("Created network {name} in {dir}: {channel}"));
@@ -136,7 +137,9 @@ pub async fn run(command: NetworkCommand, target: &TargetArgs, json: bool) -> an
 
 /// When an answer was true.
 pub fn print_as_of(as_of: &AsOf) {
-    let (height, time, age) = (as_of.height, output::time(as_of.time_ms), as_of.age_ms as f64);
+    let height = as_of.height;
+    let time = output::time(as_of.time_ms);
+    let age = as_of.age_ms as f64;
     output::line(format_args!("As of height {height}, {time} UTC ({:.1} s ago)", age / 1000.0));
     crate::cut_off::print();
 }
@@ -144,7 +147,8 @@ pub fn print_as_of(as_of: &AsOf) {
 /// Shows the network's members and contracts.
 pub async fn show(target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
-    let (status, members) = (client.status().await?, client.members().received().await?);
+    let status = client.status().await?;
+    let members = client.members().received().await?;
     let contracts = client.contracts().received().await?;
     if json {
         output::json(&json!({

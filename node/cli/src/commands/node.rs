@@ -251,7 +251,8 @@ async fn replace(
         format!("{} is not a valid node replacement request", request.display())
     })?;
     // Repeated after an interruption, all that is left to do is the list.
-    let (new, old) = (args.successor.id, args.successor.replaces);
+    let new = args.successor.id;
+    let old = args.successor.replaces;
     let dir = request.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let before = nodes(client).await?;
     if !before.iter().any(|node| node.storage_id == args.successor.storage_id) {
@@ -259,7 +260,8 @@ async fn replace(
         preflight(client, dir, old, force).await?;
         govern(client, "replace-node", bytes, admin_key).await?;
     }
-    let (after, epoch) = (nodes(client).await?, client.status().await?.epoch);
+    let after = nodes(client).await?;
+    let epoch = client.status().await?.epoch;
     write_contacts(dir, &after, epoch)?;
     let place = dir.display();
     if !dir.join(NODE_FILE).exists() {
@@ -311,7 +313,8 @@ async fn preflight(client: &Client, dir: &Path, old: NodeId, force: bool) -> any
 /// The registry's nodes, not older than the question. Where a voter was lost the others may still be
 /// electing a leader.
 pub(crate) async fn nodes(client: &Client) -> anyhow::Result<Vec<Node>> {
-    let (args, fresh) = (cbor::encode(&()), Consistency::Linearizable);
+    let args = cbor::encode(&());
+    let fresh = Consistency::Linearizable;
     let deadline = Instant::now() + ELECTED_WITHIN;
     loop {
         match client.query(CONTRACT, "nodes", &args, fresh).await {

@@ -114,7 +114,8 @@ pub async fn run(command: TxCommand, target: &Target, json: bool) -> anyhow::Res
 const MAX_FILE_BYTES: usize = 4 * MAX_STATEMENT_BYTES;
 
 fn read(file: &Path) -> anyhow::Result<Transaction> {
-    let (name, bytes) = (file.display(), input::read(file, MAX_FILE_BYTES)?);
+    let name = file.display();
+    let bytes = input::read(file, MAX_FILE_BYTES)?;
     let hint = "the file must contain a signed transaction in binary (docs/assurance/FORMATS.md), not in hexadecimal";
     Transaction::decode(&bytes).map_err(|error| {
         Failure::failed("malformed", format!("{name} is not a valid transaction: {error}"), hint)
@@ -127,7 +128,8 @@ fn read(file: &Path) -> anyhow::Result<Transaction> {
 /// # Errors
 /// If it is not, or not yet.
 pub fn committed(answer: &TransactionAnswer) -> anyhow::Result<()> {
-    let (id, status) = (answer.id, answer.status);
+    let id = answer.id;
+    let status = answer.status;
     match status {
         Status::Committed => Ok(()),
         Status::Rejected => {

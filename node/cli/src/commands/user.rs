@@ -221,7 +221,8 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
 
 /// Returns the ids of the member's other nodes.
 async fn other_nodes(client: &Client) -> anyhow::Result<Vec<String>> {
-    let (status, nodes) = (client.status().await?, client.nodes().await?.nodes);
+    let status = client.status().await?;
+    let nodes = client.nodes().await?.nodes;
     let others = nodes.iter().filter(|it| it.member == status.member && it.id != status.node);
     Ok(others.map(|it| it.id.to_string()).collect())
 }

@@ -75,13 +75,15 @@ pub(crate) fn examples(command: &Command, name: &str) -> Vec<&'static str> {
 
 /// Builds the top-level page. clap itself lists all subcommands under one heading.
 fn template(root: &Command) -> String {
-    let (header, literal) = (root.get_styles().get_header(), root.get_styles().get_literal());
+    let header = root.get_styles().get_header();
+    let literal = root.get_styles().get_literal();
     let width = root.get_subcommands().map(|it| it.get_name().len()).max().unwrap_or_default();
     let mut page = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
     for (readers, names) in GROUPS {
         let _ = writeln!(page, "\n{header}Commands for {readers}:{header:#}");
         for command in names.iter().filter_map(|name| root.find_subcommand(name)) {
-            let (name, about) = (command.get_name(), command.get_about().cloned());
+            let name = command.get_name();
+            let about = command.get_about().cloned();
             let _ = writeln!(
                 page,
                 "  {literal}{name:width$}{literal:#}  {}",

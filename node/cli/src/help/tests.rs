@@ -18,7 +18,8 @@ fn parse(line: &str) -> Cli {
 fn all() -> BTreeMap<String, Command> {
     let mut root = command();
     root.build();
-    let (mut found, mut waiting) = (BTreeMap::new(), vec![("precinto".to_owned(), root)]);
+    let mut found = BTreeMap::new();
+    let mut waiting = vec![("precinto".to_owned(), root)];
     while let Some((parents, parent)) = waiting.pop() {
         for command in parent.get_subcommands().filter(|it| it.get_name() != "help") {
             let name = format!("{parents} {}", command.get_name());
@@ -43,7 +44,8 @@ fn every_command_is_in_one_group() {
 fn every_example_parses_and_is_in_the_help_of_its_command() {
     let mut shown = Vec::new();
     for (name, mut command) in all() {
-        let (own, page) = (examples(&command, &name), command.render_long_help().to_string());
+        let own = examples(&command, &name);
+        let page = command.render_long_help().to_string();
         assert!(own.len() <= 3, "{name} has more than three examples");
         for example in own {
             let (comment, line) = example.split_once('\n').unwrap();

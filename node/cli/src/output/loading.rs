@@ -61,7 +61,8 @@ impl Index {
     ) -> Result<T, ClientError> {
         let repeat = async {
             // Loading may end between a response and the reading of the progress, which deserves one more request.
-            let (start, mut has_spare) = (Instant::now(), true);
+            let start = Instant::now();
+            let mut has_spare = true;
             loop {
                 let outcome = request().await;
                 let code = outcome.as_ref().err().and_then(ClientError::code);
@@ -134,7 +135,8 @@ mod tests {
 
     /// Returns the last of the responses that a command requests. Those that are not `Ok` are error codes.
     async fn last(index: &str, responses: &[Result<&'static str, &str>]) -> String {
-        let (client, responses) = (loading(index).await, RefCell::new(responses.iter()));
+        let client = loading(index).await;
+        let responses = RefCell::new(responses.iter());
         let request = || {
             std::future::ready(responses.borrow_mut().next().unwrap().map_err(|code| {
                 let problem =

@@ -82,7 +82,8 @@ impl Progress {
         if job::client().is_none() {
             return;
         }
-        let (done, total) = (self.bar.position(), self.bar.length());
+        let done = self.bar.position();
+        let total = self.bar.length();
         let report = Report { at: Instant::now(), done, total };
         if self.reported.is_none_or(|last| report.is_due(last)) {
             // More records can arrive than were expected.

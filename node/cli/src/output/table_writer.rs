@@ -187,8 +187,10 @@ impl Sheet {
             columns.len() <= MAX_COLUMNS,
             too_large(format!("a sheet holds at most {MAX_COLUMNS} columns"))
         );
-        let (mut book, text) = (Workbook::new(), Format::new().set_num_format("@"));
-        let (sheet, bold) = (book.add_worksheet_with_constant_memory()?, text.clone().set_bold());
+        let mut book = Workbook::new();
+        let text = Format::new().set_num_format("@");
+        let sheet = book.add_worksheet_with_constant_memory()?;
+        let bold = text.clone().set_bold();
         sheet.set_freeze_panes(1, 0)?;
         for (at, (heading, is_number)) in (0..).zip(&columns) {
             sheet.set_column_width(at, (heading.len() + 2).clamp(18, 60) as f64)?;
@@ -209,7 +211,8 @@ impl Sheet {
         self.rows += 1;
         let sheet = self.book.worksheet_from_index(0)?;
         for ((at, (heading, is_number)), cell) in (0..).zip(&self.columns).zip(cells) {
-            let (cell, line) = (cell.as_ref(), self.rows + 1);
+            let cell = cell.as_ref();
+            let line = self.rows + 1;
             ensure!(
                 cell.len() <= MAX_CELL || cell.encode_utf16().count() <= MAX_CELL,
                 too_large(format!(

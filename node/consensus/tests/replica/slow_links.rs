@@ -198,7 +198,8 @@ fn a_leader_whose_blocks_are_refused_steps_down_despite_traffic() {
 fn a_large_probe_is_repeated_once_per_election_timeout_not_per_heartbeat() {
     let (mut cluster, leader, followers) = elected();
     cluster.feed(leader, Input::Unreachable(followers[0]));
-    let (kind, to) = (Some(MessageType::MsgAppend), Some(followers[0]));
+    let kind = Some(MessageType::MsgAppend);
+    let to = Some(followers[0]);
     cluster.kept.push(Route { kind, from: None, to });
     (0..4).for_each(|_| cluster.tick_all());
     cluster.feed(leader, Input::Submit(vec![b'a'; MAX_TRANSACTION_BYTES]));

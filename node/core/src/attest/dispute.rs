@@ -129,7 +129,8 @@ impl Attestation {
             // A restored node continues at a lower index, in a later term.
             let position = |it: &SignedHeader| (it.header.term, it.header.raft_index);
             if inquiry.header.is_none_or(|it| position(&it) <= position(theirs)) {
-                (inquiry.header, inquiry.is_current) = (Some(*theirs), inquiry.reviews >= GRACE);
+                inquiry.header = Some(*theirs);
+                inquiry.is_current = inquiry.reviews >= GRACE;
             }
         }
         Ok(())
@@ -238,7 +239,8 @@ impl Attestation {
 
     fn shown(&self, view: &LedgerView, node: NodeId) -> Result<Shown, StorageError> {
         let Some(signed) = self.inquiry(node).header else { return Ok(Shown::Nothing) };
-        let (index, content) = (signed.header.raft_index, signed.header.content);
+        let index = signed.header.raft_index;
+        let content = signed.header.content;
         let ordered = |it: &Node| {
             it.role == NodeRole::Voter && signed.verify_with(&it.identity_key, &verify_signature)
         };
@@ -262,7 +264,8 @@ impl Attestation {
         size: u64,
     ) -> Result<Option<Dispute>, StorageError> {
         let Some(signed) = self.newest else { return Ok(None) };
-        let (own, size) = (signed.checkpoint, size.min(signed.checkpoint.size));
+        let own = signed.checkpoint;
+        let size = size.min(signed.checkpoint.size);
         let Some(root) = root_at(view, size)? else { return Ok(None) };
         let path = evidence::path(view, &Checkpoint { size, root, ..own }, own.size)?;
         let lacks_block = self.shown(view, opponent)? == Shown::Other;
@@ -287,7 +290,8 @@ impl Attestation {
         if self.inquiries.explained || !matches!(self.compare.verdict(), Verdict::Refuted { .. }) {
             return Ok(());
         }
-        let (view, mut lacking) = (self.parts.ledger.view(), Vec::new());
+        let view = self.parts.ledger.view();
+        let mut lacking = Vec::new();
         for node in self.compare.opponents().into_keys() {
             if self.inquiry(node).lacks_block || self.shown(&view, node)? == Shown::Other {
                 lacking.push(node);

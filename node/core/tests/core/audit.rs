@@ -83,7 +83,8 @@ fn key_of_the_node() -> [u8; 32] {
 
 /// `block` with other content or in another place, signed by `by`.
 fn altered(block: &Block, by: u8, alter: impl FnOnce(&mut BlockContent, &mut BlockPlace)) -> Block {
-    let (header, mut content) = (&block.header, block.content());
+    let header = &block.header;
+    let mut content = block.content();
     let mut place = BlockPlace {
         origin: header.origin,
         term: header.term,
@@ -96,7 +97,8 @@ fn altered(block: &Block, by: u8, alter: impl FnOnce(&mut BlockContent, &mut Blo
 
 #[test]
 fn every_block_is_executed_and_its_leader_is_blamed_for_what_must_not_be_in_it() {
-    let (mut auditor, blocks) = (Auditor::new(), blocks(genesis().hash()));
+    let mut auditor = Auditor::new();
+    let blocks = blocks(genesis().hash());
     let (first, rest) = blocks.split_at(blocks.len() / 2);
     let mut blamed: usize = first.iter().map(|block| auditor.take(block).unwrap()).sum();
     let mut auditor = auditor.again();
@@ -107,7 +109,8 @@ fn every_block_is_executed_and_its_leader_is_blamed_for_what_must_not_be_in_it()
 
 #[test]
 fn what_is_not_the_next_block_is_refused_and_nothing_is_changed() {
-    let (mut auditor, blocks) = (Auditor::new(), blocks(genesis().hash()));
+    let mut auditor = Auditor::new();
+    let blocks = blocks(genesis().hash());
     auditor.take(&blocks[0]).unwrap();
     let next = &blocks[1];
     let unchanged = |_: &mut BlockContent, _: &mut BlockPlace| {};
@@ -134,12 +137,14 @@ fn what_is_not_the_next_block_is_refused_and_nothing_is_changed() {
 
 #[test]
 fn a_checkpoint_agrees_or_contradicts_or_is_none() {
-    let (mut auditor, blocks) = (Auditor::new(), blocks(genesis().hash()));
+    let mut auditor = Auditor::new();
+    let blocks = blocks(genesis().hash());
     auditor.take(&blocks[0]).unwrap();
     let first = auditor.head();
     auditor.take(&blocks[1]).unwrap();
     let at = |size, root| Checkpoint { genesis: genesis().hash(), epoch: 0, size, root };
-    let (good, attester) = (at(first.log_size, first.log_root), key(ATTESTER));
+    let good = at(first.log_size, first.log_root);
+    let attester = key(ATTESTER);
     assert_eq!(auditor.compare(good, &attester), Compared::Same(first.clone()));
     let other = at(first.log_size, Hash::ZERO);
     let differs = Compared::Differs { signed: other, block: Some(first.clone()) };

@@ -41,7 +41,8 @@ fn founder(blocks: &[Block], tools: &Tools) -> Ledger {
 fn continued(start: &[Block], height: usize) -> Vec<Block> {
     let mut blocks = start.to_vec();
     while let Some(last) = blocks.last().filter(|_| blocks.len() < height) {
-        let (origin, previous) = (last.header.origin, last.header.content);
+        let origin = last.header.origin;
+        let previous = last.header.content;
         let place =
             BlockPlace { origin, term: 1, raft_index: last.header.raft_index + 1, previous };
         blocks.push(Block::sign(&BlockContent::new(last.time_ms() + 1, vec![]), place, &key(NODE)));
@@ -67,7 +68,9 @@ impl Node {
         }
         let (raft_log, ledger) = directory.open(1, &genesis().hash()).unwrap();
         let backfill = Backfill::new(directory.clone(), genesis(), tools.clone());
-        let (tools, fetched, errors) = (tools.clone(), Vec::new(), Vec::new());
+        let tools = tools.clone();
+        let fetched = Vec::new();
+        let errors = Vec::new();
         Node { directory, raft_log, ledger, tools, backfill, fetched, errors }
     }
 
@@ -120,7 +123,8 @@ impl Node {
     #[track_caller]
     fn becomes(&mut self, founder: &Ledger, peers: &[&Ledger]) {
         assert!(self.run(peers, 1000), "{:?}", self.errors);
-        let (own, expected) = (self.ledger.view(), founder.view());
+        let own = self.ledger.view();
+        let expected = founder.view();
         assert_eq!(differences(&own, &expected).unwrap().2, []);
         for height in 0..=founder.head().unwrap().block.height {
             assert_eq!(own.block(height).unwrap(), expected.block(height).unwrap());
@@ -133,7 +137,8 @@ impl Node {
 fn the_ledger_is_intact_after_every_extension() {
     let (tools, blocks) = world();
     let whole = founder(&continued(&blocks, 262), &tools);
-    let (mut node, mut bases) = (Node::new(&tools).install(&whole), vec![262]);
+    let mut node = Node::new(&tools).install(&whole);
+    let mut bases = vec![262];
     let cramped = node.backfill.step(&node.ledger, &[(0, 0)].into(), &|| false).unwrap();
     assert!(matches!(cramped, Step::Waiting(_)) && node.directory.segments().unwrap().is_empty());
     for _ in 0..600 {

@@ -81,11 +81,13 @@ fn a_leader_is_convicted_once_by_what_it_should_have_refused() {
 /// A node whose leader made the second of three blocks, and what follows it, `lie` milliseconds later than it told
 /// others; its ledger on `disk`, and the log's size after each block.
 fn led(lie: u64, disk: &MemoryDisk) -> (Attestation, Ledger, Vec<u64>) {
-    let (channel, nodes) = (genesis().hash(), Arc::new(genesis().nodes));
+    let channel = genesis().hash();
+    let nodes = Arc::new(genesis().nodes);
     let compiled = tempfile::tempdir().unwrap();
     let tools = new_tools(&Arc::new(Engine::new().unwrap()), compiled.path());
     let mut applier = start(new_ledger(disk, 1), &tools);
-    let (mut previous, mut sizes) = (Hash::ZERO, Vec::new());
+    let mut previous = Hash::ZERO;
+    let mut sizes = Vec::new();
     let origin = Origin { channel, epoch: 0 };
     for height in 1..=3 {
         let place = BlockPlace { origin, term: 1, raft_index: height, previous };
@@ -108,7 +110,8 @@ fn led(lie: u64, disk: &MemoryDisk) -> (Attestation, Ledger, Vec<u64>) {
 
 #[test]
 fn a_leader_that_gives_nodes_different_blocks_is_convicted_when_they_compare_them() {
-    let (channel, nodes) = (genesis().hash(), genesis().nodes);
+    let channel = genesis().hash();
+    let nodes = genesis().nodes;
     let (mut node, ledger, _) = led(0, &MemoryDisk::new());
     let (peer, _, sizes) = led(1, &MemoryDisk::new());
     for (size, convicted) in [(sizes[0], 0), (sizes[1], 1), (sizes[2], 1)] {

@@ -62,7 +62,8 @@ pub(crate) fn execute(
     block: &Block,
     (tools, threads): (&Tools, usize),
 ) -> BlockEffects {
-    let (index, bytes) = (block.header.raft_index, block.encode());
+    let index = block.header.raft_index;
+    let bytes = block.encode();
     let entry = Committed { index, term: block.header.term, block: bytes, change: None };
     let job = prepare(entry, |items| check(items, &tools.keys, threads));
     applier.apply(job).unwrap().effects.unwrap()
@@ -101,7 +102,8 @@ fn run(blocks: &[Block], place: Place, threads: usize, compiled: &Path) -> Left 
 #[test]
 fn the_same_blocks_leave_the_same_bytes_on_every_node() {
     let blocks = blocks(genesis().hash());
-    let (cold, warm) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let cold = tempfile::tempdir().unwrap();
+    let warm = tempfile::tempdir().unwrap();
     let first = run(&blocks, Place::Memory, 1, warm.path());
     let kinds = first.effects.iter().flat_map(|effects| &effects.outcomes);
     let committed =

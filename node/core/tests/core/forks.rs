@@ -39,9 +39,11 @@ struct Group {
 impl Group {
     /// All nodes have signed one block of term 1.
     fn new(count: u64) -> Group {
-        let (genesis, compiled) = (genesis(), tempfile::tempdir().unwrap());
+        let genesis = genesis();
+        let compiled = tempfile::tempdir().unwrap();
         let node = |id: u64| {
-            let (member, key) = (format!("m{id}"), key(id as u8).public().to_bytes());
+            let member = format!("m{id}");
+            let key = key(id as u8).public().to_bytes();
             Node { id, member, identity_key: key, attestation_key: key, ..genesis.nodes[0].clone() }
         };
         let mut group = Group {
@@ -111,7 +113,8 @@ impl Group {
         for &from in ids.iter().cycle().take(5 * ids.len()) {
             let sender = self.at(from);
             sender.review().unwrap();
-            let (signed, block) = (*sender.newest().unwrap(), sender.signed_block().unwrap());
+            let signed = *sender.newest().unwrap();
+            let block = sender.signed_block().unwrap();
             let disputes = sender.take_disputes().unwrap();
             for &to in ids.iter().filter(|it| **it != from) {
                 self.at(to).hear(signed, from).unwrap();
@@ -199,7 +202,8 @@ fn a_wrong_root_from_the_same_blocks_is_outvoted() {
         let mut group = Group::new(3);
         group.commit(&[1, 2, 3], (1, term), 1);
         group.commit(&[1, 2], (1, term), 1);
-        let (wrong, block) = (group.falsified(3, surplus), group.at(3).signed_block().unwrap());
+        let wrong = group.falsified(3, surplus);
+        let block = group.at(3).signed_block().unwrap();
         for _ in 0..2 {
             group.at(1).hear(wrong, 3).unwrap();
             if shows_block {
@@ -217,7 +221,8 @@ fn unproven_claims_name_nobody_and_halt_nobody() {
     for (from, other) in [(2, 3), (3, 2)] {
         let true_one = *group.at(from).newest().unwrap();
         let forged = SignedCheckpoint { signature: [1; 64], ..group.falsified(from, 0) };
-        let (size, key) = (true_one.checkpoint.size, key(from as u8).public().to_bytes());
+        let size = true_one.checkpoint.size;
+        let key = key(from as u8).public().to_bytes();
         let differs = |signed| Dispute::Differs { signed, size, path: vec![], lacks_block: true };
         let misconduct = Misconduct::TwoHistories { first: forged, second: true_one, path: vec![] };
         for message in [

@@ -27,10 +27,12 @@ use crate::{
 
 #[test]
 fn only_a_newer_signed_list_of_nodes_is_accepted() {
-    let (genesis, compiled) = (genesis(), tempfile::tempdir().unwrap());
+    let genesis = genesis();
+    let compiled = tempfile::tempdir().unwrap();
     let origin = Origin { channel: genesis.hash(), epoch: 0 };
     let tools = new_tools(&Arc::new(Engine::new().unwrap()), compiled.path());
-    let (ledger, provable) = (new_ledger(&MemoryDisk::new(), 1), Provable::default());
+    let ledger = new_ledger(&MemoryDisk::new(), 1);
+    let provable = Provable::default();
     let executor = open(&ledger, &genesis, &tools).unwrap();
     let offline = ledger.view();
     let mut applier = Applier::new(executor, LedgerCell::new(ledger.clone()), provable.clone());

@@ -173,7 +173,8 @@ fn waiting_versions_are_bounded_by_the_memory_that_they_hold() {
     let entry = Entry::plain(b"");
     let trie = Trie::from_sorted(keys.iter().map(|key| (key, entry))).unwrap();
     let retained = |writes| {
-        let (world, mut versions) = (World::new(), Vec::new());
+        let world = World::new();
+        let mut versions = Vec::new();
         for height in 1..=60 {
             world
                 .provable

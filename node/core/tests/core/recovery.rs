@@ -46,7 +46,8 @@ fn genesis() -> Genesis {
     for (id, member) in [(2_u8, "pe"), (3, "br")] {
         let identity_key = public(20 + id);
         let mut identity = genesis.identities[0].clone();
-        (identity.public_key, identity.member) = (identity_key, member.into());
+        identity.public_key = identity_key;
+        identity.member = member.into();
         identity.roles = vec![Role::Node];
         genesis.identities.push(identity);
         genesis.nodes.push(Node {
@@ -123,8 +124,10 @@ impl<'a> Storage<'a> {
     /// Appends the ledger's next block to the Raft log only.
     fn append(&self, transaction: &Transaction) -> Block {
         let replay = self.replay();
-        let (index, term) = (replay.entry().0 + 1, replay.entry().1.max(1));
-        let (origin, previous) = (replay.origin(), replay.content());
+        let index = replay.entry().0 + 1;
+        let term = replay.entry().1.max(1);
+        let origin = replay.origin();
+        let previous = replay.content();
         let content = BlockContent::new(self.head().time_ms + STEP_MS, vec![transaction.encode()]);
         let place = BlockPlace { origin, term, raft_index: index, previous };
         let block = Block::sign(&content, place, &key(NODE));
@@ -135,7 +138,8 @@ impl<'a> Storage<'a> {
     }
 
     fn execute(&self, transaction: &Transaction) -> Outcome {
-        let (block, mut replay) = (self.append(transaction), self.replay());
+        let block = self.append(transaction);
+        let mut replay = self.replay();
         let prepared = PreparedBlock::new(block.clone(), &self.tools.keys);
         let executed = replay.execute(&prepared, None).unwrap();
         let outcome = executed.effects.outcomes[0].1.outcome.clone();
@@ -213,7 +217,8 @@ fn a_recovered_ledger_continues_once_the_signatures_are_recorded_and_passes_an_a
 #[test]
 fn a_survivor_behind_the_cut_takes_the_rest_from_its_raft_log() {
     let tools = tools();
-    let (drafter, behind) = (Storage::new(&tools, 1, &[1, 2]), Storage::new(&tools, 2, &[1]));
+    let drafter = Storage::new(&tools, 1, &[1, 2]);
+    let behind = Storage::new(&tools, 2, &[1]);
     let file = drafter.draft(&ROOTS);
     behind.refuses(&file, "does not have the history");
     behind.append(&write(2));
@@ -262,7 +267,8 @@ fn successor(id: u8) -> NewNode {
     let keys = [100, 120, 140].map(|first| key(first + id));
     let [identity_key, network_key, attestation_key] =
         keys.each_ref().map(|it| it.public().to_bytes());
-    let (addresses, storage_id) = (vec![format!("node{id}:7700")], [id; 16]);
+    let addresses = vec![format!("node{id}:7700")];
+    let storage_id = [id; 16];
     let successor = Successor {
         id: id.into(),
         replaces: 0,
@@ -295,8 +301,8 @@ fn a_replay_finds_eight_promotions_between_two_blocks() {
         file.sign(&key(seed)).unwrap();
     }
     node.apply(&file).unwrap();
-    let (mut live, state) =
-        (open(&node.ledger, &node.genesis, &tools).unwrap(), StatePort(node.ledger.view()));
+    let mut live = open(&node.ledger, &node.genesis, &tools).unwrap();
+    let state = StatePort(node.ledger.view());
     for id in 4..12 {
         assert!(live.change_members(MembershipChange::Promote(id), &state).unwrap());
     }

@@ -91,7 +91,8 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
         let others = self.store.note_answers((member, node), receipts, self.now_ms)?;
         let mut delivery =
             Delivery { given: Vec::new(), records: 0, bytes: 0, unreadable: Vec::new() };
-        let (mut releases, mut made) = (self.told((member, node), others)?, 0);
+        let mut releases = self.told((member, node), others)?;
+        let mut made = 0;
         for record in ask.records {
             if !may_have_more || made >= ANSWER_BYTES {
                 let reason = if may_have_more { LATER } else { OVER_QUOTA };

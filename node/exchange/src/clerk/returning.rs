@@ -51,7 +51,8 @@ impl<L: Ledger, S: Store> Clerk<'_, L, S> {
         owner: &MemberId,
         asked: &[Reclaim],
     ) -> Result<Vec<Returned>, L::Error> {
-        let (mut replies, mut bytes) = (Vec::new(), 0);
+        let mut replies = Vec::new();
+        let mut bytes = 0;
         for Reclaim { record, with_content } in asked.iter().take(MAX_WANTED) {
             replies.push(match self.copy_of(owner, record)? {
                 None => Returned::Absent,

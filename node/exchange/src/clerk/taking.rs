@@ -73,7 +73,8 @@ impl<L: Ledger, S: Store> Clerk<'_, L, S> {
         match self.store.lacks(&version.commitment)? {
             Some(lacking) if lacking.iter().all(hidden) => Ok(Due::Nothing),
             _ => {
-                let (id, commitment) = (version.id, version.commitment);
+                let id = version.id;
+                let commitment = version.commitment;
                 Ok(Due::Fetch(Wanted { record_type, id, commitment }))
             }
         }
@@ -92,7 +93,9 @@ impl<L: Ledger, S: Store> Clerk<'_, L, S> {
         read: impl Fn(&Wanted, &Version<L::Facts>, Proven) -> Result<Entry, &'static str>,
     ) -> Result<Taken, L::Error> {
         let Answered { ask, given, heard } = answered;
-        let (mut entries, mut checked, mut done) = (Vec::new(), Vec::new(), Vec::new());
+        let mut entries = Vec::new();
+        let mut checked = Vec::new();
+        let mut done = Vec::new();
         for (wanted, given) in ask.records.iter().zip(given) {
             if given.comes_later() {
                 continue;

@@ -75,7 +75,8 @@ impl Book {
 
     /// `uy` files another version of its only record.
     fn file(&mut self, store: &MemoryStore, text: &str) -> Wanted {
-        let (id, secret) = (RecordId([1; 16]), [7; 32]);
+        let id = RecordId([1; 16]);
+        let secret = [7; 32];
         let record = Record::read(TYPE, SCHEMA, text).unwrap();
         let commitment = record.commit(&Secret::new(secret));
         let wanted = Wanted { record_type: TYPE, id, commitment };
@@ -153,7 +154,9 @@ fn travel(
 
 #[test]
 fn an_owner_hears_of_each_version_that_has_come() {
-    let (mut book, uy, br) = (Book::default(), MemoryStore::default(), MemoryStore::default());
+    let mut book = Book::default();
+    let uy = MemoryStore::default();
+    let br = MemoryStore::default();
     book.agree(&[]);
     for text in [r#"{"a":1}"#, r#"{"a":2}"#] {
         let wanted = book.file(&uy, text);
@@ -170,11 +173,14 @@ fn an_owner_hears_of_each_version_that_has_come() {
 
 #[test]
 fn a_node_that_did_not_give_a_record_hears_who_has_it_if_that_is_agreed() {
-    let (mut book, uy, br) = (Book::default(), MemoryStore::default(), MemoryStore::default());
+    let mut book = Book::default();
+    let uy = MemoryStore::default();
+    let br = MemoryStore::default();
     book.agree(&[]);
     let wanted = book.file(&uy, r#"{"a":1}"#);
     travel(vec![wanted], (&book, &book), (&uy, &br));
-    let (uy_member, br_member) = ("uy".into(), "br".into());
+    let uy_member = "uy".into();
+    let br_member = "br".into();
     let told = |book: &Book| {
         let second = MemoryStore::default();
         let clerk = clerk(&uy_member, book, &second);
@@ -190,11 +196,14 @@ fn a_node_that_did_not_give_a_record_hears_who_has_it_if_that_is_agreed() {
 
 #[test]
 fn what_not_all_nodes_of_an_owner_have_heard_is_still_owed() {
-    let (mut book, uy, br) = (Book::default(), MemoryStore::default(), MemoryStore::default());
+    let mut book = Book::default();
+    let uy = MemoryStore::default();
+    let br = MemoryStore::default();
     book.agree(&[]);
     let wanted = book.file(&uy, r#"{"a":1}"#);
     travel(vec![wanted], (&book, &book), (&uy, &br));
-    let (owner, member) = (String::from("uy"), String::from("br"));
+    let owner = String::from("uy");
+    let member = String::from("br");
     let mut round = Round::new(ask(Vec::new(), &br));
     round.hear(Some(Vec::new()));
     round.hear(None);
@@ -204,7 +213,9 @@ fn what_not_all_nodes_of_an_owner_have_heard_is_still_owed() {
 
 #[test]
 fn what_another_agreement_shows_is_fetched_though_it_began_while_the_rest_was_on_its_way() {
-    let (mut book, uy, br) = (Book::default(), MemoryStore::default(), MemoryStore::default());
+    let mut book = Book::default();
+    let uy = MemoryStore::default();
+    let br = MemoryStore::default();
     book.agree(&["/a"]);
     let wanted = book.file(&uy, r#"{"a":1,"b":2}"#);
     let mut later = Book { agreements: book.agreements.clone(), versions: book.versions.clone() };
@@ -219,7 +230,9 @@ fn what_another_agreement_shows_is_fetched_though_it_began_while_the_rest_was_on
 
 #[test]
 fn what_is_no_longer_agreed_when_it_arrives_is_not_taken() {
-    let (mut book, uy, br) = (Book::default(), MemoryStore::default(), MemoryStore::default());
+    let mut book = Book::default();
+    let uy = MemoryStore::default();
+    let br = MemoryStore::default();
     book.agree(&[]);
     let wanted = book.file(&uy, r#"{"a":1}"#);
     let mut later = Book { agreements: book.agreements.clone(), versions: book.versions.clone() };
@@ -231,12 +244,15 @@ fn what_is_no_longer_agreed_when_it_arrives_is_not_taken() {
 
 #[test]
 fn a_full_answer_puts_off_the_rest() {
-    let (mut book, uy, br) = (Book::default(), MemoryStore::default(), MemoryStore::default());
+    let mut book = Book::default();
+    let uy = MemoryStore::default();
+    let br = MemoryStore::default();
     book.agree(&[]);
     let long =
         format!("{{\"a\":[{}1]}}", r#""0123456789012345678901234567890123456789","#.repeat(14_000));
     let wanted = book.file(&uy, &long);
-    let (uy_member, br_member) = ("uy".into(), "br".into());
+    let uy_member = "uy".into();
+    let br_member = "br".into();
     let give = |may_have_more| {
         let clerk = clerk(&uy_member, &book, &uy);
         clerk.give((&br_member, 2), ask(vec![wanted; 2], &br), may_have_more).unwrap()
@@ -253,11 +269,14 @@ fn a_full_answer_puts_off_the_rest() {
 
 #[test]
 fn a_record_that_cannot_be_read_does_not_stop_the_others() {
-    let (mut book, uy, br) = (Book::default(), MemoryStore::default(), MemoryStore::default());
+    let mut book = Book::default();
+    let uy = MemoryStore::default();
+    let br = MemoryStore::default();
     book.agree(&["/a"]);
     let wanted = book.file(&uy, r#"{"a":1,"b":2}"#);
     uy.put(entry(&wanted, Opening::Secret([7; 32]), "{"));
-    let (uy_member, br_member) = ("uy".into(), "br".into());
+    let uy_member = "uy".into();
+    let br_member = "br".into();
     let clerk = clerk(&uy_member, &book, &uy);
     let delivery = clerk.give((&br_member, 2), ask(vec![wanted; 2], &br), true).unwrap();
     let not_held = |it: &Given| matches!(it, Given::Nothing(code) if code == NOT_HELD);
@@ -267,11 +286,14 @@ fn a_record_that_cannot_be_read_does_not_stop_the_others() {
 
 #[test]
 fn of_what_a_partner_says_only_codes_are_noted() {
-    let (mut book, uy, br) = (Book::default(), MemoryStore::default(), MemoryStore::default());
+    let mut book = Book::default();
+    let uy = MemoryStore::default();
+    let br = MemoryStore::default();
     book.agree(&[]);
     let wanted = book.file(&uy, r#"{"a":1}"#);
     travel(vec![wanted], (&book, &book), (&uy, &br));
-    let (uy_member, br_member) = ("uy".into(), "br".into());
+    let uy_member = "uy".into();
+    let br_member = "br".into();
     let noted = |fault: &str| {
         let receipts = vec![Receipt { record: wanted, fault: Some(fault.into()) }];
         let ask = Ask { records: Vec::new(), receipts, height: 0 };
@@ -284,13 +306,16 @@ fn of_what_a_partner_says_only_codes_are_noted() {
 
 #[test]
 fn what_came_for_longer_than_is_agreed_now_is_destroyed() {
-    let (mut book, uy, br) = (Book::default(), MemoryStore::default(), MemoryStore::default());
+    let mut book = Book::default();
+    let uy = MemoryStore::default();
+    let br = MemoryStore::default();
     book.agree(&[]);
     let wanted = book.file(&uy, r#"{"a":1}"#);
     travel(vec![wanted], (&book, &book), (&uy, &br));
     book.agree(&[]);
     let terms = &mut book.agreements[1].terms;
-    (terms.keep_days, terms.replaces) = (Some(1), Some("a0".into()));
+    terms.keep_days = Some(1);
+    terms.replaces = Some("a0".into());
     let due = clerk(&"br".into(), &book, &br).due(TYPE, &book.versions[0]).unwrap();
     assert_eq!(due, Due::Destroy);
 }
@@ -306,9 +331,11 @@ fn both_stores_keep_what_is_noted() {
 }
 
 fn keeps_what_is_noted(store: &impl Store, holders: impl Fn(&RecordId) -> Vec<Release>) {
-    let (owner, member) = ("uy".to_owned(), "br".to_owned());
+    let owner = "uy".to_owned();
+    let member = "br".to_owned();
     let version = |number| {
-        let (id, commitment) = (RecordId([1; 16]), Hash([number; 32]));
+        let id = RecordId([1; 16]);
+        let commitment = Hash([number; 32]);
         Wanted { record_type: TYPE, id, commitment }
     };
     let release = |record| Release {
@@ -349,7 +376,9 @@ fn keeps_what_is_noted(store: &impl Store, holders: impl Fn(&RecordId) -> Vec<Re
 #[test]
 fn only_the_owner_gets_a_copy_back_and_only_a_whole_one_that_is_not_erased() {
     for withheld in [&[][..], &["/b"]] {
-        let (mut book, uy, br) = (Book::default(), MemoryStore::default(), MemoryStore::default());
+        let mut book = Book::default();
+        let uy = MemoryStore::default();
+        let br = MemoryStore::default();
         book.agree(withheld);
         let record = book.file(&uy, r#"{"a":1,"b":2}"#);
         travel(vec![record], (&book, &book), (&uy, &br));

@@ -73,7 +73,8 @@ impl Vault {
         keys.seek_to_first();
         let mut held = 0;
         for commitment in &commitments {
-            let (name, mut steps) = (commitment.as_bytes().as_slice(), 0);
+            let name = commitment.as_bytes().as_slice();
+            let mut steps = 0;
             while keys.key().is_some_and(|key| key < name) {
                 steps += 1;
                 if steps > STEPS_PER_SEEK {

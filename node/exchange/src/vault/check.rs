@@ -132,7 +132,8 @@ impl Vault {
     }
 
     fn check_file(&self, digest: &Hash) -> Result<(), Wrong> {
-        let (mut found, mut index) = (Sha256::new(), 0);
+        let mut found = Sha256::new();
+        let mut index = 0;
         while let Some(chunk) = self.chunk(digest, index)? {
             found.update(chunk);
             index += 1;

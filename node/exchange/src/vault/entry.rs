@@ -96,7 +96,8 @@ impl Entry {
 
     /// Decompresses and decodes the output of a [`Packer`].
     pub(super) fn unpack(packed: &[u8]) -> Option<Entry> {
-        let (mut unpacker, mut room) = (Decompressor::new(), 4 * packed.len().max(64));
+        let mut unpacker = Decompressor::new();
+        let mut room = 4 * packed.len().max(64);
         loop {
             let mut content = Zeroizing::new(vec![0; room]);
             match unpacker.deflate_decompress(packed, &mut content) {

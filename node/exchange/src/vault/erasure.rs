@@ -52,7 +52,9 @@ impl Vault {
     /// [`VaultError::Storage`], [`VaultError::File`].
     pub fn destroy_all(&self, commitments: &[Hash]) -> Result<usize, VaultError> {
         let _held = self.references.lock().unwrap_or_else(PoisonError::into_inner);
-        let (mut batch, mut count, mut files) = (WriteBatch::default(), 0, BTreeSet::new());
+        let mut batch = WriteBatch::default();
+        let mut count = 0;
+        let mut files = BTreeSet::new();
         for commitment in commitments {
             if self.has(commitment)? {
                 files.extend(self.remove(commitment, &mut batch)?);

@@ -365,9 +365,10 @@ impl Vault {
 
     fn begin(&self, digest: &Hash, origin: Option<&str>, bytes: u64) -> Result<Row, VaultError> {
         fs::create_dir_all(&self.files)?;
-        let (name, row) =
-            (digest.as_bytes(), Row { bytes, complete: false, origin: origin.map(Into::into) });
-        let (ring, mut batch) = (self.ring(), WriteBatch::default());
+        let name = digest.as_bytes();
+        let row = Row { bytes, complete: false, origin: origin.map(Into::into) };
+        let ring = self.ring();
+        let mut batch = WriteBatch::default();
         batch.put_cf(self.table(KEYS), name, ring.wrap(name, &random()));
         batch.put_cf(self.table(FILES), name, cbor::encode(&row));
         self.db.write(batch)?;
@@ -400,7 +401,8 @@ impl Vault {
         unfinished.remove(digest);
         let found: [u8; 32] = written.digest.finalize().into();
         if found != *digest.as_bytes() {
-            let (ring, mut batch) = (self.ring(), WriteBatch::default());
+            let ring = self.ring();
+            let mut batch = WriteBatch::default();
             batch.delete_cf(self.table(FILES), digest.as_bytes());
             batch.delete_cf(self.table(KEYS), digest.as_bytes());
             self.db.write_opt(batch, Synced)?;

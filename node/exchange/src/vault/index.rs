@@ -59,9 +59,12 @@ impl Index {
 
     /// Returns all keys of these records. A term that several records share is hashed once.
     pub(super) fn keys(&self, entries: &[Entry]) -> Vec<[u8; KEY_BYTES]> {
-        let (mac, mut tokens, mut keys) = (keyed(&self.0), HashMap::new(), Vec::new());
+        let mac = keyed(&self.0);
+        let mut tokens = HashMap::new();
+        let mut keys = Vec::new();
         for entry in entries {
-            let (kind, place) = (entry.kind.as_str(), Place::new(entry.time_ms, &entry.commitment));
+            let kind = entry.kind.as_str();
+            let place = Place::new(entry.time_ms, &entry.commitment);
             for term in entry.terms.iter().map(String::as_str).chain([""]) {
                 let known = tokens.entry((kind, term));
                 keys.push(key(known.or_insert_with(|| token(mac.clone(), kind, term)), &place));

@@ -42,8 +42,9 @@ impl Vault {
         owner: &MemberId,
         versions: &[Wanted],
     ) -> Result<Vec<RecordRef>, VaultError> {
-        let (mut losses, mut batch, mut marked) =
-            (self.losses(), WriteBatch::default(), Vec::new());
+        let mut losses = self.losses();
+        let mut batch = WriteBatch::default();
+        let mut marked = Vec::new();
         for &Wanted { record_type, id, commitment } in versions {
             let record = RecordRef { owner: owner.clone(), record_type, id };
             if losses.get(&record) != Some(&commitment) && self.lacks(&commitment)?.is_none() {

@@ -295,7 +295,8 @@ impl Vault {
         let mut packer = Packer::new();
         for entry in entries {
             assert!(entry.terms.len() <= MAX_TERMS, "callers bound the terms");
-            let (name, mut key) = (entry.commitment.as_bytes(), random::<32>());
+            let name = entry.commitment.as_bytes();
+            let mut key = random::<32>();
             batch.put_cf(self.table(KEYS), name, ring.wrap(name, &key));
             let sealed = Sealer::new(&key).seal(name, &packer.pack(entry));
             batch.put_cf(self.table(RECORDS), name, sealed);
@@ -313,7 +314,8 @@ impl Vault {
         }
         // Records of one batch share many terms. In sorted order, RocksDB inserts each key next to
         // the previous one and need not search for its position.
-        let (mut terms, table) = (self.index.keys(entries), self.table(TERMS));
+        let mut terms = self.index.keys(entries);
+        let table = self.table(TERMS);
         terms.sort_unstable();
         terms.iter().for_each(|key| batch.put_cf(table, key, []));
     }

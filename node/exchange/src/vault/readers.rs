@@ -134,7 +134,9 @@ impl Vault {
         reads: Vec<Reads>,
     ) -> Result<(), VaultError> {
         let Heard { member, reading, transaction, .. } = heard;
-        let (node, until_ms, mut batch) = (reading.node, reading.until_ms, WriteBatch::default());
+        let node = reading.node;
+        let until_ms = reading.until_ms;
+        let mut batch = WriteBatch::default();
         batch.put_cf(self.table(TELLERS), node.to_be_bytes(), cbor::encode(teller));
         batch.put_cf(self.table(HEARD), transaction.0.as_bytes(), cbor::encode(heard));
         for reads in reads {

@@ -63,7 +63,8 @@ impl Vault {
         owners: &BTreeSet<MemberId>,
     ) -> Result<Hash, VaultError> {
         let _held = self.reading.lock().unwrap_or_else(PoisonError::into_inner);
-        let (mut batch, mut lists) = (WriteBatch::default(), BTreeMap::new());
+        let mut batch = WriteBatch::default();
+        let mut lists = BTreeMap::new();
         for owner in owners {
             let mut reads = self.longest_unlisted(owner)?;
             for it in &reads {
@@ -105,7 +106,8 @@ impl Vault {
     /// Returns the oldest unreported reads of an owner's records, so that every read is eventually
     /// reported. Ordinary reads come first: a large training run must not delay their report.
     fn longest_unlisted(&self, owner: &MemberId) -> Result<Vec<Reads>, VaultError> {
-        let (mut longest, prefix) = (BTreeMap::new(), owner_key(owner));
+        let mut longest = BTreeMap::new();
+        let prefix = owner_key(owner);
         let from = IteratorMode::From(&prefix, Direction::Forward);
         for row in self.db.iterator_cf(self.table(READS), from) {
             let (key, value) = row?;

@@ -50,7 +50,8 @@ impl Vault {
         let from = self.db.get(POSITION)?.unwrap_or_default();
         let mode = IteratorMode::From(&from, Direction::Forward);
         let mut rows = self.db.iterator_cf(self.table(KEYS), mode);
-        let (mut batch, mut packer) = (WriteBatch::default(), Packer::new());
+        let mut batch = WriteBatch::default();
+        let mut packer = Packer::new();
         for row in rows.by_ref().take(STEP) {
             let (name, wrapped) = row?;
             let sealed = match self.db.get_cf(self.table(RECORDS), &name).map_err(VaultError::from)

@@ -145,7 +145,8 @@ impl Vault {
         if self.ring().before.is_none() {
             return Ok(0);
         }
-        let (mut from, mut count) = (Vec::new(), 0);
+        let mut from = Vec::new();
+        let mut count = 0;
         loop {
             let mode = IteratorMode::From(&from, Direction::Forward);
             let rows = self.db.iterator_cf(self.table(KEYS), mode).take(REWRAPPED_AT_ONCE);

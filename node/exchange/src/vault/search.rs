@@ -117,7 +117,8 @@ impl Vault {
             true => (place.time_ms, !u64::from_be_bytes(place.head)),
             false => (!place.time_ms, u64::from_be_bytes(place.head)),
         };
-        let (mut places, mut ends) = (Vec::new(), Vec::new());
+        let mut places = Vec::new();
+        let mut ends = Vec::new();
         for terms in lookups {
             let (found, end) = self.places(&Search { terms: terms.clone(), ..search.clone() })?;
             places.extend(found);

@@ -122,7 +122,8 @@ fn one_proposal_about_a_record_waits_until_it_is_decided() {
 #[test]
 fn a_record_comes_back_after_a_restart_and_not_under_another_key() {
     let (directory, vault) = new_vault();
-    let (one, other) = (entry(1, 5, &["a"]), entry(2, 6, &["b"]));
+    let one = entry(1, 5, &["a"]);
+    let other = entry(2, 6, &["b"]);
     vault.put(&[one.clone(), other]).unwrap();
     drop(vault);
     assert!(matches!(Vault::open(directory.path(), &[8; 32]), Err(VaultError::WrongKey)));
@@ -247,7 +248,8 @@ fn an_owner_knows_who_has_a_record_and_what_became_of_it() {
 #[test]
 fn receipts_are_kept_until_their_owner_has_heard_them() {
     let (directory, vault) = new_vault();
-    let (owner, other) = ("br".to_owned(), "br-rfb".to_owned());
+    let owner = "br".to_owned();
+    let other = "br-rfb".to_owned();
     let fault = |number| (number == 2).then(|| "wrong-commitment".to_owned());
     let receipts = [1, 2].map(|it| Receipt { record: wanted(it), fault: fault(it) });
     let entry = Entry { member: owner.clone(), ..entry(1, 5, &[]) };
@@ -320,7 +322,8 @@ fn a_file_comes_in_chunks_goes_on_after_a_restart_and_is_sealed() {
 fn a_file_that_was_there_but_not_checked_when_the_node_stopped_ends_with_its_last_chunk() {
     let (directory, vault) = new_vault();
     let content = [vec![1; CHUNK_BYTES], vec![2; CHUNK_BYTES]];
-    let (digest, size) = (sha256(&[&content[0], &content[1]]), 2 * CHUNK_BYTES as u64);
+    let digest = sha256(&[&content[0], &content[1]]);
+    let size = 2 * CHUNK_BYTES as u64;
     vault.add_chunk(&digest, size, 0, &content[0]).unwrap();
     let unchecked = vault.db.get_cf(vault.table(FILES), digest.as_bytes()).unwrap().unwrap();
     assert!(vault.add_chunk(&digest, size, 1, &content[1]).unwrap().complete);
@@ -358,7 +361,8 @@ fn a_file_goes_with_the_last_record_that_has_it() {
 #[test]
 fn references_to_files_are_listed_one_after_the_other() {
     let (_directory, vault) = new_vault();
-    let [first, second] = [Hash([3; 32]), Hash([4; 32])];
+    let first = Hash([3; 32]);
+    let second = Hash([4; 32]);
     let with = |number, files: &[Hash]| Entry { files: files.into(), ..entry(number, 5, &[]) };
     vault.put(&[with(1, &[second]), with(2, &[first, second]), with(5, &[])]).unwrap();
     let mut all = Vec::new();
@@ -367,7 +371,8 @@ fn references_to_files_are_listed_one_after_the_other() {
         after = next.unwrap();
         all.push(after);
     }
-    let [one, two] = [Hash([1; 32]), Hash([2; 32])];
+    let one = Hash([1; 32]);
+    let two = Hash([2; 32]);
     assert_eq!(all, [(first, two), (second, one), (second, two)]);
     let of_second: Result<Vec<Hash>, _> = vault.referring(&second).collect();
     assert_eq!(of_second.unwrap(), [one, two]);
@@ -417,7 +422,8 @@ fn what_was_read_is_in_one_list_and_the_lists_are_there_after_a_restart() {
 #[test]
 fn an_owner_finds_who_read_a_record_that_it_has_given() {
     let (_directory, vault) = new_vault();
-    let (member, node) = ("br-rfb".to_owned(), 7);
+    let member = "br-rfb".to_owned();
+    let node = 7;
     let given = Release {
         record: wanted(1),
         member: member.clone(),
@@ -509,7 +515,8 @@ fn the_key_is_replaced_while_records_come_and_go_and_the_rest_is_done_after_a_re
     const NEXT: [u8; 32] = [8; 32];
     let (directory, vault) = new_vault();
     let ids_key = vault.own_id_key(1, 0);
-    let (kept, digest) = (entry(1, 5, &["drugs"]), sha256(&[b"abc"]));
+    let kept = entry(1, 5, &["drugs"]);
+    let digest = sha256(&[b"abc"]);
     vault.put(&[kept.clone(), entry(2, 6, &[])]).unwrap();
     vault.add_chunk(&digest, 3, 0, b"abc").unwrap();
     let wrapped = |vault: &Vault| vault.db.get_cf(vault.table(KEYS), [1; 32]).unwrap().unwrap();

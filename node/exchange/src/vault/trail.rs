@@ -54,7 +54,8 @@ impl Vault {
         receipts: Vec<Receipt>,
         heard_ms: u64,
     ) -> Result<Vec<Receipt>, VaultError> {
-        let (mut batch, mut others) = (WriteBatch::default(), Vec::new());
+        let mut batch = WriteBatch::default();
+        let mut others = Vec::new();
         for Receipt { record, fault } in receipts {
             let key = release_key(record.record_type, &record.id, node);
             let Some(release) = self.release(&key, &record)? else {
@@ -124,7 +125,8 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`].
     pub fn owe_receipts(&self, node: NodeId) -> Result<(), VaultError> {
-        let (own, mut from) = (node.to_be_bytes(), 1);
+        let own = node.to_be_bytes();
+        let mut from = 1;
         if self.db.get(NODE)?.is_some_and(|last| last == own) {
             return Ok(());
         }

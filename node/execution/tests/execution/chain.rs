@@ -243,7 +243,8 @@ pub(crate) struct Chain {
 
 impl Chain {
     pub(crate) fn new() -> Chain {
-        let (genesis, keys) = (genesis(), Arc::new(KeyCache::new()));
+        let genesis = genesis();
+        let keys = Arc::new(KeyCache::new());
         let (ledger, effects) =
             Ledger::from_genesis(&genesis, runtime(), Arc::clone(&keys)).expect("sound");
         let mut view = MemoryView::default();

@@ -106,14 +106,15 @@ fn the_keys_of_a_removed_member_are_rejected_from_the_next_item_on() {
     ];
     let effects = chain.block(&drafts);
     let outcomes: Vec<_> = effects.outcomes.iter().map(|(_, record)| &record.outcome).collect();
-    let (done, refused) =
-        (Outcome::Committed, Outcome::Rejected { code: "identity-revoked".into() });
+    let done = Outcome::Committed;
+    let refused = Outcome::Rejected { code: "identity-revoked".into() };
     assert_eq!(outcomes, [&done, &done, &refused, &done]);
 }
 
 #[test]
 fn a_node_stops_at_an_unknown_protocol_version_and_names_it() {
-    let (mut chain, version) = (Chain::new(), NEWEST_VERSION + 1);
+    let mut chain = Chain::new();
+    let version = NEWEST_VERSION + 1;
     let activation = chain.govern(&RegistryKey::protocol(), &encoded(&version));
     chain.block(&[activation]);
     let next = PreparedBlock::new(chain.make(chain.time_ms() + STEP_MS, Vec::new()), &chain.keys);
@@ -167,14 +168,16 @@ fn a_quorum_of_root_keys_replaces_the_governance_module_once() {
 
 #[test]
 fn a_lost_root_key_is_replaced_by_the_quorum_and_the_members_own_admin() {
-    let (chain, public) = (&mut under(3), |seed| key(seed).public().to_bytes());
+    let chain = &mut under(3);
+    let public = |seed| key(seed).public().to_bytes();
     let replace = |(member, lost): (&str, u8)| RootAction::ReplaceRoot {
         member: member.into(),
         lost: public(lost),
         key: public(70),
         expires_ms: END_MS,
     };
-    let ([pe, uy], new) = (ROOTS, ("uy", 70));
+    let [pe, uy] = ROOTS;
+    let new = ("uy", 70);
     for (lost, signers, author, refusal) in [
         (uy, vec![new], ADMIN_UY, code::BAD_ROOT_SIGNATURE),
         (uy, vec![pe, uy], ADMIN_UY, code::BAD_ROOT_SIGNATURE),

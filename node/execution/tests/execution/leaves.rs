@@ -24,7 +24,8 @@ fn block_leaf(effects: &BlockEffects) -> BlockLeaf {
 fn a_block_has_its_leaves_in_order() {
     let mut chain = Chain::new();
     let previous = chain.block(&[]);
-    let (good, bad) = (chain.draft("w", "k", b"v"), chain.draft("r", "k", b"v"));
+    let good = chain.draft("w", "k", b"v");
+    let bad = chain.draft("r", "k", b"v");
     let block = chain.make(chain.time_ms() + STEP_MS, vec![good.encode(), bad.encode()]);
     let effects = chain.execute(block.clone());
     let [statement, committed, rejected, last] = &effects.leaves[..] else {
@@ -56,7 +57,8 @@ fn a_block_has_its_leaves_in_order() {
 #[test]
 fn leaves_and_nodes_make_the_log() {
     let mut chain = Chain::new();
-    let (mut naive, mut nodes) = (Frontier::new(), BTreeMap::new());
+    let mut naive = Frontier::new();
+    let mut nodes = BTreeMap::new();
     let mut leaves = Vec::new();
     for count in [0, 3, 1, 0, 5] {
         let drafts: Vec<Draft> =

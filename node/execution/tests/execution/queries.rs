@@ -94,7 +94,8 @@ fn queries_run_on_several_threads() {
     let queries = Queries::new(chain.channel, runtime());
     thread::scope(|scope| {
         for _ in 0..4 {
-            let (queries, view) = (queries.clone(), &chain.view);
+            let queries = queries.clone();
+            let view = &chain.view;
             scope.spawn(move || {
                 for _ in 0..50 {
                     let query = Query {

@@ -11,7 +11,8 @@ use crate::chain::*;
 
 #[test]
 fn the_registry_has_what_genesis_says() {
-    let (chain, genesis) = (Chain::new(), genesis());
+    let chain = Chain::new();
+    let genesis = genesis();
     let registry = Registry::new(&chain.view);
     assert_eq!(registry.members(), Ok(genesis.members.clone()));
     assert_eq!(registry.member("uy"), Ok(Some(genesis.members[1].clone())));
@@ -37,7 +38,8 @@ fn identities_are_listed_in_pages() {
     }
     expected.sort_by_key(|identity| KeyId::of(&identity.public_key));
     let registry = Registry::new(&chain.view);
-    let (mut found, mut after) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut after = None;
     loop {
         let page = registry.identities(after.as_ref(), 50).expect("readable");
         let Some(last) = page.last() else { break };

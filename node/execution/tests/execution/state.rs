@@ -132,7 +132,8 @@ fn a_failing_or_lying_store_is_fatal_and_changes_nothing() {
     chain.block(&[first]);
     let next = chain.draft("i", "k", &[]);
     let block = chain.make(chain.time_ms() + STEP_MS, vec![next.encode()]);
-    let (tip, root) = (*chain.ledger.tip(), chain.ledger.trie().root());
+    let tip = *chain.ledger.tip();
+    let root = chain.ledger.trie().root();
     let sound = chain.view.clone();
     let prepared = PreparedBlock::new(block, &chain.keys);
     chain.view.plain.insert(at("k"), b"x".to_vec());

@@ -64,7 +64,9 @@ impl Checker {
         let mut fields = Fields { checker: self, place, cells, errors: Vec::new() };
         let operator = fields.operator();
         let identifier = fields.identifier(operator.is_some());
-        let (number, types, roles) = (fields.number(), fields.types(), fields.roles());
+        let number = fields.number();
+        let types = fields.types();
+        let roles = fields.roles();
         let valid_from = fields.date("valid_from");
         let valid_until = fields.valid_until(valid_from);
         let omissions = Omissions {
@@ -74,12 +76,14 @@ impl Checker {
         };
         let consent = if omissions.consent { Some(false) } else { fields.boolean("consent") };
         let publish = if omissions.publish { Some(false) } else { fields.boolean("publish") };
-        let (status, since) = (fields.status(), fields.since());
+        let status = fields.status();
+        let since = fields.since();
         if status.is_none() {
             fields.unmarked("number", marks_number);
             fields.unmarked("name", marks_name);
         }
-        let (name, city) = (fields.words("name"), fields.words("city"));
+        let name = fields.words("name");
+        let city = fields.words("city");
         let country = fields.words("country").map(|it| it.to_ascii_uppercase());
         if !fields.errors.is_empty() {
             return Err(fields.errors);
@@ -98,7 +102,9 @@ impl Checker {
         };
         let is_irregular = |(scheme, it): &(Scheme, String)| scheme.normalize(it).is_err();
         let read = || {
-            let (consent, publish, valid_until) = (consent?, publish?, valid_until?);
+            let consent = consent?;
+            let publish = publish?;
+            let valid_until = valid_until?;
             let terms = ListedTerms { types: types?, roles: roles?, valid_until, consent, publish };
             Some(Row {
                 place,
@@ -196,7 +202,8 @@ impl<'a> Fields<'a> {
 
     fn status(&mut self) -> Option<Status> {
         let [field, _] = self.status_fields();
-        let (column, text) = (self.heading(field)?, self.get(field).map_or("", Cell::text));
+        let column = self.heading(field)?;
+        let text = self.get(field).map_or("", Cell::text);
         if text.is_empty() && self.checker.columns.is_json {
             return None;
         }
@@ -376,7 +383,8 @@ impl<'a> Fields<'a> {
         field: &str,
         mut read: impl FnMut(&mut Self, &str) -> Option<Vec<T>>,
     ) -> Option<Vec<T>> {
-        let (cells, checker) = (self.cells, self.checker);
+        let cells = self.cells;
+        let checker = self.checker;
         let texts = checker.columns.places(field).map(|at| cells[at].text());
         let names = texts.flat_map(|it| it.split(['+', ',', ';', '/', '|', '\n'])).map(str::trim);
         let mut set = Vec::new();

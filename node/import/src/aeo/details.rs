@@ -63,7 +63,8 @@ pub(super) fn plain(text: &str) -> String {
 impl Row {
     /// Returns a new `aeo` record, if the row has a name and an identifier.
     pub fn details(&self) -> Option<Value> {
-        let (name, (scheme, identifier)) = (self.name.as_ref()?, self.identifier.as_ref()?);
+        let name = self.name.as_ref()?;
+        let (scheme, identifier) = self.identifier.as_ref()?;
         let mut record = json!({
             "number": self.number,
             "names": [{ "kind": "legal", "name": name }],

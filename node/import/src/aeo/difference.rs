@@ -48,7 +48,8 @@ impl From<&Terms> for ListedTerms {
 
 impl From<&StandingAuthorization> for Recorded {
     fn from(standing: &StandingAuthorization) -> Recorded {
-        let (authorization, terms) = (&standing.authorization, &standing.authorization.terms);
+        let authorization = &standing.authorization;
+        let terms = &standing.authorization.terms;
         Recorded {
             operator: authorization.operator,
             valid_from: authorization.valid_from,
@@ -227,9 +228,10 @@ impl Verdict {
         {
             return withdrawal;
         }
-        let (last, is_open) = (recorded.last(), recorded.standing != Standing::Expired);
-        let (changes, ends) =
-            (differences(last), |it: &ListedTerms| it.valid_until.unwrap_or(Date::LAST));
+        let last = recorded.last();
+        let is_open = recorded.standing != Standing::Expired;
+        let changes = differences(last);
+        let ends = |it: &ListedTerms| it.valid_until.unwrap_or(Date::LAST);
         if changes.is_empty() || differences((recorded.valid_from, &recorded.terms)).is_empty() {
             return Verdict::Unchanged;
         }
@@ -363,7 +365,8 @@ mod tests {
     }
 
     fn recorded(row: &Row, standing: Standing) -> Recorded {
-        let (terms, valid_from) = (ListedTerms::clone(&row.terms), row.valid_from);
+        let terms = ListedTerms::clone(&row.terms);
+        let valid_from = row.valid_from;
         Recorded {
             operator: TAG,
             valid_from,
@@ -413,8 +416,9 @@ mod tests {
         };
         let mut row = row();
         let there = |standing| recorded(&row, standing);
-        let (valid, revoked, expired) =
-            (there(Standing::Valid), there(Standing::Revoked), there(Standing::Expired));
+        let valid = there(Standing::Valid);
+        let revoked = there(Standing::Revoked);
+        let expired = there(Standing::Expired);
         assert_eq!(reason(&row, revoked), "the authorization is revoked");
         let other = Recorded { operator: Hash([8; 32]), ..valid.clone() };
         assert_eq!(verdict(&row, other), Verdict::OtherOperator);
@@ -436,11 +440,13 @@ mod tests {
         let period = |from: u32, until: u32, consent: bool| {
             let mut row = row();
             let terms = Arc::make_mut(&mut row.terms);
-            (row.valid_from, terms.valid_until, terms.consent) =
-                (Date(from), Some(Date(until)), consent);
+            row.valid_from = Date(from);
+            terms.valid_until = Some(Date(until));
+            terms.consent = consent;
             row
         };
-        let (first, second) = (period(100, 199, true), period(200, 299, true));
+        let first = period(100, 199, true);
+        let second = period(200, 299, true);
         for (row, standing, choice, expected) in [
             (period(300, 399, true), Expired, None, Ok(Renewal)),
             (period(250, 399, true), Valid, Some(Correct), Ok(Renewal)),
@@ -510,7 +516,8 @@ mod tests {
     #[test]
     fn a_row_with_a_lookup_tag_alone_is_compared_and_never_written() {
         let mut row = row();
-        (row.identifier, row.operator) = (None, Some(TAG));
+        row.identifier = None;
+        row.operator = Some(TAG);
         let there = recorded(&row, Standing::Valid);
         let ledger = Ledger::from_iter([(row.number.clone(), there)]);
         assert_eq!(Verdict::of(&row, None, &ledger, None), Verdict::Unchanged);

@@ -63,7 +63,8 @@ impl FromIterator<(String, Recorded)> for Ledger {
 
 /// Removes the leading zeros of each run of digits. The result is borrowed if there are none.
 pub(super) fn without_zeros(number: &str) -> Cow<'_, str> {
-    let (mut bare, mut rest) = (String::new(), number.chars().peekable());
+    let mut bare = String::new();
+    let mut rest = number.chars().peekable();
     while let Some(next) = rest.next() {
         let is_leading = next == '0' && !bare.ends_with(|it: char| it.is_ascii_digit());
         if !(is_leading && rest.peek().is_some_and(char::is_ascii_digit)) {

@@ -69,7 +69,8 @@ impl List {
         accept_irregular_rfc: bool,
         is_trial: bool,
     ) -> Result<List, Error> {
-        let (mut rows, mut errors) = (Vec::new(), Vec::<RowError>::new());
+        let mut rows = Vec::new();
+        let mut errors = Vec::<RowError>::new();
         let message = Message::read(&mut input, mapping)?;
         let mapping = message.as_ref().map_or(mapping, |it| &it.mapping);
         let parsed = message.as_ref().map(|it| (&it.head, &it.rows[..]));
@@ -85,7 +86,8 @@ impl List {
         let mut comments = BTreeMap::<u64, Vec<&str>>::new();
         adverse.for_each(|it| comments.entry(it.0).or_default().push(&it.1));
         table.rows(&head, |row| {
-            let (columns, place) = (&checker.columns, checker.columns.binding.place(&row));
+            let columns = &checker.columns;
+            let place = checker.columns.binding.place(&row);
             if columns.binding.skips(&row) {
                 comments.remove(&row.line);
                 return Ok(());
@@ -185,7 +187,8 @@ impl List {
 
 fn check_count(errors: &[RowError]) -> Result<(), Error> {
     let Some(first) = errors.first().filter(|_| errors.len() > MAX_ERRORS) else { return Ok(()) };
-    let (RowError { field, value, reason, hint, .. }, line) = (first, first.place());
+    let RowError { field, value, reason, hint, .. } = first;
+    let line = first.place();
     let message = format!(
         "the file has more than {MAX_ERRORS} errors; the first is on line {line}: {field} {value:?} {reason}"
     );

@@ -53,7 +53,8 @@ impl Missing {
     ) -> Missing {
         let counts = |it: &StandingAuthorization| is_in_force(it.standing);
         let mut unknown: BTreeSet<&str> = numbers.iter().map(String::as_str).collect();
-        let (mut absent, mut in_force) = (Vec::new(), 0);
+        let mut absent = Vec::new();
+        let mut in_force = 0;
         let mut replaceable = Vec::new();
         let mut unlisted = BTreeMap::new();
         for (it, versions) in issued {

@@ -107,8 +107,8 @@ impl Row {
             "publish": terms.publish,
         });
         if let Some((scheme, identifier)) = &self.identifier {
-            (request["scheme"], request["identifier"]) =
-                (scheme.name().into(), identifier.as_str().into());
+            request["scheme"] = scheme.name().into();
+            request["identifier"] = identifier.as_str().into();
         }
         if let Some(last) = terms.valid_until {
             request["valid_until"] = last.to_string().into();

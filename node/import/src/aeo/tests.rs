@@ -209,7 +209,8 @@ fn a_misspelt_json_field_does_not_remove_the_end_date() {
 #[test]
 fn a_name_is_not_filed_over_a_change_that_awaits_approval_or_a_missing_record() {
     let mut row = only_row(&csv(",Name", &format!("{GOOD},Lanas SA")));
-    let (same, other) = (row.details().unwrap(), json!({ "names": [{ "name": "Hilos SA" }] }));
+    let same = row.details().unwrap();
+    let other = json!({ "names": [{ "name": "Hilos SA" }] });
     let reason = |row: &Row, record| Naming::of(row, record).unwrap_err().reason;
     let absent = NamedRecord::Absent { is_behind: false };
     assert_eq!(Naming::of(&row, absent), Ok(Naming::New(same.clone())));

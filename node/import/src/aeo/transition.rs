@@ -188,8 +188,8 @@ impl Statuses {
         timeline: &Timeline,
         amends: bool,
     ) -> Result<Option<StatusChange>, RowError> {
-        let (Timeline { moments, has_proposal, was_missing, .. }, at_ms) =
-            (timeline, timeline.at_ms());
+        let Timeline { moments, has_proposal, was_missing, .. } = timeline;
+        let at_ms = timeline.at_ms();
         let Moment { effective_ms: began_ms, status: Some(present), .. } = timeline.present()
         else {
             return Ok(None);
@@ -242,7 +242,8 @@ impl Statuses {
         let is_by_then =
             |it: &&Moment| effective_ms.is_some_and(|time_ms| it.effective_ms <= time_ms);
         let is_scheduled = others.first().filter(|it| it.status == Some(wanted)).filter(is_by_then);
-        let (began, follows) = (Date::of_ms(began_ms), moments.len() + usize::from(amends));
+        let began = Date::of_ms(began_ms);
+        let follows = moments.len() + usize::from(amends);
         let due = |code, action, detail: String| {
             let change = StatusChange {
                 undoes: undone_ms.map(|_| began.to_string()),

@@ -42,8 +42,8 @@ pub(super) struct Watch {
 
 impl Watch {
     pub(super) fn new(head: &Head, at: usize) -> Watch {
-        let (heading, group) =
-            (head.headings[at].as_str(), head.groups.get(at).map_or("", String::as_str));
+        let heading = head.headings[at].as_str();
+        let group = head.groups.get(at).map_or("", String::as_str);
         let subject =
             if [heading, group].into_iter().any(|it| is_adverse(it) || status::is_mark(it)) {
                 Subject::Mark
@@ -67,7 +67,8 @@ impl Watch {
     /// # Errors
     /// If the cell may say that the authorization is not valid.
     pub(super) fn check(&mut self, cell: &Cell, spelling: &Spelling) -> Result<(), Error> {
-        let (text, samples) = (cell.text(), &mut self.column.samples);
+        let text = cell.text();
+        let samples = &mut self.column.samples;
         self.has_empty |= cell.is_empty();
         let has_value = !cell.is_empty() || !samples.is_empty();
         if self.subject == Subject::Status && self.has_empty && has_value {

@@ -156,7 +156,8 @@ impl Phrases {
 
     /// Returns the largest number of these words, from the first on, that one entry matches.
     pub(super) fn leading(&self, words: &[String]) -> Option<usize> {
-        let (first, text) = (words.first()?, format!(" {} ", words.join(" ")));
+        let first = words.first()?;
+        let text = format!(" {} ", words.join(" "));
         let found = self.0.find_overlapping_iter(&text).filter(|it| it.start() <= first.len());
         found.map(|it| text[..it.end()].split_whitespace().count()).max()
     }

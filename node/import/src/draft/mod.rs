@@ -294,7 +294,9 @@ fn translate(
     };
     let by_key: BTreeMap<String, &String> =
         codes.iter().map(|(from, to)| (code_key(from), to)).collect();
-    let (mut all, mut new, mut is_needed) = (Vec::new(), Vec::new(), !codes.is_empty());
+    let mut all = Vec::new();
+    let mut new = Vec::new();
+    let mut is_needed = !codes.is_empty();
     let mut by_spelling = BTreeMap::new();
     for value in column.values.iter().map(|it| it.0.text()) {
         let given = codes.get(value).or(by_key.get(&code_key(value)).copied()).or(codes.get("*"));
@@ -392,13 +394,15 @@ impl Draft {
         let found = sources.fields.len();
         subject.propose(&mut sources);
         let adds_sources = sources.fields.len() > found;
-        let (mut mapping, mut fields) = (Mapping { draft: true, ..given.clone() }, Vec::new());
+        let mut mapping = Mapping { draft: true, ..given.clone() };
+        let mut fields = Vec::new();
         for (name, sourced) in &mut sources.fields {
             let codes = translate(subject, name, sourced);
             mapping
                 .fields
                 .extend(sourced.key.clone().map(|key| (key, Source(sourced.rule.clone()))));
-            let (state, column) = (sourced.state, sourced.column.map(|it| it.name.clone()));
+            let state = sourced.state;
+            let column = sourced.column.map(|it| it.name.clone());
             fields.push(DraftField {
                 name: name.clone(),
                 key: sourced.key.clone(),
@@ -424,7 +428,8 @@ impl Draft {
         let mut optional: Vec<_> =
             optional.map(|it| DraftField { name: (*it).into(), ..DraftField::default() }).collect();
         for field in fields.iter_mut().chain(&mut optional) {
-            (field.allowed, field.note) = (subject.allowed(&field.name), subject.note(&field.name));
+            field.allowed = subject.allowed(&field.name);
+            field.note = subject.note(&field.name);
         }
         questions.answers.fields.clone_from(&mapping.fields);
         let required =

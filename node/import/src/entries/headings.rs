@@ -56,7 +56,8 @@ pub(crate) fn content(heading: &str) -> Option<Content> {
     if is_in(IDENTIFIERS, &whole) {
         return Some(Content::Identifier);
     }
-    let (words, is_party) = (words(heading), |word: &str| party_of(word).is_some());
+    let words = words(heading);
+    let is_party = |word: &str| party_of(word).is_some();
     let lists = [IDENTIFIERS, AUTHORIZATIONS, NAMES, CODES, TAXES, PROGRAMMES, FILLERS];
     if !words.iter().all(|word| is_party(word) || lists.iter().any(|it| is_in(it, word))) {
         return None;

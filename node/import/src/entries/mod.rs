@@ -213,7 +213,8 @@ impl Sheet {
         // An unquoted separator in a name would move another column's value into the chosen one.
         let shifts = matches!(self.head.format, Format::Delimited(it) if it != b'\t');
         if let Some(wide) = rows.iter().find(|it| shifts && it.cells.len() > first.width) {
-            let (count, expected) = (wide.cells.len(), first.width);
+            let count = wide.cells.len();
+            let expected = first.width;
             let message =
                 format!("the row has {count} cells, but line {} has {expected}", first.number);
             let hint = "put quotes around a cell that contains the separator";
@@ -321,7 +322,8 @@ impl Sheet {
         column: usize,
         named: &BTreeMap<String, String>,
     ) -> Result<(Columns, Examples), Error> {
-        let (headings, mut unclear) = (&self.head.headings, Examples::default());
+        let headings = &self.head.headings;
+        let mut unclear = Examples::default();
         if let Some(other) = named.keys().find(|it| !PARTS.contains(&it.as_str())) {
             let message = format!("{:?} is not one of {}", shortened(other), PARTS.join(", "));
             return Err(Error::new("bad-columns", message, "name a part of an entry"));
@@ -354,7 +356,8 @@ impl Sheet {
                     known.iter().copied().filter(is_free).filter(|at| owners[*at] == whose),
                 )
             };
-            let (mut found, is_clear) = (of(own), own.is_some() || parties.is_empty());
+            let mut found = of(own);
+            let is_clear = own.is_some() || parties.is_empty();
             let is_own = !found.is_empty();
             if !is_own {
                 found = if is_clear {
@@ -452,7 +455,8 @@ fn used_columns(lines: &[Line]) -> Vec<usize> {
 fn heading_row(lines: &[Line], named: Option<&str>) -> Option<usize> {
     let named = named.filter(|it| position(it).is_none());
     let has_headings = |index: usize| {
-        let (line, next) = (&lines[index], lines.get(index + 1));
+        let line = &lines[index];
+        let next = lines.get(index + 1);
         // In a column of roles, the next row has a known word too.
         let is_known = |at: usize| {
             content(line.cell(at)).is_some() && next.is_none_or(|it| content(it.cell(at)).is_none())

@@ -63,7 +63,8 @@ impl Export {
     }
 
     fn row(&mut self, fields: &Value) -> ExportedRow {
-        let (mut row, mut empty) = (ExportedRow::new(), BTreeMap::new());
+        let mut row = ExportedRow::new();
+        let mut empty = BTreeMap::new();
         each_value("", fields, &mut |name, value| {
             let text = match value {
                 Value::Array(_) | Value::Object(_) => {

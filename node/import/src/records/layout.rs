@@ -158,7 +158,9 @@ impl Layout {
     }
 
     pub(super) fn tree(&self, row: &Row) -> Result<Tree, Vec<RowError>> {
-        let (cells, mut tree, mut errors) = (self.binding.cells(row)?, Tree::new(), Vec::new());
+        let cells = self.binding.cells(row)?;
+        let mut tree = Tree::new();
+        let mut errors = Vec::new();
         let place = self.binding.place(row);
         let text_of = |name: &str| {
             let at = self.binding.fields.iter().position(|it| it.name == name)?;

@@ -129,7 +129,8 @@ pub(super) fn read<E>(
             let line = line.as_ref().ok_or_else(invalid)?;
             let document =
                 serde_json::from_str(line.document(*place, None)?).map_err(|_| invalid())?;
-            let (owner, tree) = (Some(line.member.clone()), Tree::new());
+            let owner = Some(line.member.clone());
+            let tree = Tree::new();
             Ok(Record {
                 place: *place,
                 lines: vec![place.line],

@@ -68,7 +68,8 @@ impl Group {
         self.remove_copies(columns);
         self.number_lines(equal_rows, &mut repeated.further);
         let mut rows = std::mem::take(&mut self.trees).into_iter();
-        let (mut tree, mut conflicts) = (rows.next().unwrap_or_else(Tree::new), Vec::new());
+        let mut tree = rows.next().unwrap_or_else(Tree::new);
+        let mut conflicts = Vec::new();
         for row in rows {
             let own = row.find(&|it| it.source == Source::Own);
             let mut merge =
@@ -126,7 +127,8 @@ impl Group {
 
     /// Makes an amount in a merged cell count once.
     fn remove_copies(&mut self, columns: &[String]) {
-        let (mut rows, mut shared) = (&mut self.trees[..], Vec::new());
+        let mut rows = &mut self.trees[..];
+        let mut shared = Vec::new();
         while let Some((row, earlier)) = rows.split_last_mut() {
             if let Some(previous) = earlier.last() {
                 row.remove_copies(previous, false, &mut shared);
@@ -146,7 +148,8 @@ impl Group {
     /// Numbers declaration lines that have no number. In a table with one row for each line, an irregularity concerns
     /// the line of its row.
     fn number_lines(&mut self, equal_rows: Option<Decision>, further: &mut Examples) {
-        let (path, is_merged) = ([Step::Name("line".into())], self.trees.len() > 1);
+        let path = [Step::Name("line".into())];
+        let is_merged = self.trees.len() > 1;
         let mut seen: BTreeMap<String, (Value, Place)> = BTreeMap::new();
         // The previous row's lines as they were written, with their numbers.
         let mut written: Vec<(Value, Value)> = Vec::new();
@@ -154,10 +157,12 @@ impl Group {
         let mut firsts: BTreeMap<String, (Value, Place)> = BTreeMap::new();
         for tree in &mut self.trees {
             let has_finding = tree.entries("irregularities").next().is_some();
-            let (mut numbers, previous) = (Vec::new(), std::mem::take(&mut written));
+            let mut numbers = Vec::new();
+            let previous = std::mem::take(&mut written);
             for entry in tree.entries(LINES) {
                 let Some(origin) = entry.origin() else { continue };
-                let (origin, unnumbered) = (Origin { is_amount: false, ..origin }, entry.value());
+                let origin = Origin { is_amount: false, ..origin };
+                let unnumbered = entry.value();
                 let continued = previous
                     .get(written.len())
                     .filter(|it| it.0 == unnumbered && entry.is_continued());

@@ -239,7 +239,8 @@ struct Reader {
 impl Reader {
     fn new(layout: Layout, head: Head, mut notices: Vec<Notice>) -> Reader {
         notices.extend(derived::notice(&layout.binding, &head.headings));
-        let (fields, unread) = (&layout.binding.fields, &layout.binding.unread);
+        let fields = &layout.binding.fields;
+        let unread = &layout.binding.unread;
         let summary = Summary {
             head,
             columns: fields.iter().map(|it| (it.name.clone(), it.column.clone())).collect(),

@@ -103,7 +103,8 @@ impl Shape {
     /// Finds the field of a heading. Steps are separated by `/` or `.`, and entry 0 of a list need not be written.
     pub(super) fn find(&self, heading: &str) -> Option<(Vec<Step>, &Kind)> {
         let mut words = heading.trim_start_matches('/').split(['/', '.']).map(str::trim).peekable();
-        let (mut shape, mut path) = (self, Vec::new());
+        let mut shape = self;
+        let mut path = Vec::new();
         loop {
             match shape {
                 Shape::Value(kind) => return words.next().is_none().then_some((path, kind)),

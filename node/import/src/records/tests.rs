@@ -21,7 +21,8 @@ fn table(rows: &[(&str, &str)]) -> String {
 type Outcome = (Vec<Result<Record, Refused>>, Summary);
 
 fn import(record_type: RecordType, text: &str, mapping: &str) -> Result<Outcome, Error> {
-    let (mapping, mut all) = (toml::from_str(mapping).unwrap(), Vec::new());
+    let mapping = toml::from_str(mapping).unwrap();
+    let mut all = Vec::new();
     let summary = read::<Error>(Cursor::new(text), record_type, &mapping, |it| {
         all.push(it);
         Ok(())

@@ -134,7 +134,8 @@ const LOST_ZEROS: &str =
 /// Returns the digits of a commodity code. A spreadsheet turns `0803.90` into `803.9`, so groups must be whole pairs.
 fn commodity_code(cell: &Cell) -> Result<String, Misread> {
     let text = without_fraction(cell.text());
-    let (groups, mut digits) = (text.split(['.', ' ', '\u{a0}', '-']), String::new());
+    let groups = text.split(['.', ' ', '\u{a0}', '-']);
+    let mut digits = String::new();
     for group in groups {
         if !group.bytes().all(|it| it.is_ascii_digit()) {
             return Err(misread("is not a commodity code", "write digits, such as 0803.90")

@@ -23,8 +23,8 @@ pub struct Advice {
 /// Tries a publication with the first sheet that could hold the table, the column that has the most codes, and its bad
 /// rows accepted. Returns `None` unless that succeeds.
 pub fn advise(bytes: &[u8], version: (TableKind, &str, &str), given: &Choices) -> Option<Advice> {
-    let (mut choices, mut advice) =
-        (given.clone(), Advice { remedies: Vec::new(), errors: Vec::new() });
+    let mut choices = given.clone();
+    let mut advice = Advice { remedies: Vec::new(), errors: Vec::new() };
     loop {
         let (error, errors) = match prepare(bytes, version, &choices) {
             Ok(publication) => match publication.table.refusal() {
@@ -56,7 +56,9 @@ pub fn advise(bytes: &[u8], version: (TableKind, &str, &str), given: &Choices) -
 
 /// Returns the heading of the column with the most codes in its first rows, if most of its values are codes.
 fn code_column(bytes: &[u8], list: List, choices: &Choices) -> Option<String> {
-    let (mut headings, mut counts, mut rows) = (Vec::new(), Vec::new(), 0);
+    let mut headings = Vec::new();
+    let mut counts = Vec::new();
+    let mut rows = 0;
     let is_known = |heading: &str| is_default_heading(Some(list), heading);
     let start = |head: precinto_tabular::Head| {
         headings = head.headings;

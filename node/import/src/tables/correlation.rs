@@ -28,10 +28,9 @@ impl Correlation {
     /// If the file is unreadable, lacks one of the two columns, has no rows, or its headings name other editions.
     pub fn read(bytes: &[u8], source: &str, from: u16, to: u16) -> Result<Correlation, Error> {
         let table = super::Usage::Correlation.read(bytes, Layout::split(source)?.1.as_ref())?;
-        let (backwards, editions) = (
-            from > to,
-            year_in(&table.columns[0]).zip(year_in(&table.columns[1])).filter(|it| it.0 != it.1),
-        );
+        let backwards = from > to;
+        let editions =
+            year_in(&table.columns[0]).zip(year_in(&table.columns[1])).filter(|it| it.0 != it.1);
         if let Some((older, newer)) = editions.filter(|it| *it != (from.min(to), from.max(to))) {
             let message = format!(
                 "the table correlates HS {older} and HS {newer}, not HS {from} and HS {to}"

@@ -131,7 +131,8 @@ pub(super) fn is_accepted(layout: Option<&Layout>, row: &Row) -> bool {
 
 /// Whether the default reading knows a heading. Published versions depend on these names, so they never change.
 pub(super) fn is_default_heading(list: Option<List>, heading: &str) -> bool {
-    let (heading, own) = (fold(heading), list.map(List::headings).unwrap_or_default());
+    let heading = fold(heading);
+    let own = list.map(List::headings).unwrap_or_default();
     heading == "from" || HEADINGS.iter().chain(own).any(|known| *known == heading)
 }
 

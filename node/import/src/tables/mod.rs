@@ -290,7 +290,8 @@ impl Table {
     ) -> Option<Vec<String>> {
         self.count(row);
         let place = self.place(row);
-        let (mut codes, mut errors) = (Vec::new(), Vec::new());
+        let mut codes = Vec::new();
+        let mut errors = Vec::new();
         if let Some(problem) = &row.problem {
             errors.push(RowError::of_row(place, problem.clone(), ROW_HINT).coded("malformed-row"));
         } else {
@@ -298,8 +299,8 @@ impl Table {
                 let text = row.cells[*at].text();
                 match normalize(text) {
                     Ok(_) if row.struck.contains(at) => {
-                        let (reason, hint) =
-                            ("is struck through", "remove the row or the strikethrough");
+                        let reason = "is struck through";
+                        let hint = "remove the row or the strikethrough";
                         let misread = Misread::new(reason, hint);
                         errors.push(RowError::of_cell(place, column, text, misread));
                     }
@@ -354,7 +355,8 @@ fn checking(bytes: &[u8], list: List, layout: Option<&Layout>) -> Result<Table, 
         };
         Ok(Table::new(head, Some(list), positions))
     };
-    let (has_groups, mut groups) = (list == List::Hs && layout.is_some(), Groups::default());
+    let has_groups = list == List::Hs && layout.is_some();
+    let mut groups = Groups::default();
     let table = scan(bytes, Some(list), layout, start, |table, row| {
         if table.accepts(layout, &row) {
             return Ok(());
@@ -404,7 +406,8 @@ fn other_or_document(bytes: &[u8]) -> Result<Table, Error> {
     let text = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes).trim_ascii_start();
     let document = || {
         serde_json::from_slice::<IgnoredAny>(text).ok()?;
-        let (format, encoding) = (Format::Json, Some("UTF-8"));
+        let format = Format::Json;
+        let encoding = Some("UTF-8");
         let head = Head { format, encoding, line: 1, ..Head::default() };
         Some(Table::new(head, None, Vec::new()))
     };

@@ -163,7 +163,8 @@ impl Columns {
     }
 
     fn error(&self, row: &Row, at: usize, reason: &str, hint: &str) -> Error {
-        let (heading, text) = (&self.head.headings[at], shortened(row.cells[at].text()));
+        let heading = &self.head.headings[at];
+        let text = shortened(row.cells[at].text());
         unusable(format!("{heading} {text:?} {reason}"), hint).at(row.line)
     }
 
@@ -238,7 +239,8 @@ fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<(ExchangeRates, Example
     });
     columns.check_unread(&rows)?;
     let spelling = Spelling::new(columns.head.format, DayOrder::default(), None, None, None)?;
-    let (mut evidence, mut mixture) = (Evidence::new(spelling), Mixture::default());
+    let mut evidence = Evidence::new(spelling);
+    let mut mixture = Mixture::default();
     for row in &rows {
         row.cells.iter().for_each(|cell| evidence.other(cell, row.line));
         evidence.number(&row.cells[columns.rate], row.line);
@@ -253,7 +255,8 @@ fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<(ExchangeRates, Example
             unusable(it.message, "publish the original text file, or enter all rates as numbers")
         })?;
     }
-    let (spelling, base) = (evidence.decide().0, columns.quotation.base);
+    let spelling = evidence.decide().0;
+    let base = columns.quotation.base;
     let mut in_base = BTreeMap::from([(base.to_owned(), 1.0)]);
     for row in &rows {
         let refuse = |reason, hint| columns.error(row, columns.currency, reason, hint);
@@ -262,7 +265,8 @@ fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<(ExchangeRates, Example
         if !row.struck.is_empty() {
             return Err(refuse("is struck through", "remove the row or the strikethrough"));
         }
-        let (value, is_base) = (columns.value(row, &spelling)?, code == base);
+        let value = columns.value(row, &spelling)?;
+        let is_base = code == base;
         if *in_base.entry(code).or_insert(value) != value {
             return Err(match is_base {
                 true => refuse("is the base currency, but its rate is not 1", HEADING_HINT),

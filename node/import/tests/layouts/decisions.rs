@@ -33,7 +33,9 @@ pub(super) fn sheet(format: Format, rows: &[&str]) -> Vec<u8> {
 
 /// Returns a workbook of texts. The name of a hidden sheet begins with a point.
 pub(super) fn book(sheets: &[(&str, &[&str])]) -> Vec<u8> {
-    let (mut names, mut links, mut parts) = (String::new(), String::new(), Vec::new());
+    let mut names = String::new();
+    let mut links = String::new();
+    let mut parts = Vec::new();
     for (at, (name, rows)) in sheets.iter().enumerate() {
         let state = if name.starts_with('.') { "hidden" } else { "visible" };
         names += &format!(r#"<sheet name="{name}" state="{state}" r:id="r{at}"/>"#);

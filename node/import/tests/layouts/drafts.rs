@@ -92,8 +92,8 @@ fn a_table_of_seizures_is_valid_with_its_completed_draft() {
     let (documents, errors, _) =
         import_results(SEIZURES.join("\n").as_bytes(), &seizures()).unwrap();
     assert_eq!(errors, []);
-    let (checker, schema) =
-        (Checker::new(Tables::default()), Schema::newest(RecordType::ControlResult));
+    let checker = Checker::new(Tables::default());
+    let schema = Schema::newest(RecordType::ControlResult);
     for document in &documents {
         let text = complete(&document.to_string(), "2026-06-01T00:00:00Z", &"0".repeat(32));
         checker.check(schema, text.as_bytes(), u64::MAX / 2).unwrap();
@@ -155,8 +155,8 @@ fn each_condition_of_a_draft_is_a_rule_of_the_checker() {
     let draft =
         Draft::new(Cursor::new("Fecha,Acta\n2026-03-14,X-77\n"), RESULTS, &Mapping::default())
             .unwrap();
-    let (checker, schema) =
-        (Checker::new(Tables::default()), Schema::newest(RecordType::ControlResult));
+    let checker = Checker::new(Tables::default());
+    let schema = Schema::newest(RecordType::ControlResult);
     assert_eq!(named(&draft, State::Conditional).len(), 8);
     for field in draft.fields.iter().filter(|it| it.state == State::Conditional) {
         let (cause, values) = field.condition.as_ref().unwrap();
@@ -302,7 +302,8 @@ fn an_amount_is_read_in_the_unit_of_its_heading_or_refused() {
         let value = documents.first().and_then(|it| it.pointer(&format!("/{field}"))?.as_str());
         value.map_or_else(|| errors[0].hint.clone(), str::to_owned)
     };
-    let (mass, value) = ("lines/0/net_mass", "lines/0/value/amount");
+    let mass = "lines/0/net_mass";
+    let value = "lines/0/value/amount";
     for (field, heading, scale, expected) in [
         (mass, "Peso neto (kg)", None, "24.5"),
         (mass, "Peso neto (t)", None, "set `scale = 3`"),

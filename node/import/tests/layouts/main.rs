@@ -98,7 +98,8 @@ fn import_authorizations(file: &[u8], mapping: &Mapping) -> Result<Outcome, Erro
 }
 
 fn import_results(file: &[u8], mapping: &Mapping) -> Result<Outcome, Error> {
-    let (mut documents, mut errors) = (Vec::new(), Vec::new());
+    let mut documents = Vec::new();
+    let mut errors = Vec::new();
     let summary =
         records::read::<Error>(Cursor::new(file), RecordType::ControlResult, mapping, |record| {
             match record {

@@ -135,7 +135,8 @@ impl Layout {
     }
 
     fn sheet(&self, table: &Table) -> Sheet {
-        let (mut sheet, width) = (Sheet::default(), table.headings.len());
+        let mut sheet = Sheet::default();
+        let width = table.headings.len();
         let banner = |sheet: &mut Sheet, text: &str| {
             sheet.merges.push([sheet.rows.len(), sheet.rows.len(), 0, width - 1]);
             sheet.rows.push(vec![text.into()]);
@@ -162,7 +163,8 @@ impl Layout {
         let first = sheet.rows.len();
         let value = |it: &Entry| if self.is_typed { it.1.clone() } else { it.0.as_str().into() };
         sheet.rows.extend(table.rows.iter().map(|row| row.iter().map(value).collect()));
-        let (mut extra, last) = (sheet.rows[first].clone(), sheet.rows.len());
+        let mut extra = sheet.rows[first].clone();
+        let last = sheet.rows.len();
         for column in (0..width).filter(|at| self.is_merged && *at != table.own) {
             let mut top = first;
             for run in table.rows.chunk_by(|one, next| one[column] == next[column]) {

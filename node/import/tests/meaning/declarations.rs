@@ -17,7 +17,8 @@ fn try_read(file: &[u8], mapping: &str, defaults: &str) -> Result<Sheet, Error> 
     let defaults = defaults.split(' ').filter_map(|it| it.split_once('='));
     let defaults = defaults.map(|(key, value)| (key.into(), value.into())).collect();
     let (all, summary) = declarations::read(Cursor::new(file), &mapping, &defaults)?;
-    let (mut good, mut errors) = (Vec::new(), Vec::new());
+    let mut good = Vec::new();
+    let mut errors = Vec::new();
     for declaration in all {
         match declaration {
             Ok(it) => good.push(serde_json::from_str(&it.text).unwrap()),

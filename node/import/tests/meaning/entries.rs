@@ -119,7 +119,8 @@ fn a_check_digit_in_its_own_column_joins_only_its_own_identifier() {
 
 #[test]
 fn a_column_is_named_by_its_heading_or_its_position() {
-    let (parties, bare) = ("Consignor,Consignee\nA,B", "217770090017\tLanas\n214033020011\tHilos");
+    let parties = "Consignor,Consignee\nA,B";
+    let bare = "217770090017\tLanas\n214033020011\tHilos";
     assert_eq!(entries(parties, Some("consignee")), "2:B");
     assert_eq!(entries(parties, Some("#1")), "2:A");
     assert_eq!(entries(parties, Some("3")), "bad-columns");

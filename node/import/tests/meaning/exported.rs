@@ -55,10 +55,8 @@ fn every_example_returns() {
 
 #[test]
 fn every_short_text_returns() {
-    let (kind, parts) = (
-        RecordType::ControlResult,
-        ["", "=", "'", "\"", " ", ",", "\r", "\n", "\\", "\u{200f}", "NULL", "-", "1"],
-    );
+    let kind = RecordType::ControlResult;
+    let parts = ["", "=", "'", "\"", " ", ",", "\r", "\n", "\\", "\u{200f}", "NULL", "-", "1"];
     let texts = parts.map(|a| parts.map(|b| parts.map(|c| [a, b, c].concat())));
     let document =
         |(at, text)| json!({ "reference": format!("R-{at}"), "author": { "remarks": text } });

@@ -263,7 +263,8 @@ fn labels_name_the_fields_that_no_other_heading_names() {
     let text = "N° d'autorisation;Rôles;Validité;;Consentement;Publication\n;;Du;Au;;\n\
         A;Importateur, représentant en douane;14 Mayıs 2026;14 ноября 2029;oui;non";
     let read = list_of(text.as_bytes(), fields, "").unwrap();
-    let (row, plain) = (&read.rows[0], &plain.rows[0]);
+    let row = &read.rows[0];
+    let plain = &plain.rows[0];
     assert_eq!((row.valid_from, &row.terms), (plain.valid_from, &plain.terms));
     assert!(list_of(text.replace("Validité", "Audit").as_bytes(), fields, "").is_err());
     assert_eq!(list("Publication;publish\nJO 12;yes", "").unwrap().unread, ["Publication"]);

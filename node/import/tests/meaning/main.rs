@@ -83,7 +83,8 @@ fn results_of(file: &[u8], headings: &str, options: &str) -> Results {
     };
     let mapping =
         mapping(options, headings, &constants.into_iter().filter(is_needed).collect::<Vec<_>>());
-    let (mut good, mut errors) = (Vec::new(), Vec::new());
+    let mut good = Vec::new();
+    let mut errors = Vec::new();
     let summary =
         records::read::<Error>(Cursor::new(file), RecordType::ControlResult, &mapping, |record| {
             match record {

@@ -206,8 +206,8 @@ fn a_written_message_is_read_as_unchanged() {
     for (at, &standing) in Standing::ALL.iter().enumerate() {
         let identifier = (identifiers[at % 3].0, identifiers[at % 3].1.to_owned());
         let mut known = Recorded { standing, ..recorded(&only_row(MESSAGE, "")) };
-        (known.terms.types, known.terms.roles) =
-            (types[at % 3].clone(), SupplyChainRole::ALL.to_vec());
+        known.terms.types = types[at % 3].clone();
+        known.terms.roles = SupplyChainRole::ALL.to_vec();
         let mut writer = Writer::default();
         let parties =
             writer.parties("N-1", &known, &identifier, Some(&Holder::of(&record))).unwrap();
@@ -257,8 +257,8 @@ fn an_irregular_rfc_of_a_message_is_not_granted_unasked() {
 #[test]
 fn a_message_names_its_sender_and_whether_it_is_complete() {
     let read = |text: &str| List::read(Cursor::new(text), &Default::default(), false).unwrap();
-    let (whole, changes) =
-        (read(MESSAGE), read(&MESSAGE.replace("<FunctionCode>9", "<FunctionCode>4")));
+    let whole = read(MESSAGE);
+    let changes = read(&MESSAGE.replace("<FunctionCode>9", "<FunctionCode>4"));
     assert_eq!(
         (whole.sender.as_deref(), whole.is_partial, changes.is_partial),
         (Some("UY"), false, true)

@@ -33,7 +33,8 @@ fn one_decimal_sign_holds_for_a_file() {
 
 #[test]
 fn a_value_found_is_a_number_unless_it_is_prose() {
-    let (field, pointer) = ("lines/checked/value/found", "/lines/0/checked/value/found");
+    let field = "lines/checked/value/found";
+    let pointer = "/lines/0/checked/value/found";
     let found =
         column(field, &["24.000", "24.000,50", "USD 24.000", "about 20 t"], "decimal = 'comma'");
     assert_eq!(found.values(pointer), ["24000", "24000.50", "USD 24000", "about 20 t"]);

@@ -37,7 +37,8 @@ fn decide(row: &Row, known: Option<Known>, amends: bool, has_proposal: bool) -> 
     let known = known.map(|Known(standing, changes)| {
         let mut terms = (*row.terms).clone();
         terms.valid_until = (standing == Standing::Expired).then(|| day("2026-01-31"));
-        let (operator, valid_from) = (Hash([1; 32]), row.valid_from);
+        let operator = Hash([1; 32]);
+        let valid_from = row.valid_from;
         let recorded = Recorded {
             operator,
             valid_from,
@@ -59,7 +60,8 @@ fn decide(row: &Row, known: Option<Known>, amends: bool, has_proposal: bool) -> 
             };
             Moment { recorded_ms: 0, effective_ms, status }
         };
-        let (moments, now_ms) = (versions.map(moment).collect(), day(TODAY).start_ms());
+        let moments = versions.map(moment).collect();
+        let now_ms = day(TODAY).start_ms();
         (
             recorded,
             Timeline {

@@ -33,7 +33,8 @@ fn add_copy(
     document: &Value,
     copy: &Value,
 ) -> ScanKey {
-    let (schema, text) = (Schema::newest(RecordType::ReferenceData), document.to_string());
+    let schema = Schema::newest(RecordType::ReferenceData);
+    let text = document.to_string();
     let record = Checker::new(Tables::default()).check(schema, text.as_bytes(), 1_800_000_000_000);
     let version = Version {
         member: member.into(),
@@ -70,7 +71,8 @@ fn catalogue() -> (Catalogue, ScanKey) {
 #[test]
 fn pages_list_each_matching_scan_once() {
     let (catalogue, _) = catalogue();
-    let (mut seen, mut after) = (Vec::new(), None::<ScanKey>);
+    let mut seen = Vec::new();
+    let mut after = None::<ScanKey>;
     for (count, has_next) in [(2, true), (2, true), (1, false)] {
         let page = catalogue.page(&tables(), &ScanFilter::default(), after.as_ref(), 2);
         assert_eq!((page.scans.len(), page.next.is_some(), page.total), (count, has_next, 5));

@@ -20,7 +20,8 @@ async fn a_stranger_is_turned_away_and_counted() {
 
 #[tokio::test]
 async fn a_stranger_may_introduce_itself_on_request_and_gets_no_lane() {
-    let (mut one, two) = (Node::start(1).await, Node::start(2).await);
+    let mut one = Node::start(1).await;
+    let two = Node::start(2).await;
     let (wanted, mut received) = tokio::sync::mpsc::channel(1);
     let asking = Introductions { wanted: Some(wanted), ..Introductions::default() };
     one.handle.set_introductions(asking).await.unwrap();

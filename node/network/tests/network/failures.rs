@@ -84,7 +84,8 @@ async fn a_peer_that_never_beats_is_disconnected() {
 
 #[tokio::test]
 async fn a_link_that_carries_nothing_more_is_given_up_by_both_and_an_idle_one_is_kept() {
-    let (mut one, mut two) = (Node::start(1).await, Node::start(2).await);
+    let mut one = Node::start(1).await;
+    let mut two = Node::start(2).await;
     let three = Node::start(3).await;
     three.set_peers(&[one.as_peer()]).await;
     let proxy = Proxy::start(two.port()).await;
@@ -126,7 +127,8 @@ async fn a_crash_is_noticed_and_the_raft_lane_reported_unreachable() {
     while one.handle.send(2, FrameLane::Raft, vec![0; 1024 * 1024]).is_ok() {}
     // No shutdown: its tasks and connections just end.
     drop(two);
-    let (mut unreachable, mut disconnected) = (false, false);
+    let mut unreachable = false;
+    let mut disconnected = false;
     while !(unreachable && disconnected) {
         match soon(one.inbox.events.recv()).await.expect("the network runs") {
             PeerEvent::Unreachable(2) => unreachable = true,

@@ -29,7 +29,8 @@ async fn two_nodes_exchange_on_every_lane() {
         assert_eq!(answer, Ok(Bytes::from("pong")));
     }
     for lane in Lane::ALL {
-        let (sent, received) = (one.lane(2, lane), two.lane(1, lane));
+        let sent = one.lane(2, lane);
+        let received = two.lane(1, lane);
         assert_eq!((sent.frames_out, received.frames_in), (1, 1), "{lane:?}");
     }
 }
@@ -37,8 +38,9 @@ async fn two_nodes_exchange_on_every_lane() {
 #[tokio::test]
 async fn three_nodes_hear_each_other_in_order_and_without_loss() {
     const FRAMES: u32 = 600;
-    let (mut one, mut two, mut three) =
-        (Node::start(1).await, Node::start(2).await, Node::start(3).await);
+    let mut one = Node::start(1).await;
+    let mut two = Node::start(2).await;
+    let mut three = Node::start(3).await;
     connect(&mut [&mut one, &mut two, &mut three]).await;
     for from in [&one, &two, &three] {
         for to in (1..=3).filter(|&to| to != from.id) {
@@ -134,7 +136,8 @@ async fn bulk_on_the_snapshot_lane_does_not_hold_up_raft() {
 
 #[tokio::test]
 async fn one_side_with_an_address_is_enough_and_names_are_resolved() {
-    let (mut one, mut two) = (Node::start(1).await, Node::start(2).await);
+    let mut one = Node::start(1).await;
+    let mut two = Node::start(2).await;
     two.set_peers(&[peer(1, Vec::new())]).await;
     let unresolvable = "no-such-host.invalid:1".to_owned();
     let name = format!("localhost:{}", two.port());

@@ -87,7 +87,8 @@ async fn requests_beyond_the_peers_room_are_refused_at_once_and_answers_still_pa
     let (mut one, mut two) = pair().await;
     let large = Bytes::from(vec![0; Lane::Request.max_body()]);
     let crowd = join_all((0..6).map(|_| {
-        let (handle, body) = (one.handle.clone(), large.clone());
+        let handle = one.handle.clone();
+        let body = large.clone();
         async move { handle.request(2, RequestLane::Request, body, LONG).await }
     }));
     let meanwhile = async {

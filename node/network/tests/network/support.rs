@@ -140,7 +140,8 @@ pub(crate) async fn connect(nodes: &mut [&mut Node]) {
 }
 
 pub(crate) async fn pair() -> (Node, Node) {
-    let (mut one, mut two) = (Node::start(1).await, Node::start(2).await);
+    let mut one = Node::start(1).await;
+    let mut two = Node::start(2).await;
     connect(&mut [&mut one, &mut two]).await;
     (one, two)
 }

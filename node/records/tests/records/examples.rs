@@ -52,7 +52,8 @@ fn every_version_of_a_schema_refuses_an_empty_record() {
 #[test]
 fn of_bad_examples_all_is_reported_and_nothing_else() {
     let checker = checker();
-    let (mut seen, mut differing) = (BTreeSet::new(), Vec::new());
+    let mut seen = BTreeSet::new();
+    let mut differing = Vec::new();
     for record_type in Schema::ALL.iter().map(|schema| schema.record_type) {
         let texts = texts(&folder(record_type).join("bad"));
         for (name, text) in texts.iter().filter(|(name, _)| !name.ends_with(".expected")) {

@@ -283,7 +283,8 @@ pub(super) fn under<'a, T: Ord + Clone>(
     index: &'a BTreeSet<(T, FindingKey)>,
     value: &T,
 ) -> impl Iterator<Item = &'a FindingKey> + use<'a, T> {
-    let (first, value) = ((value.clone(), (String::new(), RecordId([0; 16]))), value.clone());
+    let first = (value.clone(), (String::new(), RecordId([0; 16])));
+    let value = value.clone();
     index.range(first..).take_while(move |it| it.0 == value).map(|it| &it.1)
 }
 

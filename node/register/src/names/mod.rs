@@ -155,9 +155,11 @@ impl NameIndex {
             return Vec::new();
         };
         self.revision += 1;
-        let (record, mut slots) = (Arc::new(record), Vec::new());
+        let record = Arc::new(record);
+        let mut slots = Vec::new();
         for (name, is_legal) in current_names(document) {
-            let (spelling, record) = (Spelling::of(name), record.clone());
+            let spelling = Spelling::of(name);
+            let record = record.clone();
             let name = Name { spelling, is_legal, is_first: slots.is_empty(), record };
             let slot = self.free.pop().unwrap_or_else(|| {
                 self.names.push(None);
@@ -224,7 +226,8 @@ impl NameIndex {
 
     /// Whether a text can be taken for a legal or trading name of a record.
     pub(crate) fn confirms(&self, query: &NameQuery, record: &OperatorDetails) -> bool {
-        let (member, number) = (&record.member, &record.number);
+        let member = &record.member;
+        let number = &record.number;
         let mut names = self.under((member, number)).chain(self.under((member, number, true)));
         names.any(|it| *it.record == *record && query.confirms(&it.spelling))
     }
@@ -267,7 +270,8 @@ impl NameIndex {
             let name = self.names[*slot as usize].as_ref()?;
             Some((&*name.record, query.grade_words(&name.spelling, name.is_legal)?))
         });
-        let (typed, errors) = (Sketch::of(&query.spelling.letters()), query.typing_errors() as u32);
+        let typed = Sketch::of(&query.spelling.letters());
+        let errors = query.typing_errors() as u32;
         let sketches = self.sketches.iter().enumerate();
         let misspelt =
             sketches.filter(move |it| typed.may_be_within(it.1, errors)).filter_map(|(slot, _)| {
@@ -334,7 +338,8 @@ fn digest(value: impl Hash) -> u64 {
 
 /// Returns the first eight bytes of a word as a number that sorts like the word.
 fn head(word: &str, padding: u8) -> u64 {
-    let (mut bytes, length) = ([padding; 8], word.len().min(8));
+    let mut bytes = [padding; 8];
+    let length = word.len().min(8);
     bytes[..length].copy_from_slice(&word.as_bytes()[..length]);
     u64::from_be_bytes(bytes)
 }
@@ -346,7 +351,8 @@ pub(crate) fn authorization_key(member: &str, number: &str) -> u64 {
 
 /// Returns the first 16 bytes of a text as a number. Texts with different prefixes sort like their prefixes.
 pub(crate) fn sort_prefix(text: &str) -> u128 {
-    let (mut bytes, length) = ([0; 16], text.len().min(16));
+    let mut bytes = [0; 16];
+    let length = text.len().min(16);
     bytes[..length].copy_from_slice(&text.as_bytes()[..length]);
     u128::from_be_bytes(bytes)
 }

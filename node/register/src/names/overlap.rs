@@ -31,7 +31,8 @@ fn first_word(typed: &[&str], name: &[&str]) -> Option<(usize, usize)> {
             |count| parts.get(..count)?.iter().try_fold(whole, |rest, it| rest.strip_prefix(*it));
         (2..=3).find(|count| rest(*count) == Some(""))
     };
-    let (one, other) = (typed.first()?, name.first()?);
+    let one = typed.first()?;
+    let other = name.first()?;
     let joined = is_joined(one, name)
         .map(|it| (1, it))
         .or_else(|| is_joined(other, typed).map(|it| (it, 1)));
@@ -47,7 +48,8 @@ pub(super) fn overlap(typed: &Spelling, name: &Spelling) -> Option<usize> {
     let name: Vec<&str> = name.core.split(' ').take(MAX_WORDS).collect();
     (0..typed.len()).find_map(|start| {
         let (used, matched) = first_word(&typed[start..], &name)?;
-        let (rest, words) = (&typed[start + used..], &name[matched..]);
+        let rest = &typed[start + used..];
+        let words = &name[matched..];
         let is_cut =
             |short: &str, long: &str| short.len() >= MIN_ABBREVIATED && long.starts_with(short);
         let is_typed = |at: usize| {
@@ -60,7 +62,8 @@ pub(super) fn overlap(typed: &Spelling, name: &Spelling) -> Option<usize> {
         };
         let counted = (0..words.len()).filter(|at| !CONNECTORS.contains(&words[*at]));
         let counted: Vec<bool> = counted.map(is_typed).collect();
-        let (all, shared) = (counted.len(), counted.iter().filter(|it| **it).count());
+        let all = counted.len();
+        let shared = counted.iter().filter(|it| **it).count();
         let fits = match start {
             0 => counted.first() != Some(&false) && (shared * 2 >= all || shared >= 2),
             _ => shared == all && matched + all >= 2,

@@ -78,7 +78,8 @@ impl NameQuery {
     }
 
     pub(super) fn is_misspelt(&self, name: &Spelling) -> bool {
-        let (letters, allowed) = (name.letters(), self.typing_errors());
+        let letters = name.letters();
+        let allowed = self.typing_errors();
         let text = |letters: &[char]| letters.iter().collect::<String>();
         !self.letters.is_empty()
             && letters.len().abs_diff(self.letters.len()) <= allowed

@@ -14,7 +14,8 @@ pub(super) struct Sketch {
 
 impl Sketch {
     pub(super) fn of(letters: &[char]) -> Sketch {
-        let (mut sketch, mut sorted) = (Sketch::default(), letters.to_vec());
+        let mut sketch = Sketch::default();
+        let mut sorted = letters.to_vec();
         sorted.sort_unstable();
         for run in sorted.chunk_by(|one, next| one == next) {
             (0..).zip(run).for_each(|(earlier, it)| sketch.letters |= bit(*it, earlier));

@@ -77,7 +77,8 @@ impl Spelling {
     pub(super) fn of(name: &str) -> Spelling {
         let folded = fold(name);
         let (rest, form) = without_form(&folded).map_or((&*folded, None), |it| (it.0, Some(it.1)));
-        let (mut core, mut after_initial) = (String::new(), false);
+        let mut core = String::new();
+        let mut after_initial = false;
         for word in rest.split_whitespace() {
             let mut letters = word.chars();
             let is_initial =

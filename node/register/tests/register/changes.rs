@@ -166,7 +166,8 @@ fn cause(role: SupplyChainRole, reason: Option<BenefitReason>) -> Cause {
 
 #[test]
 fn a_valid_authorization_loses_benefits_by_consent_role_or_arrangement() {
-    let (mut world, watched) = (exporters(), BTreeSet::from([tag(Duns, "150000013")]));
+    let mut world = exporters();
+    let watched = BTreeSet::from([tag(Duns, "150000013")]);
     let changes = |world: &World, after_ms| {
         let all = view(world).eligibility_changes(after_ms, &watched).into_iter();
         Vec::from_iter(
@@ -201,7 +202,8 @@ fn a_valid_authorization_loses_benefits_by_consent_role_or_arrangement() {
 
 #[test]
 fn the_end_of_an_arrangement_neither_rewrites_nor_revives_an_earlier_loss() {
-    let (mut world, watched) = (exporters(), BTreeSet::from([tag(Duns, "150000011")]));
+    let mut world = exporters();
+    let watched = BTreeSet::from([tag(Duns, "150000011")]);
     world.amend(UY, "1", |it| it.consent = false);
     world.amend(UY, "2", |it| it.roles = vec![Importer]);
     for consent in [false, true] {
@@ -233,7 +235,9 @@ fn a_scheduled_suspension_is_announced_until_it_begins_or_is_cancelled() {
 
 #[test]
 fn a_row_of_the_feed_is_sent_again_when_time_alone_changes_it() {
-    let (mut world, mut rows, mut after) = (exporters(), Rows::default(), 0);
+    let mut world = exporters();
+    let mut rows = Rows::default();
+    let mut after = 0;
     let mut next = |world: &World| {
         let view = view(world);
         let found = Vec::from_iter(rows.after(&view, after));

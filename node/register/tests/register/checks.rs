@@ -182,7 +182,9 @@ fn aliases_and_private_identifiers_lead_to_the_operator() {
     for (identifier, member, until_ms) in
         [("150000011", BR, None), ("150000012", CL, None), ("150000013", BR, Some(1))]
     {
-        let (alias, operator, mode) = (tag(Duns, identifier), tag(UyRut, RUT), AliasMode::Receiver);
+        let alias = tag(Duns, identifier);
+        let operator = tag(UyRut, RUT);
+        let mode = AliasMode::Receiver;
         let periods = vec![Period { from_ms: 0, until_ms, mode }];
         world.register.set_alias(Alias {
             alias,

@@ -82,7 +82,9 @@ fn a_search_gets_every_identifier_that_the_node_knows() {
     let world = world();
     let World { register, names, removals, .. } = &world;
     let searched = |it: Identifier, names| {
-        let (members, countries, country) = (&[], &[], |_: &str| None);
+        let members = &[];
+        let countries = &[];
+        let country = |_: &str| None;
         let checker = Checker { register, names, removals, members, countries, tag: &tag, country };
         Vec::from_iter(checker.firm(it.0, it.1, BR).identifiers)
     };

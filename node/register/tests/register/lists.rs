@@ -41,7 +41,8 @@ fn pages_follow_each_other_in_every_order() {
     }
     let before = world.now();
     world.set(UY, "3", AeoStatus::Suspended, None);
-    let (all, now) = (Filter::default(), world.now());
+    let all = Filter::default();
+    let now = world.now();
     assert_eq!(read(&world, &all, (SortKey::Name, false), now), "34512");
     assert_eq!(read(&world, &all, (SortKey::Name, true), now), "15432");
     assert_eq!(read(&world, &all, (SortKey::Number, true), now), "54321");
@@ -54,7 +55,8 @@ fn pages_follow_each_other_in_every_order() {
 
 #[test]
 fn pages_of_a_long_list_have_the_order_of_the_whole_names() {
-    let (mut world, mut expected) = (World::new(), Vec::new());
+    let mut world = World::new();
+    let mut expected = Vec::new();
     for at in 0..60 {
         // Most names differ only after their 16th byte, some are equal, and some are unknown.
         let start = ["transportes del litoral", "lanas", "transportes del interior", ""][at % 4];

@@ -100,8 +100,10 @@ fn the_index_finds_every_name_with_two_typing_errors() {
     let name = "pesqueraaustral";
     let mistakes = |text: &str| -> Vec<String> {
         let at_each = (0..text.len() - 1).flat_map(|at| {
-            let (start, [a, b], end) =
-                (&text[..at], [&text[at..=at], &text[at + 1..at + 2]], &text[at + 2..]);
+            let start = &text[..at];
+            let a = &text[at..=at];
+            let b = &text[at + 1..at + 2];
+            let end = &text[at + 2..];
             [format!("{b}{a}"), b.to_owned(), format!("a{b}"), format!("{a}x{b}")]
                 .map(|middle| format!("{start}{middle}{end}"))
         });

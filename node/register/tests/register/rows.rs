@@ -162,7 +162,8 @@ fn a_line_is_read_in_its_parts() {
 
 #[test]
 fn a_branch_leads_to_its_head_office_unless_it_has_its_own_authorization() {
-    let (head, branch) = ("47318265000104", "47318265000287");
+    let head = "47318265000104";
+    let branch = "47318265000287";
     let mut world = World::new();
     let subjects = world.check("47.318.265/0002-87").subjects.into_iter().map(|it| it.0);
     assert_eq!(Vec::from_iter(subjects), [tag(BrCnpj, branch), tag(BrCnpj, head)]);

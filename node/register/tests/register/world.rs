@@ -89,8 +89,10 @@ impl World {
         operator: Hash,
         days: (u32, Option<u32>),
     ) {
-        let (valid_from, valid_until) = (Date(days.0), days.1.map(Date));
-        let (types, roles) = (vec![AeoType::S], vec![SupplyChainRole::Exporter]);
+        let valid_from = Date(days.0);
+        let valid_until = days.1.map(Date);
+        let types = vec![AeoType::S];
+        let roles = vec![SupplyChainRole::Exporter];
         let authorization = Authorization {
             operator,
             member: member.into(),
@@ -123,7 +125,8 @@ impl World {
         self.now_ms += 1;
         let history = &self.histories[&(member.into(), number.into())];
         let last = history.last().unwrap().transition.authorization.clone();
-        let (effective_ms, recorded_ms) = (effective_ms.unwrap_or(self.now_ms), self.now_ms);
+        let effective_ms = effective_ms.unwrap_or(self.now_ms);
+        let recorded_ms = self.now_ms;
         self.record(Action::Suspend, Authorization { status, effective_ms, recorded_ms, ..last });
     }
 
@@ -144,7 +147,9 @@ impl World {
         let history = &self.histories[&(member.into(), number.into())];
         let mut next = history.last().unwrap().transition.authorization.clone();
         change(&mut next.terms);
-        (next.effective_ms, next.recorded_ms, next.terms_ms) = (from_ms, self.now_ms, from_ms);
+        next.effective_ms = from_ms;
+        next.recorded_ms = self.now_ms;
+        next.terms_ms = from_ms;
         self.record(Action::Amend, next);
     }
 
@@ -205,8 +210,8 @@ impl World {
 
     pub(crate) fn with_checker<T>(&self, work: impl FnOnce(&Checker<'_>) -> T) -> T {
         const COUNTRIES: [&str; 4] = ["BR", "CL", "PE", "UY"];
-        let (World { register, names, removals, .. }, countries) =
-            (self, &COUNTRIES.map(String::from));
+        let World { register, names, removals, .. } = self;
+        let countries = &COUNTRIES.map(String::from);
         let members = &[BR, CL, "pe-sunat", UY].map(String::from);
         let country =
             |text: &str| COUNTRIES.into_iter().find(|it| *it == text.replace("URUGUAY", "UY"));

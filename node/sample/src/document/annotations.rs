@@ -118,7 +118,8 @@ impl Annotations {
         dice: &mut Dice,
     ) -> Annotations {
         let disputed = marks(views).position(|(_, mark)| mark.object.is_some()).unwrap_or(0);
-        let (objects, mut overlap) = (self.annotations.len() as u64, 0);
+        let objects = self.annotations.len() as u64;
+        let mut overlap = 0;
         for (index, (image, mark)) in marks(views).enumerate() {
             let area = enclose(mark.area, dice);
             let first = &mut self.annotations[index];
@@ -134,7 +135,8 @@ impl Annotations {
                 second.label = mark.object.map_or(mark.label, |it| it.mistaken_for);
             }
             if is_contested && review != Review::Adjudicated {
-                (first.review, second.review) = ("proposed", "proposed");
+                first.review = "proposed";
+                second.review = "proposed";
             } else {
                 self.consensus.push(first.id.clone());
             }

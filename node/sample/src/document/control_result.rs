@@ -126,7 +126,8 @@ struct Author {
 /// Returns the JSON text of a control result.
 pub(crate) fn control_result(sample: &Sample, control: &Control<'_>) -> String {
     let Control { declaration, look, found, settled, .. } = control;
-    let (consignment, mut dice) = (&declaration.consignment, control.details.clone());
+    let consignment = &declaration.consignment;
+    let mut dice = control.details.clone();
     let office = consignment.office;
     text(&ControlResult {
         reference: sample.reference("CR", control.number),

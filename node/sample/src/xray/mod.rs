@@ -72,7 +72,8 @@ pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
         ..smuggling(sample, number)
     });
     let consignment = confirmed.clone().unwrap_or(consignment);
-    let (class, feature) = (consignment.goods.class, plan.and_then(|it| it.feature));
+    let class = consignment.goods.class;
+    let feature = plan.and_then(|it| it.feature);
     let bit_depth = if feature == Some(Feature::SixteenBits) { 16 } else { 8 };
     let side = cargo::draw(class, object, &mut dice);
     let mut views = vec![View::new("side", bit_depth, side, &mut dice)];

@@ -32,8 +32,10 @@ fn hit_rates_differ_severalfold_except_in_random_controls() {
         let sample = Sample::new(options).unwrap().with_shapes(&[Shape::UnequalHitRates]);
         parsed(sample.control_results())
     };
-    let (informed, blind) = (results("br-rfb"), results("uy-dna"));
-    let (high, low) = (rate(informed.iter()), rate(blind.iter()));
+    let informed = results("br-rfb");
+    let blind = results("uy-dna");
+    let high = rate(informed.iter());
+    let low = rate(blind.iter());
     assert!(high > 3 * low && (55..=85).contains(&high), "{high} and {low} of a thousand");
     let random = rate(informed.iter().filter(|it| it["selection"]["reason"] == "random"));
     assert!(2 * random < high, "{random} of a thousand");

@@ -364,7 +364,8 @@ impl NodePort for SharedPort {
     }
 
     fn evidence(&self) -> BoxFuture<'_, Result<Vec<EvidenceView>, NodeError>> {
-        let (docket, nodes) = (self.0.docket.borrow(), self.0.registered.borrow());
+        let docket = self.0.docket.borrow();
+        let nodes = self.0.registered.borrow();
         let view = |exhibit: &Exhibit| EvidenceView {
             number: exhibit.number,
             node: exhibit.node,

@@ -27,8 +27,12 @@ pub(super) async fn answer_requests(
     history: Arc<History>,
 ) {
     while let Some(request) = requests.recv().await {
-        let (submitter, endorser, history) = (submitter.clone(), endorser.clone(), history.clone());
-        let (exchange, tlog, modules) = (exchange.clone(), tlog.clone(), modules.clone());
+        let submitter = submitter.clone();
+        let endorser = endorser.clone();
+        let history = history.clone();
+        let exchange = exchange.clone();
+        let tlog = tlog.clone();
+        let modules = modules.clone();
         // A failed reply is ignored: the requester treats the request as unanswered, and retries if
         // necessary.
         tokio::task::spawn_blocking(move || match cbor::decode(&request.body) {

@@ -115,8 +115,10 @@ impl Running {
         let metrics = Metrics::register(&registry)?;
         let disk = health::open_disk(&config)?;
         let opened = {
-            let (data, node) = (config.data.clone(), config.node);
-            let (genesis, tools) = (genesis.clone(), host.tools.clone());
+            let data = config.data.clone();
+            let node = config.node;
+            let genesis = genesis.clone();
+            let tools = host.tools.clone();
             tokio::task::spawn_blocking(move || boot::open(&data, &genesis, node, &tools)).await??
         };
         let Channel { directory, raft_log, ledger, executor } = opened;
@@ -173,7 +175,8 @@ impl Running {
         };
         let (roster, heard, retired) = shared.roster(contacts);
 
-        let (house, fetcher) = (shared.house(&raft_log, &config), shared.fetcher(&directory));
+        let house = shared.house(&raft_log, &config);
+        let fetcher = shared.fetcher(&directory);
         let snapshots = shared.start_threads(Threads {
             directory,
             raft_log,
@@ -275,9 +278,12 @@ impl Shared {
     }
 
     fn introducer(&self, heard: Heard) -> Introducer {
-        let (ledger, provable) = (self.ledger.clone(), self.provable.clone());
-        let (network, raft) = (self.network.clone(), self.raft.clone());
-        let (node, origin) = (self.node.id, self.origin);
+        let ledger = self.ledger.clone();
+        let provable = self.provable.clone();
+        let network = self.network.clone();
+        let raft = self.raft.clone();
+        let node = self.node.id;
+        let origin = self.origin;
         Introducer { node, origin, ledger, provable, network, raft, heard }
     }
 
@@ -347,7 +353,8 @@ impl Shared {
     /// Starts serving peers, and returns the router of the HTTP API.
     fn serve(&self, served: Served) -> anyhow::Result<Router> {
         let Served { inbox, snapshots, config, registry, heard } = served;
-        let (submitter, endorser) = (self.submitter(), self.endorser(&config)?);
+        let submitter = self.submitter();
+        let endorser = self.endorser(&config)?;
         let calls = OwnCalls {
             signer: Arc::new(self.signer(&config)?),
             ledger: self.ledger.clone(),
@@ -366,7 +373,8 @@ impl Shared {
     /// Starts the governance tasks that this node runs automatically for the channel. Returns a
     /// receiver for the evidence store.
     fn see_to_duties(&self, config: &NodeConfig, calls: OwnCalls) -> watch::Receiver<Docket> {
-        let (node, ledger) = (self.node.id, self.ledger.clone());
+        let node = self.node.id;
+        let ledger = self.ledger.clone();
         let installer = Installer {
             node,
             ledger: ledger.clone(),

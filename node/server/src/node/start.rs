@@ -94,7 +94,8 @@ pub(super) fn replica_config(
 /// Returns the channel and its epoch. The epoch is the ledger's, or for a node that joins after a
 /// recovery, the one in its epoch file.
 pub(super) fn origin(config: &NodeConfig, executor: &Executor) -> anyhow::Result<Origin> {
-    let (origin, file) = (executor.tip().origin, config.contacts.with_file_name(EPOCH_FILE));
+    let origin = executor.tip().origin;
+    let file = config.contacts.with_file_name(EPOCH_FILE);
     if executor.membership().contains(config.node) || !file.exists() {
         return Ok(origin);
     }

@@ -48,8 +48,8 @@ pub(super) fn public_url(fields: &mut Fields<'_>) -> Option<String> {
 }
 
 pub(super) fn tls(mut fields: Fields<'_>, base: &Path) -> Option<TlsFiles> {
-    let (certificate, key) =
-        (file(&mut fields, "certificate", base), file(&mut fields, "key", base));
+    let certificate = file(&mut fields, "certificate", base);
+    let key = file(&mut fields, "key", base);
     if certificate.is_some() != key.is_some() {
         let missing = if key.is_none() { "key" } else { "certificate" };
         fields.problem(missing, "missing: TLS needs both a certificate and a key");

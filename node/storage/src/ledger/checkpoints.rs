@@ -102,7 +102,8 @@ impl Ledger {
         if size == 0 {
             return Ok(());
         }
-        let (from, to) = (keys::checkpoint(node, 0), keys::checkpoint(node, size));
+        let from = keys::checkpoint(node, 0);
+        let to = keys::checkpoint(node, size);
         let mut batch = Batch::default();
         batch.delete_range(Table::Checkpoints, from, to);
         self.shared.current.write(batch, None)
@@ -211,7 +212,8 @@ pub(crate) fn boundary(view: &View, (low, high): (u64, u64), size: u64) -> Optio
     if read(low)?.log_size > size {
         return None;
     }
-    let (mut low, mut high) = (low, high);
+    let mut low = low;
+    let mut high = high;
     while low < high {
         let middle = low + (high - low) / 2;
         if read(middle)?.log_size < size {

@@ -88,19 +88,22 @@ impl Ledger {
     /// # Errors
     /// [`StorageError::Corrupt`] and I/O errors.
     pub fn extend_history(&self, source: &LedgerView) -> Result<bool, StorageError> {
-        let (base, lowest) = (self.view().base()?, source.base()?);
+        let base = self.view().base()?;
+        let lowest = source.base()?;
         if lowest >= base || !self.view().agrees_at(source, base)? {
             return Ok(false);
         }
         let summary =
             |height| source.summary(height)?.ok_or_else(|| missing(Table::Summaries, height));
-        let (old, mut batch) = (summary(base)?, Batch::default());
+        let old = summary(base)?;
+        let mut batch = Batch::default();
         // The old base's pages would overlap those of the blocks.
         batch.delete(Table::Leaves, keys::page(&[], old.log_size - 1));
         for node in source.leaf_with_nodes(old.log_size - 1)?.1 {
             batch.delete(Table::LogNodes, keys::page(&[node.level], node.index));
         }
-        let (mut new, mut bytes) = (old.clone(), 0);
+        let mut new = old.clone();
+        let mut bytes = 0;
         while new.height > lowest && base - new.height < MAX_BLOCKS && bytes < MAX_BYTES {
             let height = new.height;
             let block = source.block(height)?.ok_or_else(|| missing(Table::Blocks, height))?;
@@ -114,7 +117,8 @@ impl Ledger {
         source.put_base(&mut batch, &new)?;
         // No page spans two blocks.
         let mut copy = |table, prefix: &[u8], from: u64, to: u64| {
-            let (from, to) = (keys::page(prefix, from), keys::page(prefix, to));
+            let from = keys::page(prefix, from);
+            let to = keys::page(prefix, to);
             source.view.rows(table, from, Some(to)).try_for_each(|row| {
                 let row = row?;
                 row.body.map(|body| batch.put(table, row.key, &body))

@@ -52,8 +52,10 @@ impl Tiles {
         (level, index): (u8, u64),
         read: impl FnOnce(u8, u64) -> Result<Vec<Hash>, StorageError>,
     ) -> Result<Option<Hash>, StorageError> {
-        let (height, lowest) = (level % HEIGHT, level - level % HEIGHT);
-        let (number, place) = (index / (WIDTH >> height), index % (WIDTH >> height));
+        let height = level % HEIGHT;
+        let lowest = level - level % HEIGHT;
+        let number = index / (WIDTH >> height);
+        let place = index % (WIDTH >> height);
         let hash = |tile: &Tile| {
             let hashes = &tile.levels[usize::from(height)];
             hashes.get(place as usize).copied().filter(|_| tile.number == number)
@@ -87,7 +89,8 @@ mod tests {
             (below.len() > 1).then(|| pairs.map(|it| node_hash(&it[0], &it[1])).collect())
         };
         let levels: Vec<Vec<Hash>> = std::iter::successors(Some(leaves), above).collect();
-        let (tiles, reads) = (Tiles::default(), Cell::new(0));
+        let tiles = Tiles::default();
+        let reads = Cell::new(0);
         for size in [1_u64, 2, 17, 23, 300, 4_097, 20_001] {
             let read = |level: u8, first: u64| {
                 reads.set(reads.get() + 1);

@@ -252,7 +252,8 @@ impl LedgerView {
         index: u64,
         limit: usize,
     ) -> Result<Vec<Hash>, StorageError> {
-        let (from, upper) = ((&[level][..], index), keys::after_prefix(&[level]));
+        let from = (&[level][..], index);
+        let upper = keys::after_prefix(&[level]);
         let limit = limit.min(MAX_READ_ITEMS);
         let items = pages::read(&self.view, Table::LogNodes, from, upper, limit)?;
         pages::consecutive(items, index).map(|bytes| log_hash(&bytes, level, index)).collect()
@@ -290,7 +291,8 @@ impl LedgerView {
         limit: usize,
     ) -> Result<Vec<StoredOutcome>, StorageError> {
         let prefix = keys::number(height);
-        let (from, upper) = ((&prefix[..], u64::from(index)), keys::after_prefix(&prefix));
+        let from = (&prefix[..], u64::from(index));
+        let upper = keys::after_prefix(&prefix);
         let limit = limit.min(MAX_READ_ITEMS);
         pages::read(&self.view, Table::Outcomes, from, upper, limit)?
             .into_iter()

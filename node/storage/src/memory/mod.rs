@@ -53,7 +53,8 @@ impl Contents {
     }
 
     fn set(&mut self, table: Table, key: &[u8], value: Option<&Vec<u8>>, undo: &mut Undo) {
-        let (key, rows) = (Bytes::from(key), self.table(table));
+        let key = Bytes::from(key);
+        let rows = self.table(table);
         let before = match value {
             Some(value) => rows.insert(key.clone(), Bytes::from(&value[..])),
             None => rows.remove(&key),
@@ -248,7 +249,8 @@ impl Reader for Contents {
     }
 
     fn scan<'a>(&'a self, scan: &Scan) -> Pairs<'a> {
-        let (lower, upper) = (Bytes::from(&scan.lower[..]), scan.upper.clone());
+        let lower = Bytes::from(&scan.lower[..]);
+        let upper = scan.upper.clone();
         let rows = self.tables.get(&scan.table).into_iter();
         let rows = rows.flat_map(move |table| table.range(lower.clone()..));
         let rows =

@@ -206,7 +206,8 @@ impl RaftLog {
             return Ok(());
         }
         self.write(false, |extent, writes| {
-            let (first, next) = (extent.first(), index + 1);
+            let first = extent.first();
+            let next = index + 1;
             extent.compact(index);
             writes.delete_range(Table::RaftEntries, keys::number(first), keys::number(next));
             writes.put(Table::RaftMeta, meta::MARK, &cbor::encode(&extent.mark));
@@ -321,7 +322,8 @@ impl RaftLog {
         let view = self.shared.store.view();
         let mut entries = Vec::new();
         let mut bytes = 0;
-        let (lower, upper) = (keys::number(low).to_vec(), keys::number(high).to_vec());
+        let lower = keys::number(low).to_vec();
+        let upper = keys::number(high).to_vec();
         for pair in view.scan(Table::RaftEntries, lower, Some(upper)) {
             let (key, value) = pair?;
             let entry = decode_entry(&key, value)?;

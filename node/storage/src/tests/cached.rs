@@ -21,7 +21,8 @@ fn every_view_shows_the_registry_of_its_height<P: Place>() {
     let (_, ledger) = place.new_node();
     let keys =
         [RegistryKey::node(1), RegistryKey::node(2), SystemKey::recovery(), SystemKey::time()];
-    let (nodes, everything) = (RegistryKey::nodes(), StateKey::new(0));
+    let nodes = RegistryKey::nodes();
+    let everything = StateKey::new(0);
     let check = |view: &LedgerView| {
         let stored = uncached(view);
         assert_eq!(view.head().unwrap(), stored.head().unwrap());
@@ -35,7 +36,8 @@ fn every_view_shows_the_registry_of_its_height<P: Place>() {
             }
         }
     };
-    let (mut chain, mut views) = (Chain::default(), vec![ledger.view()]);
+    let mut chain = Chain::default();
+    let mut views = vec![ledger.view()];
     // Each key is created, changed and removed, in a block of its own.
     for value in [Some(vec![1]), Some(vec![2]), None] {
         for key in &keys {
@@ -56,7 +58,8 @@ fn every_view_shows_the_blocks_up_to_its_height<P: Place>() {
     const HEIGHTS: u64 = 44;
     let place = P::default();
     let (_, ledger) = place.new_node();
-    let (mut chain, mut views) = (Chain::default(), Vec::new());
+    let mut chain = Chain::default();
+    let mut views = Vec::new();
     let check = |view: &LedgerView| {
         let stored = uncached(view);
         // Block 2 is too large to read repeatedly.

@@ -67,7 +67,8 @@ fn check_blocks(view: &LedgerView, chain: &Chain) -> Result<(), TestCaseError> {
 /// Reading on from each cursor, page by page, gives every event once and in order.
 fn check_events(view: &LedgerView, all: &[(Position, Vec<u8>)]) -> Result<(), TestCaseError> {
     for page in [1, 3, 1000] {
-        let (mut cursor, mut seen) = (Position::default(), Vec::new());
+        let mut cursor = Position::default();
+        let mut seen = Vec::new();
         loop {
             let events = view.events(cursor, page).unwrap();
             let Some(last) = events.last() else { break };
@@ -112,7 +113,8 @@ fn any_chain_reads_back_as_the_model_has_it<P: Place>() {
         }
         drop((views, raft_log, ledger));
         let (_, ledger) = place.reopen();
-        let (view, block) = (ledger.view(), chain.blocks.last().unwrap());
+        let view = ledger.view();
+        let block = chain.blocks.last().unwrap();
         check_state(&view, &chain)?;
         check_blocks(&view, &chain)?;
         check_log(&view, &chain)?;
@@ -165,7 +167,8 @@ fn a_scan_pages_through_exactly_its_prefix<P: Place>() {
         chain.state.keys().filter(|key| key.starts_with(&prefix)).cloned().collect();
     assert_eq!(expected.len(), 4);
     for limit in 1..6 {
-        let (mut seen, mut after) = (Vec::new(), None::<Vec<u8>>);
+        let mut seen = Vec::new();
+        let mut after = None::<Vec<u8>>;
         loop {
             let page = view.state_scan(&prefix, after.as_deref(), limit).unwrap();
             let Some((last, _)) = page.last() else { break };

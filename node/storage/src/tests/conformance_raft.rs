@@ -180,7 +180,8 @@ fn a_refused_batch_leaves_the_log_as_it_was<P: Place>() {
     let place = P::default();
     let (log, _) = place.new_node();
     log.append(&[entries(1..=2, 1), committed(1, 2)]).unwrap();
-    let (before, bad) = (log.hard_state(), [entries(3..=3, 1), entries(5..=5, 1)]);
+    let before = log.hard_state();
+    let bad = [entries(3..=3, 1), entries(5..=5, 1)];
     let refused = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| log.append(&bad)));
     assert!(refused.is_err());
     assert_eq!((log.last_index(), log.hard_state()), (2, before));

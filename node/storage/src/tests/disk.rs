@@ -240,7 +240,8 @@ fn a_lost_ledger_directory_is_refused_and_not_recreated() {
 /// `Evidence` stands in for a table that a later release adds.
 #[test]
 fn a_table_of_a_later_release_is_added_to_an_existing_database() {
-    let (place, chain) = (OnDisk::default(), chain(3));
+    let place = OnDisk::default();
+    let chain = chain(3);
     let (log, ledger) = place.new_node();
     commit_all(&ledger, &chain.blocks);
     drop((log, ledger));
@@ -272,7 +273,8 @@ fn an_interrupted_creation_is_done_again() {
 
 #[test]
 fn a_ledger_of_another_installation_is_refused() {
-    let (place, other) = (OnDisk::default(), OnDisk::default());
+    let place = OnDisk::default();
+    let other = OnDisk::default();
     drop(place.new_node());
     drop(other.create(StorageIdentity { storage_id: [9; 16], ..identity() }).unwrap());
     fs::remove_dir_all(channel_file(&place, "ledger-0")).unwrap();
@@ -296,7 +298,8 @@ fn views_outlive_the_handles_and_the_compaction_of_what_they_show() {
     let (_, ledger) = place.new_node();
     let mut chain = chain(2);
     commit_all(&ledger, &chain.blocks);
-    let (view, seen) = (ledger.view(), chain.clone());
+    let view = ledger.view();
+    let seen = chain.clone();
     for _ in 0..3 {
         let writes = (0..24).map(|number| (number, None)).collect();
         ledger.commit_block(&chain.next(&Step { writes, ..Step::default() })).unwrap();

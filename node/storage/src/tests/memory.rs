@@ -133,7 +133,8 @@ fn a_flipped_bit_is_found_wherever_it_is() {
 
 #[test]
 fn a_creation_that_fails_anywhere_can_be_repeated() {
-    let (identity, genesis) = (super::identity(), super::genesis());
+    let identity = super::identity();
+    let genesis = super::genesis();
     let mut failures = 0;
     for writes in 0.. {
         let volume = MemoryVolume::new();

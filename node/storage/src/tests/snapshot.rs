@@ -57,8 +57,10 @@ fn large(chain: &mut Chain, ledger: &Ledger) {
 
 #[test]
 fn both_engines_cut_the_same_bytes_and_each_loads_the_other() {
-    let (on_disk, in_memory) = (OnDisk::default(), InMemory::default());
-    let ((_, real), (_, twin)) = (on_disk.new_node(), in_memory.new_node());
+    let on_disk = OnDisk::default();
+    let in_memory = InMemory::default();
+    let (_, real) = on_disk.new_node();
+    let (_, twin) = in_memory.new_node();
     let mut chain = chain(12);
     for ledger in [&real, &twin] {
         commit_all(ledger, &chain.blocks);
@@ -73,7 +75,8 @@ fn both_engines_cut_the_same_bytes_and_each_loads_the_other() {
     assert!(chunks.len() > 1 && chunks.iter().all(|chunk| chunk.len() <= SNAPSHOT_CHUNK_BYTES));
     let loaded = load(&manifest, &chunks, &ledger(1).0).unwrap();
     check_state(&loaded.view(), &chain).unwrap();
-    let (head, expected) = (loaded.head().unwrap(), real.head().unwrap());
+    let head = loaded.head().unwrap();
+    let expected = real.head().unwrap();
     assert_eq!(
         (head.block, head.frontier, head.membership),
         (expected.block, expected.frontier, expected.membership,)
@@ -169,7 +172,8 @@ fn forged_chunks_are_refused() {
     let log: (u8, &[u8], &[u8]) = (1, b"k", &two);
     let other = (2u8, &b"\x01k\0\0\0\0\0\0\0\x01"[..], &b"ENTRY"[..]);
     let entry = |index: &'static [u8; 10]| (2u8, &index[..], &b"entry"[..]);
-    let (first, second) = (entry(b"\x01k\0\0\0\0\0\0\0\0"), entry(b"\x01k\0\0\0\0\0\0\0\x01"));
+    let first = entry(b"\x01k\0\0\0\0\0\0\0\0");
+    let second = entry(b"\x01k\0\0\0\0\0\0\0\x01");
     let third = entry(b"\x01k\0\0\0\0\0\0\0\x02");
     forged(&[(0, b"a", b""), (0, b"b", b""), log, first, second]).unwrap();
     for (what, items) in [

@@ -29,7 +29,8 @@ const MARK: SnapshotMark = SnapshotMark { index: 16, term: 2 };
 fn behind() -> (Behind, RaftLog, Ledger) {
     let place = InMemory::default();
     let (_, source) = place.new_node();
-    let (old, new) = (chain(3), chain(9));
+    let old = chain(3);
+    let new = chain(9);
     commit_all(&source, &new.blocks);
     let (manifest, chunks) = snapshot_of(&source);
     assert_eq!(manifest.applied, MARK);

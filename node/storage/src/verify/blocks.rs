@@ -41,7 +41,8 @@ pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, Stora
     let mut summaries = Numbered::new(ledger, Table::Summaries);
     let mut blocks = Numbered::new(ledger, Table::Blocks);
     let leaders = leaders(ledger);
-    let (mut rows, mut before) = (0, None);
+    let mut rows = 0;
+    let mut before = None;
     for height in begins_at..=head.height {
         let key = keys::number(height);
         let summary = match summaries.at(height, pass.found)? {

@@ -21,7 +21,8 @@ pub(super) fn check(pass: &mut Pass<'_>, head: &HeadRecord) -> Result<u64, Stora
         Some((node.id, PublicKey::from_bytes(&node.attestation_key).ok()?))
     };
     let signers: BTreeMap<NodeId, PublicKey> = nodes(pass.ledger).filter_map(key).collect();
-    let (mut rows, mut own) = (0, None);
+    let mut rows = 0;
+    let mut own = None;
     for row in pass.ledger.rows(Table::Checkpoints, Vec::new(), None) {
         let row = row?;
         rows += 1;

@@ -251,7 +251,8 @@ impl Findings {
         name: &'static str,
         error: StorageError,
     ) {
-        let (severity, detail) = (problem.severity(table), error.to_string());
+        let severity = problem.severity(table);
+        let detail = error.to_string();
         self.keep(Finding { problem, severity, table: name, key: String::new(), detail });
     }
 

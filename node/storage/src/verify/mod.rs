@@ -186,7 +186,8 @@ impl Examination {
         }
         let raft = raft.map(|(store, _)| store.view());
         let ledger = ledger.map(|(store, _)| store.view());
-        let (directory, facts) = (directory.clone(), Facts::default());
+        let directory = directory.clone();
+        let facts = Facts::default();
         Ok(Examination { directory, identity, raft, ledger, opening, facts })
     }
 
@@ -247,7 +248,8 @@ impl Examination {
         if after < facts.mark.index || after >= last {
             return Ok(None);
         }
-        let (from, to) = (keys::number(after + 1).to_vec(), keys::number(last + 1).to_vec());
+        let from = keys::number(after + 1).to_vec();
+        let to = keys::number(last + 1).to_vec();
         for pair in raft.scan(Table::RaftEntries, from, Some(to)) {
             let (key, body) = pair?;
             let payload = decode_entry(&key, body)?.payload;
@@ -294,7 +296,8 @@ impl Examination {
     }
 
     fn read_head(&self, found: &mut Findings) -> Option<HeadRecord> {
-        let (table, key) = (Table::Meta, meta::HEAD);
+        let table = Table::Meta;
+        let key = meta::HEAD;
         // `Check::Values` reports a damaged value.
         let bytes = self.ledger.as_ref()?.get(table, key).ok()??;
         match decode(table, key, &bytes) {

@@ -50,9 +50,11 @@ pub(super) fn check(view: &View, found: &mut Findings) -> Result<(LogFacts, u64)
     let mark: SnapshotMark = read(view, meta::MARK, found).unwrap_or_default();
     let hard_state: HardState = read(view, meta::HARD_STATE, found).unwrap_or_default();
     let announced = read(view, meta::INSTALLING, found);
-    let (last, committed) = (mark.index, hard_state.commit);
+    let last = mark.index;
+    let committed = hard_state.commit;
     let mut facts = LogFacts { mark, last, committed, announced, runs: Vec::new() };
-    let (mut rows, mut term) = (0, mark.term);
+    let mut rows = 0;
+    let mut term = mark.term;
     for row in view.rows(Table::RaftEntries, Vec::new(), None) {
         let row = row?;
         rows += 1;

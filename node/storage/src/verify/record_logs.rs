@@ -19,7 +19,8 @@ struct Log {
 
 /// Checks the entries, and returns the total number of entries and record logs.
 pub(super) fn check(pass: &mut Pass<'_>) -> Result<u64, StorageError> {
-    let (mut rows, mut logs) = (0, 0);
+    let mut rows = 0;
+    let mut logs = 0;
     let mut current: Option<Log> = None;
     for row in pass.ledger.rows(Table::RecordEntries, Vec::new(), None) {
         let row = row?;
@@ -35,7 +36,8 @@ pub(super) fn check(pass: &mut Pass<'_>) -> Result<u64, StorageError> {
         };
         if current.as_ref().is_none_or(|log| log.key != key) {
             logs += finish(pass, current.take());
-            let (key, entries) = (key.to_vec(), Frontier::new());
+            let key = key.to_vec();
+            let entries = Frontier::new();
             current = Some(Log { key, next: 0, entries, whole: true });
         }
         let Some(log) = &mut current else { continue };
@@ -108,7 +110,8 @@ fn without_entries(pass: &mut Pass<'_>, with_entries: u64) -> Result<u64, Storag
     }
     for row in pass.ledger.rows(Table::RecordLogs, Vec::new(), None) {
         let key = row?.key;
-        let (from, to) = (keys::record_entry(&key, 0), keys::record_entry(&key, u64::MAX));
+        let from = keys::record_entry(&key, 0);
+        let to = keys::record_entry(&key, u64::MAX);
         if pass.ledger.rows(Table::RecordEntries, from, Some(to)).next().is_none() {
             pass.found.add(
                 Problem::Surplus,

@@ -55,7 +55,8 @@ fn compare(
 ) -> Result<u64, StorageError> {
     let mut left = rows_of(stored.tables(), table);
     let mut right = rows_of(replayed.tables(), table);
-    let (mut ours, mut theirs) = (left.next().transpose()?, right.next().transpose()?);
+    let mut ours = left.next().transpose()?;
+    let mut theirs = right.next().transpose()?;
     let mut rows = 0;
     loop {
         let order = match (&ours, &theirs) {

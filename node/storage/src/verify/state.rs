@@ -43,7 +43,8 @@ fn root(pass: &Pass<'_>) -> Result<Result<Trie, Vec<u8>>, StorageError> {
     let entries = |table| pass.ledger.rows(table, Vec::new(), None);
     let mut plain = entries(Table::State).map(plain_entry).peekable();
     let mut logs = entries(Table::RecordLogs).map(log_entry).peekable();
-    let (mut failed, mut last) = (None, Vec::new());
+    let mut failed = None;
+    let mut last = Vec::new();
     let merged = std::iter::from_fn(|| {
         let next = match (plain.peek(), logs.peek()) {
             (Some(Ok((plain, _))), Some(Ok((log, _)))) if log < plain => logs.next(),

@@ -18,7 +18,8 @@ pub(super) fn check(raft: Option<&View>, ledger: Option<&View>, found: &mut Find
 }
 
 fn check_table(view: &View, table: Table, found: &mut Findings) -> u64 {
-    let (mut rows, mut last) = (0, Vec::new());
+    let mut rows = 0;
+    let mut last = Vec::new();
     for row in view.rows(table, Vec::new(), None) {
         let row = match row {
             Ok(row) => row,

@@ -58,13 +58,15 @@ impl Words {
         self.pass(b' ');
         // Other scripts have long runs of non-ASCII bytes, or alternate them with ASCII. Vietnamese combines accents.
         let runs = || self.words.iter().flat_map(|it| it.split(u8::is_ascii)).map(<[u8]>::len);
-        let (high, single) = (runs().sum::<usize>(), runs().filter(|it| *it == 1).count());
+        let high = runs().sum::<usize>();
+        let single = runs().filter(|it| *it == 1).count();
         let all: usize = self.words.iter().map(Vec::len).sum();
         if high * 5 > all * 2 || single * 3 < high || guess == Charset::Web(WINDOWS_1258) {
             return guess;
         }
         self.words.retain(|it| it.iter().any(u8::is_ascii));
-        let (count, to_beat) = (self.words.len(), self.score(guess, true).0);
+        let count = self.words.len();
+        let to_beat = self.score(guess, true).0;
         let central = Charset::Web(WINDOWS_1250);
         let rivals = [
             Charset::Web(WINDOWS_1252),
@@ -89,7 +91,8 @@ impl Words {
         // Hungarian `ő` is `õ` in windows-1252. Estonian has that letter, but no acute accents.
         let has_acute =
             words.iter().any(|it| it.to_lowercase().contains(['á', 'é', 'í', 'ó', 'ú']));
-        let (mut plausible, mut counts) = (0, [0; ALPHABETS.len()]);
+        let mut plausible = 0;
+        let mut counts = [0; ALPHABETS.len()];
         for word in words.iter().filter(|it| is_well_formed(it, is_guess)) {
             let word = word.to_lowercase();
             let fits = ALPHABETS.map(|it| is_spelled(&word, it) && !(it == ESTONIAN && has_acute));
@@ -109,7 +112,8 @@ fn is_letter(it: char) -> bool {
 fn is_well_formed(word: &str, is_guess: bool) -> bool {
     let chars: Vec<char> = word.chars().collect();
     chars.iter().enumerate().filter(|it| !it.1.is_ascii()).all(|(at, &it)| {
-        let (before, after) = (&chars[..at], &chars[at + 1..]);
+        let before = &chars[..at];
+        let after = &chars[at + 1..];
         let is_edge = |side: &[char]| !side.iter().any(|it| is_letter(*it));
         match it {
             '’' | '´' | '·' | '…' | 'º' | 'ª' | '°' | '×' | 'ß' | '\u{a0}' | '\u{ad}' => {

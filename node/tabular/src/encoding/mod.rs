@@ -114,10 +114,13 @@ fn check(input: &mut dyn Input, encoding: Charset) -> Result<Charset, Error> {
 fn detect(input: &mut dyn Input, as_stored: bool) -> Result<Charset, Error> {
     input.rewind().map_err(Error::io)?;
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
-    let (mut runs, mut lines) = (Runs::default(), Lines::default());
-    let (mut chunk, mut run) = (Vec::new(), Vec::new());
+    let mut runs = Runs::default();
+    let mut lines = Lines::default();
+    let mut chunk = Vec::new();
+    let mut run = Vec::new();
     let mut words = latin::Words::default();
-    let (mut fed, mut before) = (0, b' ');
+    let mut fed = 0;
+    let mut before = b' ';
     loop {
         chunk.clear();
         if (&mut *input).take(CHUNK_BYTES).read_to_end(&mut chunk).map_err(Error::io)? == 0 {

@@ -28,7 +28,8 @@ impl Area {
         let Some((first, last)) = name.split_once(':') else {
             return corner(name).map(|(row, column)| Area::cell(row, column));
         };
-        let ((top, left), (bottom, right)) = (corner(first)?, corner(last)?);
+        let (top, left) = corner(first)?;
+        let (bottom, right) = corner(last)?;
         Some(Area { top, left, bottom, right })
     }
 

@@ -93,7 +93,8 @@ impl Body {
     /// Whether a line is a note if no data follows: it is mostly empty, and is a total, has a label, or is prose that
     /// is set apart from the table.
     fn is_note(&self, line: &Line) -> bool {
-        let (filled, columns) = (line.filled(), self.named);
+        let filled = line.filled();
+        let columns = self.named;
         let mut values = line.cells.iter().take(columns).filter(|it| !it.is_empty());
         let (Some(previous), Some(Cell::Text(text))) = (self.previous, values.next()) else {
             return false;
@@ -134,7 +135,8 @@ impl Body {
 
     fn fit(&self, mut line: Line, is_note: bool) -> Row {
         let names = &self.headings.names;
-        let (width, expected) = (line.width(), names.len());
+        let width = line.width();
+        let expected = names.len();
         let count = if width > expected { width } else { line.cells.len().min(expected) };
         let mut problem =
             (count > expected || (count < expected && !self.may_be_short)).then(|| {

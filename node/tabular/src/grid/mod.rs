@@ -82,7 +82,8 @@ impl Headings {
     }
 
     pub(crate) fn head(&self, format: Format) -> Head {
-        let (headings, groups) = (self.names.clone(), self.groups.clone());
+        let headings = self.names.clone();
+        let groups = self.groups.clone();
         Head {
             format,
             line: self.line,

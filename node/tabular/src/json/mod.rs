@@ -36,7 +36,8 @@ pub(crate) fn begins(source: &mut Source<'_>) -> Result<bool, Error> {
 }
 
 pub(crate) fn documents(source: &mut Source<'_>) -> Result<Vec<Value>, Error> {
-    let (layout, mut documents) = (layout(source)?, Vec::new());
+    let layout = layout(source)?;
+    let mut documents = Vec::new();
     each(source, layout, MAX_DOCUMENT_BYTES, |value| {
         documents.push(value);
         Ok::<(), Error>(())
@@ -80,8 +81,10 @@ pub(crate) fn read<S, E: From<Error>>(
 fn headings(source: &mut Source<'_>, layout: Layout) -> Result<Head, Error> {
     // The position of each heading, and whether the column has a value.
     let mut seen = BTreeMap::<String, (usize, bool)>::new();
-    let (mut first_line, mut first_problem) = (None, None);
-    let (mut last_line, mut shares_lines) = (None, false);
+    let mut first_line = None;
+    let mut first_problem = None;
+    let mut last_line = None;
+    let mut shares_lines = false;
     each(source, layout, MAX_ROW_BYTES, |(line, text)| {
         first_line.get_or_insert(line);
         shares_lines |= last_line.replace(line) == Some(line);
@@ -155,7 +158,8 @@ fn each<E: From<Error>>(
 
 /// Distinguishes JSON Lines from a document by the start of the file. Either can have a syntax error there.
 fn layout(source: &mut Source<'_>) -> Result<Layout, Error> {
-    let (mut text, mut start) = (source.text()?, Vec::new());
+    let mut text = source.text()?;
+    let mut start = Vec::new();
     if text.next_visible()? == Some(b'[') {
         return Ok(Layout::Array);
     }
@@ -182,8 +186,10 @@ fn layout(source: &mut Source<'_>) -> Result<Layout, Error> {
 /// Whether the file is one object whose only array holds the rows, and not one row that has a list.
 fn is_wrapper(source: &mut Source<'_>, is_known: &dyn Fn(&str) -> bool) -> Result<bool, Error> {
     let mut scanner = Scanner { text: source.text()?, limit: MAX_ROW_BYTES };
-    let (mut array, mut first_element) = (None, None);
-    let (mut members, mut has_known_member) = (0_u64, false);
+    let mut array = None;
+    let mut first_element = None;
+    let mut members = 0_u64;
+    let mut has_known_member = false;
     scanner.expect(b'{')?;
     while scanner.has_entry(members == 0, b'}')? {
         members += 1;

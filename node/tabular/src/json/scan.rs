@@ -20,7 +20,8 @@ impl Scanner<'_> {
     /// Returns the next non-empty line, which may not be JSON.
     pub(super) fn line(&mut self) -> Result<Option<Value>, Error> {
         while self.text.next_visible()?.is_some() {
-            let (line, mut bytes) = (self.text.line(), Vec::new());
+            let line = self.text.line();
+            let mut bytes = Vec::new();
             self.text.until(&mut bytes, self.limit, is_line_end)?;
             if bytes.len() > self.limit {
                 return Err(Error::long_row(line, self.limit));
@@ -36,8 +37,12 @@ impl Scanner<'_> {
     /// Returns the next value, which is valid JSON.
     pub(super) fn value(&mut self) -> Result<Value, Error> {
         self.text.next_visible()?;
-        let (line, mut bytes) = (self.text.line(), Vec::new());
-        let (mut depth, mut in_string, mut escaped, mut ended) = (0_usize, false, false, false);
+        let line = self.text.line();
+        let mut bytes = Vec::new();
+        let mut depth = 0_usize;
+        let mut in_string = false;
+        let mut escaped = false;
+        let mut ended = false;
         let mut started = false;
         self.text.until(&mut bytes, self.limit, |byte| {
             let is_delimiter = matches!(byte, b',' | b']' | b'}') || byte.is_ascii_whitespace();

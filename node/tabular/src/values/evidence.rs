@@ -145,7 +145,8 @@ impl Evidence {
 
     /// Returns the conventions of the file, and the findings that explain them to the user.
     pub fn decide(self) -> (Spelling, Vec<Finding>) {
-        let (Evidence { mut spelling, decimal, days, stray_comma }, mut notes) = (self, Vec::new());
+        let Evidence { mut spelling, decimal, days, stray_comma } = self;
+        let mut notes = Vec::new();
         let orders = [
             (DayOrder::DayFirst, "the day first", "day-first"),
             (DayOrder::MonthFirst, "the month first", "month-first"),

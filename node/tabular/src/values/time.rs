@@ -57,7 +57,10 @@ impl Spelling {
             Some(offset) => (at, offset),
             None => self.in_zone(at)?,
         };
-        let (date, hour, minute, second) = (at.date(), at.hour(), at.minute(), at.second());
+        let date = at.date();
+        let hour = at.hour();
+        let minute = at.minute();
+        let second = at.second();
         let time = format!("{date}T{hour:02}:{minute:02}:{second:02}{offset}");
         Ok(if time.eq_ignore_ascii_case(cell.text()) { cell.text().into() } else { time })
     }
@@ -213,14 +216,16 @@ fn read_offset(text: &str) -> Option<Offset> {
     if !is_digits(hours) || !is_digits(minutes) || hours.len() > 2 || minutes.len() != 2 {
         return None;
     }
-    let (hours, minutes): (i32, i32) = (hours.parse().ok()?, minutes.parse().ok()?);
+    let hours: i32 = hours.parse().ok()?;
+    let minutes: i32 = minutes.parse().ok()?;
     let sign = if text.starts_with('+') { 60 } else { -60 };
     Offset::from_seconds(sign * (hours * 60 + minutes)).ok().filter(|_| hours < 24 && minutes < 60)
 }
 
 /// Writes an offset as RFC 3339 does, which has no seconds.
 fn written_offset(offset: Offset) -> Option<String> {
-    let (sign, seconds) = (if offset.is_negative() { '-' } else { '+' }, offset.seconds().abs());
+    let sign = if offset.is_negative() { '-' } else { '+' };
+    let seconds = offset.seconds().abs();
     match seconds {
         0 => Some("Z".into()),
         _ => (seconds % 60 == 0)

@@ -106,7 +106,9 @@ fn text_date(cell: &Cell) -> Option<(&str, bool, bool)> {
     let mut parts = plain.splitn(3, ['/', '.', '-']);
     let mut number =
         || parts.next().filter(|it| it.len() <= 2 && is_digits(it))?.parse::<u8>().ok();
-    let (first, second, year) = (number()?, number()?, parts.next()?);
+    let first = number()?;
+    let second = number()?;
+    let year = parts.next()?;
     Some((
         text,
         first <= 12 && second <= 12,

@@ -58,7 +58,8 @@ pub(crate) fn kind(input: &mut (impl Read + Seek)) -> Result<Kind, Error> {
 pub(super) fn check(input: &mut (impl Read + Seek), format: Format) -> Result<(u64, u64), Error> {
     let mut zip = ZipArchive::new(input).map_err(damaged)?;
     let limit = if format == Format::Ods { MAX_ODS_INFLATED_BYTES } else { MAX_INFLATED_BYTES };
-    let (mut left, mut longest) = (limit, 0);
+    let mut left = limit;
+    let mut longest = 0;
     for index in 0..zip.len() {
         let part = zip.by_index(index).map_err(damaged)?;
         let name = part.name().map_err(damaged)?.to_ascii_lowercase();
@@ -124,7 +125,8 @@ struct Size {
 impl Size {
     fn of(part: impl Read, is_xml: bool) -> Result<Size, Error> {
         let mut part = BufReader::with_capacity(64 << 10, part);
-        let (mut size, mut run) = (Size::default(), 0);
+        let mut size = Size::default();
+        let mut run = 0;
         loop {
             let chunk = part.fill_buf().map_err(damaged)?;
             let count = chunk.len();

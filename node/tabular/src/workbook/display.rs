@@ -64,10 +64,12 @@ pub(super) struct DisplayFormat {
 
 impl DisplayFormat {
     pub(super) fn parse(code: &str) -> DisplayFormat {
-        let (mut numbers, mut section) = (Vec::new(), Section::default());
+        let mut numbers = Vec::new();
+        let mut section = Section::default();
         let mut chars = code.chars();
         while let Some(it) = chars.next() {
-            let (rest, tokens) = (chars.as_str(), &mut section.tokens);
+            let rest = chars.as_str();
+            let tokens = &mut section.tokens;
             match it.to_ascii_lowercase() {
                 ';' => numbers.push(std::mem::take(&mut section)),
                 '"' => {
@@ -119,7 +121,8 @@ impl DisplayFormat {
         let shown = match (&cell, &self.text) {
             (Cell::Number(value), _) if !self.numbers.is_empty() => self.number(value),
             (Cell::Text(text) | Cell::Number(text), Some(section)) if section.tokens.len() > 1 => {
-                let (mut shown, mut text) = (String::new(), Some(text.as_str()));
+                let mut shown = String::new();
+                let mut text = Some(text.as_str());
                 for token in &section.tokens {
                     match token {
                         Token::Literal(it) => shown.push(*it),
@@ -137,7 +140,8 @@ impl DisplayFormat {
 
     /// Returns `None` if the format adds nothing to the number.
     fn number(&self, value: &str) -> Option<Cell> {
-        let (number, count) = (value.parse::<f64>().ok()?, self.numbers.len());
+        let number = value.parse::<f64>().ok()?;
+        let count = self.numbers.len();
         let (at, section) =
             self.numbers.iter().enumerate().find(|(at, it)| match &it.condition {
                 Some((signs, operand)) => signs.contains(match number.total_cmp(operand) {
@@ -194,7 +198,9 @@ impl Section {
 fn write((before, after): (&[Token], &[Token]), number: &str) -> String {
     let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
     let count = |tokens: &[Token]| tokens.iter().filter(|it| it.is_digit()).count();
-    let (mut whole, mut fraction, mut text) = (whole, fraction.chars(), String::new());
+    let mut whole = whole;
+    let mut fraction = fraction.chars();
+    let mut text = String::new();
     let mut places = count(before);
     for token in before {
         if let Token::Literal(it) = token {

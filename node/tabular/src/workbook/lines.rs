@@ -35,12 +35,15 @@ pub(super) fn assemble<E: From<Error>>(
         // A line of copies only makes the row above it taller.
         if line.filled() > line.copies.len() { visit(line) } else { Ok(true) }
     };
-    let (mut line, mut bytes, mut formatted) = (Line::default(), 0, 0);
+    let mut line = Line::default();
+    let mut bytes = 0;
+    let mut formatted = 0;
     for found in cells {
         let (row, column, stored) = found?;
         let length = stored.text().len();
         let (cell, struck) = look.show(row, column, stored);
-        let (number, column) = (u64::from(row) + 1, column as usize);
+        let number = u64::from(row) + 1;
+        let column = column as usize;
         if cell.is_empty() {
             continue;
         }

@@ -226,7 +226,8 @@ impl<R: Read + Seek> Book<R> {
         if let (Some(name), []) = (&options.sheet, &candidates[..]) {
             return Err(undecided(&format!("the workbook has no sheet {name:?}"), &all));
         }
-        let (mut tables, mut failure) = (Vec::new(), Error::empty());
+        let mut tables = Vec::new();
+        let mut failure = Error::empty();
         for sheet in candidates {
             match self.sample(&sheet.name, options)?.headings(is_known) {
                 Ok(headings) => tables.push((sheet.name.clone(), headings.known)),
@@ -264,7 +265,8 @@ impl<R: Read + Seek> Book<R> {
         sheet: &str,
         visit: impl FnMut(Line) -> Result<bool, E>,
     ) -> Result<(), E> {
-        let (plain, max_text) = (Look::default(), self.max_text);
+        let plain = Look::default();
+        let max_text = self.max_text;
         let look = self.look.as_ref().unwrap_or(&plain);
         match &mut self.values {
             Values::Xlsx(book) => {
@@ -299,7 +301,8 @@ impl<R: Read + Seek> Book<R> {
                 };
                 // A formula without a result can lie outside the range of the values.
                 let ends = [values.end(), formulas.end()].map(Option::unwrap_or_default);
-                let (bottom, right) = (ends[0].0.max(ends[1].0), ends[0].1.max(ends[1].1));
+                let bottom = ends[0].0.max(ends[1].0);
+                let right = ends[0].1.max(ends[1].1);
                 let positions =
                     (0..=bottom).flat_map(|row| (0..=right).map(move |column| (row, column)));
                 let cells = positions.filter_map(|at| {

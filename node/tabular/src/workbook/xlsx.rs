@@ -20,7 +20,8 @@ pub(super) fn look(input: impl Read + Seek, sheet: &str) -> Result<Look, Error> 
     let book = target(zip, "", "", |it| it.text("Type").ends_with("/officeDocument"))?;
     let book = book.as_deref().unwrap_or("xl/workbook.xml");
     let (directory, name) = book.split_at(book.rfind('/').map_or(0, |it| it + 1));
-    let (mut look, mut id) = (Look::default(), None);
+    let mut look = Look::default();
+    let mut id = None;
     walk(zip, book, |node| {
         match node {
             Node::Open("sheet", tag) if id.is_none() && tag.text("name") == sheet => {
@@ -34,7 +35,8 @@ pub(super) fn look(input: impl Read + Seek, sheet: &str) -> Result<Look, Error> 
     let missing = || damaged("the sheet's part is missing");
     let path = target(zip, directory, name, |it| Some(it.text("Id")) == id)?.ok_or_else(missing)?;
     let styles = styles(zip, &format!("{directory}styles.xml"), &mut look.formats)?;
-    let (mut struck_texts, mut runs) = (Vec::new(), Runs::default());
+    let mut struck_texts = Vec::new();
+    let mut runs = Runs::default();
     walk(zip, &format!("{directory}sharedStrings.xml"), |node| {
         match node {
             Node::Close("si") => struck_texts.push(std::mem::take(&mut runs).any_struck),
@@ -115,7 +117,9 @@ fn styles(
     path: &str,
     formats: &mut Formats,
 ) -> Result<Vec<Style>, Error> {
-    let (mut codes, mut fonts, mut styles) = (BTreeMap::new(), Vec::new(), Vec::new());
+    let mut codes = BTreeMap::new();
+    let mut fonts = Vec::new();
+    let mut styles = Vec::new();
     // Conditional and named styles have the same elements in other lists.
     let mut is_listed = false;
     walk(zip, path, |node| {
@@ -223,7 +227,8 @@ impl Sheet {
             Node::Open("v" | "is", _) => (self.cell.has_value, self.cell.in_value) = (true, true),
             Node::Close("v" | "is") => self.cell.in_value = false,
             Node::Text(text) if self.cell.in_value => {
-                let (cell, text) = (&mut self.cell, text.trim());
+                let cell = &mut self.cell;
+                let text = text.trim();
                 cell.has_result |= cell.is_shared || !matches!(text, "" | "0" | "0.0");
                 cell.style.struck |= cell.is_shared
                     && text.parse().is_ok_and(|at: usize| self.struck_texts.get(at) == Some(&true));
@@ -249,7 +254,8 @@ impl Sheet {
                 if self.is_row_hidden {
                     self.look.hide_rows(self.row..=self.row)?;
                 }
-                (self.row, self.column) = (self.row.saturating_add(1), 0);
+                self.row = self.row.saturating_add(1);
+                self.column = 0;
             }
             Node::Open("col", tag) if is_hidden(tag, "width") => {
                 if let (Some(first @ 1..), Some(last @ 1..)) =

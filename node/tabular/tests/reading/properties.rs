@@ -65,8 +65,10 @@ proptest! {
     fn a_damaged_xls_workbook_gives_a_table_or_an_error(at: prop::sample::Index, byte: u8) {
         let mut sheet = sheet("code,name\nA,x\nB,", &[[1, 2, 1, 1]]);
         sheet.rows[1] = vec![Value::Number(0.5, r#"[<1]0.0,%;"a"@"#), Value::PartlyStruck("xy".into())];
-        let (mut book, mut stream) = (sheet.write(Format::Xls), sheet.xls_stream());
-        (*at.get_mut(&mut book), *at.get_mut(&mut stream)) = (byte, byte);
+        let mut book = sheet.write(Format::Xls);
+        let mut stream = sheet.xls_stream();
+        *at.get_mut(&mut book) = byte;
+        *at.get_mut(&mut stream) = byte;
         survive(&book);
         survive(&compound("Workbook", &stream));
     }
@@ -99,7 +101,8 @@ proptest! {
             it => it.into_owned(),
         };
         let mut text = ["code", "name", "mass"].join(separator);
-        let (mut expected, mut line) = (Vec::new(), 2);
+        let mut expected = Vec::new();
+        let mut line = 2;
         for cells in &rows {
             text += &[end, "Peña", separator, &write(&cells[0]), separator, &write(&cells[1])].concat();
             expected.push(format!("{line}: Peña|{}", cells.join("|")));

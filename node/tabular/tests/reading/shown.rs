@@ -107,7 +107,8 @@ fn merged_ranges_are_bounded() {
 #[test]
 fn hidden_and_struck_values_are_marked() {
     let mut sheet = sheet("code,name\nA,x\nB,x\nC,\nD,x\nE,x", &[[2, 3, 1, 1]]);
-    (sheet.hidden_rows, sheet.hidden_column) = (vec![1], Some(1));
+    sheet.hidden_rows = vec![1];
+    sheet.hidden_column = Some(1);
     sheet.rows[2][1] = Value::Struck("old".into());
     sheet.rows[4][0] = Value::PartlyStruck("D1".into());
     let table = alike(&sheet);
@@ -183,7 +184,8 @@ fn only_the_end_of_a_table_has_notes() {
 fn the_released_reading_remains_available() {
     let mut sheet = sheet("code,name\nA,x\nB,\n,\nSource: DNA", &[[1, 2, 1, 1]]);
     sheet.calculation = Calculation::Manual;
-    (sheet.rows[1][0], sheet.rows[2][0]) = (Value::Number(7.0, "000000"), Value::Formula(0.0));
+    sheet.rows[1][0] = Value::Number(7.0, "000000");
+    sheet.rows[2][0] = Value::Formula(0.0);
     let options = Options { as_stored: true, ..Options::default() };
     for format in WORKBOOKS {
         let table = read_with(sheet.write(format), &options).unwrap();

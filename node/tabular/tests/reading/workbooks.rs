@@ -8,7 +8,9 @@ use crate::{
 /// Builds a workbook from each sheet's attributes and rows. Style 1 is a date, and style 2 is a duration.
 /// Shared text 1 has 32 KiB.
 pub(crate) fn xlsx(is_1904: bool, sheets: &[(&str, &str)]) -> Vec<u8> {
-    let (mut listed, mut links, mut parts) = (String::new(), String::new(), Vec::new());
+    let mut listed = String::new();
+    let mut links = String::new();
+    let mut parts = Vec::new();
     for (at, (attributes, rows)) in sheets.iter().enumerate() {
         listed += &format!(r#"<sheet {attributes} r:id="r{at}"/>"#);
         links += &format!(

@@ -95,7 +95,8 @@ pub(crate) fn record(kind: usize, fields: &[usize], rest: &[u8]) -> Vec<u8> {
 
 /// Returns a BIFF stream with the records of the workbook and those of its only sheet.
 pub(crate) fn biff(globals: &[u8], sheet: &[u8]) -> Vec<u8> {
-    let (start, end) = (record(0x809, &[0x600], &[]), record(0x0a, &[], &[]));
+    let start = record(0x809, &[0x600], &[]);
+    let end = record(0x0a, &[], &[]);
     let listed = record(0x85, &[globals.len() + 23, 0, 0], b"\x01\0A");
     [&start, globals, &listed, &end, &start, sheet, &end].concat()
 }
@@ -116,7 +117,9 @@ impl Sheet {
     fn xlsx(&self) -> Vec<u8> {
         let name =
             |row: usize, column: usize| format!("{}{}", char::from(b'A' + column as u8), row + 1);
-        let (mut formats, mut styles, mut texts) = (String::new(), Vec::new(), Vec::new());
+        let mut formats = String::new();
+        let mut styles = Vec::new();
+        let mut texts = Vec::new();
         let mut sheet = String::from("<worksheet>");
         if let Some(at) = self.hidden_column {
             sheet += &format!(r#"<cols><col min="{0}" max="{0}" hidden="1"/></cols>"#, at + 1);
@@ -143,7 +146,8 @@ impl Sheet {
                         )
                     }
                     Value::Number(number, code) => {
-                        let (id, code) = (164 + styles.len(), escaped(code));
+                        let id = 164 + styles.len();
+                        let code = escaped(code);
                         formats += &format!(r#"<numFmt numFmtId="{id}" formatCode="{code}"/>"#);
                         styles.push(format!(r#"<xf numFmtId="{id}"/>"#));
                         format!(r#"s="{}"><v>{number}</v>"#, styles.len() + 1)
@@ -240,7 +244,8 @@ impl Sheet {
         // The fifth font, which is struck through, has the index 5.
         let mut globals = [0, 0, 0, 0, 8].map(|flags| record(0x31, &[200, flags], &[])).concat();
         let mut styles = vec![record(0xe0, &[0, 0], &[]), record(0xe0, &[5, 0], &[])];
-        let (mut texts, mut sheet) = (Vec::new(), Vec::new());
+        let mut texts = Vec::new();
+        let mut sheet = Vec::new();
         for (row, values) in self.rows.iter().enumerate() {
             for (column, value) in values.iter().enumerate() {
                 let mut shared = |style: usize, text: Vec<u8>| {

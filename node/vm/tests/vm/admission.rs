@@ -209,6 +209,7 @@ fn admission_is_a_function_of_the_bytes() {
     // Custom sections change the hash, not the code.
     let mut named = wasm.clone();
     named.extend([0, 5, 4, b'n', b'o', b't', b'e']);
-    let (plain, named) = (admit(&wasm).expect("admitted"), admit(&named).expect("admitted"));
+    let plain = admit(&wasm).expect("admitted");
+    let named = admit(&named).expect("admitted");
     assert_ne!(plain.code_hash(), named.code_hash());
 }

@@ -331,7 +331,8 @@ fn a_signature_is_valid_for_its_key_and_message_alone() {
         );
         assert_eq!(call(&succeeding(VERIFY, &data, &body), FUEL).output, Ok(Vec::new()));
     };
-    let (public, signature) = (key.public().to_bytes(), key.sign(b"abc"));
+    let public = key.public().to_bytes();
+    let signature = key.sign(b"abc");
     verifies(&public, "abc", &signature, 1);
     verifies(&public, "abd", &signature, 0);
     verifies(&SigningKey::from_seed(&[6; 32]).public().to_bytes(), "abc", &signature, 0);

@@ -83,7 +83,8 @@ fn verdict(engine: &Arc<Engine>, wasm: &[u8]) -> String {
         let cache = ModuleCache::open(Arc::clone(engine), files.path()).expect("a cache");
         cache.load(wasm).expect("what is admitted compiles")
     };
-    let (compiled, read) = (load(), load());
+    let compiled = load();
+    let read = load();
     let first = outcome(engine, &compiled);
     for module in [&read, &compiled] {
         assert_eq!(outcome(engine, module), first, "the same every time");

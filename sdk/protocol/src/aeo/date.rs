@@ -28,7 +28,9 @@ impl Date {
             let digits = &text[range];
             digits.bytes().all(|b| b.is_ascii_digit()).then(|| digits.parse().ok())?
         };
-        let (year, month, day) = (number(0..4)?, number(5..7)?, number(8..10)?);
+        let year = number(0..4)?;
+        let month = number(5..7)?;
+        let day = number(8..10)?;
         if year < 1970 || !(1..=12).contains(&month) || day < 1 || day > days_in(year, month) {
             return None;
         }

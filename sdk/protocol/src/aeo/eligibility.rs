@@ -90,7 +90,8 @@ impl Question {
                     aeo_type,
                     as_of: Some(self.as_of),
                 };
-                let (found, withholdings) = (authorization.as_slice(), removals.withholdings());
+                let found = authorization.as_slice();
+                let withholdings = removals.withholdings();
                 let answer = benefit_with(&query, self.as_of, Some(mra), found, withholdings);
                 answers.push((answer.after_removals(&query, removals.former()), query));
             }

@@ -132,7 +132,8 @@ impl ProvenOperators {
     ) -> Vec<StandingAuthorization> {
         let aliases = self.aliases.get(&tag).map_or(&[][..], Vec::as_slice);
         let is_reached = |found: &StandingAuthorization| {
-            let (operator, issuer) = (found.authorization.operator, &found.authorization.member);
+            let operator = found.authorization.operator;
+            let issuer = &found.authorization.member;
             let leads = |alias: &Alias| alias.reaches(operator, issuer, viewer, as_of.recorded_ms);
             operator == tag || aliases.iter().any(leads)
         };

@@ -132,7 +132,8 @@ impl Guard {
         if lost.is_empty() {
             return Ok(());
         }
-        let (lost, day) = (lost.join(", "), Date::of_ms(later_ms));
+        let lost = lost.join(", ");
+        let day = Date::of_ms(later_ms);
         Err(format!(
             "this change would overwrite the amendment of {lost} that takes effect on {day}"
         ))
@@ -213,7 +214,8 @@ pub fn phases(history: &[Recorded], now_ms: u64) -> Vec<Phase> {
             let is_overridden =
                 earlier.status.is_some() == status.is_some() && earlier.effective_ms >= from_ms;
             if is_overridden && matches!(phase, Phase::Applied | Phase::Scheduled) {
-                (*phase, replaces) = (Phase::Replaced, true);
+                *phase = Phase::Replaced;
+                replaces = true;
             }
         }
         let reverts = effective_ms > recorded_ms && repeats(effective_ms - 1);

@@ -98,7 +98,8 @@ impl Inquiry {
             self.of_one(it, governing.map_or(own, |it| it.decision.operator), mras, removals)
         });
         verdicts.max_by_key(|verdict| {
-            let (reason, it) = (verdict.closest().map(BenefitAnswer::rank), &verdict.authorization);
+            let reason = verdict.closest().map(BenefitAnswer::rank);
+            let it = &verdict.authorization;
             let is_valid = removals.authorization(it, self.as_of).0 == Standing::Valid.name();
             let it = &it.authorization;
             let covered = reason.filter(|it| it.0 > BenefitReason::UnknownOperator);
@@ -115,8 +116,10 @@ impl Inquiry {
         removals: &Removals,
     ) -> Verdict {
         let issuer = &standing.authorization.member;
-        let (mut question, is_own) = (Question::new(tag, self.as_of), *issuer == self.party);
-        (question.aeo_type, question.role) = (self.aeo_type, self.role);
+        let mut question = Question::new(tag, self.as_of);
+        let is_own = *issuer == self.party;
+        question.aeo_type = self.aeo_type;
+        question.role = self.role;
         let is_shared = |it: &&Mra| {
             !is_own && [&self.party, issuer].iter().all(|id| it.terms.parties.contains(id))
         };

@@ -82,7 +82,8 @@ pub fn granted<'a>(
     asked: &Asked<'_>,
     at_ms: u64,
 ) -> Result<Grant<'a>, Obstacle> {
-    let (mut closest, mut gave_for_longer) = (Obstacle::NoAgreement, None);
+    let mut closest = Obstacle::NoAgreement;
+    let mut gave_for_longer = None;
     let mut best: Option<Grant<'a>> = None;
     for agreement in agreements {
         match agreement.grants(asked, at_ms) {
@@ -431,7 +432,8 @@ mod tests {
         let covers = |aeo_types, aeo_roles| {
             share.covers(&ScopeFacts { aeo_types, aeo_roles, ..ScopeFacts::default() })
         };
-        let (exporter, broker) = ([SupplyChainRole::Exporter], [SupplyChainRole::Broker]);
+        let exporter = [SupplyChainRole::Exporter];
+        let broker = [SupplyChainRole::Broker];
         assert!(covers(&[AeoType::C, AeoType::S], &exporter));
         assert!(!covers(&[AeoType::C], &exporter) && !covers(&[AeoType::S], &broker));
         assert!(!covers(&[], &[]), "there is no such authorization");

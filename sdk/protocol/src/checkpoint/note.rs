@@ -66,7 +66,8 @@ impl Note {
         }
         // The text may hold empty lines: the last one ends it.
         let split = note.rfind("\n\n").ok_or(NoteError::Malformed)?;
-        let (text, lines) = (&note[..=split], &note[split + 2..]);
+        let text = &note[..=split];
+        let lines = &note[split + 2..];
         let lines = lines.strip_suffix('\n').ok_or(NoteError::Malformed)?;
         let mut signatures = Vec::new();
         for line in lines.split('\n') {

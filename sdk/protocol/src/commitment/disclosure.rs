@@ -180,7 +180,8 @@ impl Disclosure {
     pub fn narrowed(&self, choose: impl Fn(&Field) -> bool) -> Option<Disclosure> {
         let fields: Vec<_> = self.fields.iter().filter(|it| choose(&it.field)).cloned().collect();
         let mut known: Vec<u32> = fields.iter().map(|it| it.index).collect();
-        let (mut hashes, mut height) = (Vec::new(), 0);
+        let mut hashes = Vec::new();
+        let mut height = 0;
         self.climb(|level, parent, children| {
             if level > height {
                 known.iter_mut().for_each(|at| *at /= 2);

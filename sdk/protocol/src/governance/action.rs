@@ -215,7 +215,8 @@ impl Configuration {
 
     pub(super) fn add_node(&mut self, new: &NewNode) -> Result<(), Objection> {
         let node = Node { role: chosen(new.role)?, ..new.node() };
-        let (id, highest) = (node.id, self.nodes.last().map_or(0, |node| node.id));
+        let id = node.id;
+        let highest = self.nodes.last().map_or(0, |node| node.id);
         let problem = if self.member(&node.member).is_none() {
             format!("{:?} is not a member", node.member)
         } else if id == 0 || self.node(id).is_some() || id > highest.saturating_add(MAX_ID_STEP) {
@@ -281,7 +282,8 @@ impl Configuration {
         }
         let voters = &self.membership.voters;
         let staying = || after.active_nodes().filter(|node| voters.contains(&node.id));
-        let (left, all) = (staying().count(), voters.len());
+        let left = staying().count();
+        let all = voters.len();
         if 2 * left <= all {
             return refuse(format!(
                 "only {left} of {all} voters would remain, which is not a majority: add a voter first, or make the \

@@ -153,7 +153,8 @@ impl Configuration {
     /// Returns the state writes that turn this configuration into `after`; `None` removes a key. The Raft group, the
     /// signer set and the epoch are left to execution.
     pub fn writes(&self, after: &Configuration) -> Vec<(StateKey, Option<Vec<u8>>)> {
-        let (mut before, mut writes) = (self.entries(), Vec::new());
+        let mut before = self.entries();
+        let mut writes = Vec::new();
         for (key, value) in after.entries() {
             if before.remove(&key).as_ref() != Some(&value) {
                 writes.push((key, Some(value)));

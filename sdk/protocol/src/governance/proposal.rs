@@ -490,7 +490,8 @@ impl Proposal {
         let voted = |member: &&MemberId, approve| {
             self.ballot(member).is_some_and(|it| it.approve == approve)
         };
-        let (needed, required) = (self.needed as usize, self.required());
+        let needed = self.needed as usize;
+        let required = self.required();
         if self.electorate.len() - self.votes(false) < needed
             || required.iter().any(|it| voted(it, false) || !self.electorate.contains(it))
         {
@@ -523,7 +524,8 @@ impl Proposal {
 
     /// Gives the proposal a final status.
     pub fn close(&mut self, status: ProposalStatus, time_ms: u64) {
-        (self.status, self.closed_ms) = (status, Some(time_ms));
+        self.status = status;
+        self.closed_ms = Some(time_ms);
     }
 
     /// Closes an accepted proposal that cannot take effect.

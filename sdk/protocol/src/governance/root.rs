@@ -316,7 +316,8 @@ impl Recovery {
                 after.active_node(*id)?.role = role;
             }
         }
-        let (operating, members) = (after.operating_members().count(), after.members.len());
+        let operating = after.operating_members().count();
+        let members = after.members.len();
         if 2 * operating <= members {
             let message = format!(
                 "only {operating} of {members} members would run a node, which is not a majority: add successors for \
@@ -359,7 +360,8 @@ impl SignedStatement {
             }
         }
         let signed: BTreeSet<&MemberId> = self.signatures.iter().map(|it| &it.member).collect();
-        let (found, needed) = (signed.len(), self.statement.needed(configuration));
+        let found = signed.len();
+        let needed = self.statement.needed(configuration);
         if found < needed {
             let others = configuration.members.iter().filter(|it| !signed.contains(&it.id));
             let others = others.map(|it| it.id.as_str()).collect::<Vec<_>>().join(", ");
@@ -384,8 +386,8 @@ impl SignedStatement {
                         node.member
                     ));
                 }
-                let (channel, signers) =
-                    (&self.statement.checkpoint.genesis, &configuration.signers);
+                let channel = &self.statement.checkpoint.genesis;
+                let signers = &configuration.signers;
                 match seal.verify(channel, signers, signers.majority(), check) {
                     Ok(_) => Ok(()),
                     Err(error) => {

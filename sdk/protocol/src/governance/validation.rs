@@ -121,7 +121,9 @@ impl Configuration {
             problems.push(format!("a channel can have at most {MAX_PARTIES} members"));
         }
         for member in &self.members {
-            let (id, name, country) = (&member.id, &member.name, &member.country);
+            let id = &member.id;
+            let name = &member.name;
+            let country = &member.country;
             if !is_member_id(id) {
                 problems.push(format!(
                     "member {id:?}: id must be 1 to 16 lower-case letters, digits and hyphens"
@@ -194,7 +196,8 @@ impl Configuration {
         }
         let members = self.members.len();
         for it in &contract.policies {
-            let (method, text) = (&it.method, &it.policy);
+            let method = &it.method;
+            let text = &it.policy;
             let problem = match text.parse::<Policy>().map(|policy| policy.fewest_members()) {
                 _ if name == CONTRACT
                     && NODE_METHODS.contains(&method.as_str())

@@ -43,7 +43,8 @@ pub fn inclusion_proof(
         return Err(LogProofError::OutOfRange);
     }
     let mut path = Vec::new();
-    let (mut start, mut end) = (0, size);
+    let mut start = 0;
+    let mut end = size;
     while end - start > 1 {
         let middle = start + split(end - start);
         if index < middle {
@@ -87,7 +88,8 @@ pub fn consistency_proof(
     if old == 0 {
         return Ok(path);
     }
-    let (mut start, mut end) = (0, new);
+    let mut start = 0;
+    let mut end = new;
     while end != old {
         let middle = start + split(end - start);
         if old <= middle {
@@ -172,7 +174,8 @@ pub fn roots_from_consistency(
     let (seed, path) = path.split_first().ok_or(LogProofError::WrongLength)?;
     let skipped = (old - 1).trailing_ones();
     let mut climb = Climb { position: (old - 1) >> skipped, last: (new - 1) >> skipped };
-    let (mut old_root, mut new_root) = (*seed, *seed);
+    let mut old_root = *seed;
+    let mut new_root = *seed;
     for sibling in path {
         match climb.step()? {
             Side::Left => {

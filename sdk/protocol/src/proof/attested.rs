@@ -53,7 +53,8 @@ impl Verifier {
             return Err(ProofError::WrongChannel(other.genesis).into());
         }
         let chain = self.chain(&file.seals, &verify_signature)?;
-        let (leaf, nodes) = (file.transparent.statement.encode(), nodes(&chain));
+        let leaf = file.transparent.statement.encode();
+        let nodes = nodes(&chain);
         let mut signatures = Vec::new();
         for receipt in receipts {
             let signer = nodes.iter().find(|(_, key)| KeyId::of(key) == receipt.key_id);
@@ -131,7 +132,8 @@ impl Verifier {
             let replaced = index + 1 < chain.sets.len();
             Attested { signers: signers.clone(), replaced, signed: signed.collect() }
         };
-        let (found, needed) = (counting(&|_| true).members().len(), self.trust.needed(signers));
+        let found = counting(&|_| true).members().len();
+        let needed = self.trust.needed(signers);
         if found < needed {
             return Err(ProofError::TooFewMembers { found, needed }.into());
         }

@@ -115,7 +115,8 @@ impl Verifier {
         bundle: &ProofBundle,
         check: CheckSignature<'_>,
     ) -> Result<Proven, ChainError> {
-        let (trust, block) = (&self.trust, &bundle.head.block);
+        let trust = &self.trust;
+        let block = &bundle.head.block;
         if block.channel != trust.channel {
             return Err(ProofError::WrongChannel(block.channel).into());
         }
@@ -192,8 +193,8 @@ impl Chain<'_> {
     /// Returns the set at `index`, if the required number of members signed every seal that leads to it.
     pub(super) fn usable(&self, index: usize) -> Result<&SignerSet, ProofError> {
         for (seal, signers) in self.seals[..index].iter().zip(&self.sets) {
-            let (found, needed) =
-                (seal.head.cosignatures.len(), self.verifier.trust.needed(signers));
+            let found = seal.head.cosignatures.len();
+            let needed = self.verifier.trust.needed(signers);
             if found < needed {
                 return Err(ProofError::WeakSeal { version: seal.next.version, found, needed });
             }

@@ -72,10 +72,8 @@ impl Details {
         disclosures: &[Disclosure],
         contract: Option<u32>,
     ) -> Result<Details, ProofError> {
-        let (mut holders, listed) = (
-            BTreeMap::new(),
-            if disclosures.is_empty() { BTreeMap::new() } else { versions(bundle) },
-        );
+        let mut holders = BTreeMap::new();
+        let listed = if disclosures.is_empty() { BTreeMap::new() } else { versions(bundle) };
         for disclosure in disclosures {
             let all = listed
                 .get(&disclosure.commitment()?)

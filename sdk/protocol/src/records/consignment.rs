@@ -47,7 +47,8 @@ impl ConsignmentScheme {
     /// # Errors
     /// If the format or the check digit is wrong.
     pub fn normalize(self, text: &str) -> Result<String, IdentifierError> {
-        let (scheme, expected) = (self.name(), self.expected());
+        let scheme = self.name();
+        let expected = self.expected();
         // One more than the longest, so that a longer one is refused.
         let significant =
             text.chars().filter_map(plain).filter(|c| !matches!(c, ' ' | '-' | '.' | '/')).take(36);

@@ -277,7 +277,8 @@ impl<'t> Packer<'t> {
         self.mask |= mask << (self.ends.len() + self.branches.len());
         self.hashes.extend_from_slice(&hashes[..mask.count_ones() as usize]);
         if self.source.is_some_and(|source| Arc::ptr_eq(&source.0, &bucket.0)) {
-            let (start, last) = (bucket.bound(index), index + usize::from(span.count));
+            let start = bucket.bound(index);
+            let last = index + usize::from(span.count);
             let base = self.records.len();
             let ends = (index..last).map(|leaf| base + bucket.bound(leaf + 1) - start);
             self.ends.extend(ends.map(|end| (end as u16).to_le_bytes()));

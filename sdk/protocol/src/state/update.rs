@@ -71,7 +71,8 @@ impl Trie {
         // The bit that separates each part from the one before it; 0 at both ends of the tree.
         let mut cuts = vec![0];
         for pair in tops.windows(2) {
-            let (last, first) = (edge(pair[0], 1), edge(pair[1], 0));
+            let last = edge(pair[0], 1);
+            let first = edge(pair[1], 0);
             cuts.push(gap(last.key(&mut [0; _]), first.key(&mut [0; _]))?);
         }
         cuts.push(0);
@@ -204,10 +205,12 @@ fn merge(root: Subtree<'_>, edits: &[Edit<'_>], keys: u64) -> Option<Node> {
     // Subtrees to visit, each with the bit that separates it from its left neighbour.
     let mut pending = vec![(root, u16::MAX)];
     // Numbers of old leaves and of edits that are done.
-    let (mut passed, mut done) = (0, 0);
+    let mut passed = 0;
+    let mut done = 0;
     while let Some((subtree, gap)) = pending.pop() {
         builder.separate(gap);
-        let (bit, end) = (subtree.bit(), passed + subtree.count());
+        let bit = subtree.bit();
+        let end = passed + subtree.count();
         // New keys directly before the subtree.
         while let Some(edit) = edits.get(done)
             && (edit.leaf, edit.side) == (passed, Ordering::Less)
@@ -256,7 +259,8 @@ mod tests {
     }
 
     fn key(number: u64) -> StateKey {
-        let (id, text) = (random(number).0, format!("T-OEA-{number}"));
+        let id = random(number).0;
+        let text = format!("T-OEA-{number}");
         let member = [&b"uy-dna"[..], b"br-rfb", b"pe-sunat"][number as usize % 3];
         let mut longest = [0xff; 122];
         longest[usize::from(id[0]) % 122] ^= 1 << (id[1] % 8);
@@ -309,7 +313,8 @@ mod tests {
         for (size, preceding) in [(1, 0), (2, 0), (7, 20_000), (50, 0), (50, 1 << 40), (999, 0)] {
             let mut parts: Vec<_> = entries.chunks(size).map(|it| part(preceding, it)).collect();
             parts.insert(1, Trie::new());
-            let (mut joined, mut model) = (Trie::join(&parts).unwrap(), model.clone());
+            let mut joined = Trie::join(&parts).unwrap();
+            let mut model = model.clone();
             check(&joined, &model, &probes);
             joined.update(probes.iter().map(|key| (key, Some(entry))));
             model.extend(probes.iter().map(|key| (key.clone(), entry)));
@@ -336,9 +341,11 @@ mod tests {
             usize::from(u16::from_be_bytes([a, b])) % end
         };
         for sizes in [&[0][..], &[500_000], &[u64::MAX], &[0, 500_000, u64::MAX]] {
-            let (mut trie, mut model) = (Trie::new(), BTreeMap::new());
+            let mut trie = Trie::new();
+            let mut model = BTreeMap::new();
             for round in 0..40 {
-                let (old, old_model) = (trie.clone(), model.clone());
+                let old = trie.clone();
+                let old_model = model.clone();
                 let mut changes = Vec::new();
                 for _ in 0..[3, 40, 500][below(3)] {
                     let key = &keys[below(keys.len())];

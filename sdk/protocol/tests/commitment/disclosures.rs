@@ -37,7 +37,8 @@ fn what_is_not_there_cannot_be_chosen() {
 
 #[test]
 fn another_secret_schema_or_type_is_another_commitment() {
-    let (record, schema) = (record(CONTROL), schema());
+    let record = record(CONTROL);
+    let schema = schema();
     let commitment = record.commit(&secret());
     let fields = record.fields().to_vec();
     let other = |record_type, schema| Record::new(record_type, schema, fields.clone()).unwrap();
@@ -64,7 +65,8 @@ fn every_size_of_record_can_be_shown_whole() {
 #[test]
 fn padding_differs_from_leaf_to_leaf_and_record_to_record() {
     let beside = |secret| record("[0,1,2,3,4]").disclose(secret, &["/4"]).unwrap().hashes;
-    let (one, another) = (beside(&secret()), beside(&Secret::new([8; 32])));
+    let one = beside(&secret());
+    let another = beside(&Secret::new([8; 32]));
     assert_eq!(one.len(), 3);
     assert_ne!(one[0], another[0]);
     assert_ne!(one[1], another[1]);

@@ -32,7 +32,8 @@ proptest! {
     fn any_choice_of_any_record_is_shown(
         document in documents(), secret: [u8; 32], choice in prop::collection::vec(any::<prop::sample::Index>(), 1..5),
     ) {
-        let (record, secret) = (read(&document), Secret::new(secret));
+        let record = read(&document);
+        let secret = Secret::new(secret);
         let pointer = |index: &prop::sample::Index| record.fields()[index.index(record.fields().len())].pointer.as_str();
         let mut pointers: Vec<&str> = choice.iter().map(pointer).collect();
         let disclosure = record.disclose(&secret, &pointers).unwrap();
@@ -47,7 +48,8 @@ proptest! {
     #[test]
     fn documents_that_differ_have_other_commitments(one in documents(), another in documents()) {
         let secret = Secret::new([1; 32]);
-        let (a, b) = (read(&one), read(&another));
+        let a = read(&one);
+        let b = read(&another);
         prop_assert_eq!(a.fields() == b.fields(), a.commit(&secret) == b.commit(&secret));
     }
 

@@ -22,7 +22,8 @@ fn decoded<T: for<'b> Decode<'b, ()> + Encode<()>>(value: &Value) -> T {
 #[test]
 fn both_sides_sign_a_hand_over_as_the_vectors_say() {
     let vectors = vectors!("documents");
-    let (carrier, bank) = (key(&vectors["seeds"]["carrier"]), key(&vectors["seeds"]["bank"]));
+    let carrier = key(&vectors["seeds"]["carrier"]);
+    let bank = key(&vectors["seeds"]["bank"]);
     let sides = [(None, Some(&carrier)), (Some(&carrier), Some(&bank)), (Some(&bank), None)];
     for (vector, (from, to)) in list(&vectors["hand_overs"]).iter().zip(sides) {
         let public = |side: Option<&precinto_protocol::keys::SigningKey>| {

@@ -62,7 +62,8 @@ fn who_enrols_a_key_shows_that_he_holds_it() {
         let signature = bytes(signature).try_into().unwrap();
         PublicKey::from_bytes(key).unwrap().verify(message.as_bytes(), &signature)
     };
-    let (channel, member) = (hash(&vector["channel"]), vector["member"].as_str().unwrap());
+    let channel = hash(&vector["channel"]);
+    let member = vector["member"].as_str().unwrap();
     let key = hash(&vector["public_key"]).0;
     let message = key_possession(&channel, member, &key);
     assert_eq!(message.to_hex(), vector["key_possession"]);

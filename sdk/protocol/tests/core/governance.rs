@@ -14,7 +14,8 @@ fn an_address_is_a_host_that_peers_can_dial_and_a_port() {
     for good in ["localhost:1", "node-1.aduana.example.:65535", "10.0.0.1:7700", "[::1]:7700"] {
         assert_eq!(address_problem(good), None, "{good}");
     }
-    let (long_label, long_name) = ("a".repeat(64) + ":1", "a.".repeat(130) + "a:1");
+    let long_label = "a".repeat(64) + ":1";
+    let long_name = "a.".repeat(130) + "a:1";
     for (cause, addresses) in [
         ("host:port", vec!["", "host"]),
         ("port from 1", vec!["host:", "host:0", "host:65536", "host:+1", "[::1]"]),

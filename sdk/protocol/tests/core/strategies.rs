@@ -167,7 +167,8 @@ fn members() -> impl Strategy<Value = Member> {
 
 fn nodes() -> impl Strategy<Value = Node> {
     let role = sample::select(&[NodeRole::Voter, NodeRole::Learner, NodeRole::Joining][..]);
-    let (keys, retired) = (any::<[[u8; 32]; 3]>(), option::of(numbers()));
+    let keys = any::<[[u8; 32]; 3]>();
+    let retired = option::of(numbers());
     (numbers(), names(), role, keys, vec(names(), 0..3), any::<[u8; 16]>(), retired).prop_map(
         |(id, member, role, keys, addresses, storage_id, retired_ms)| Node {
             id,

@@ -146,13 +146,19 @@ pub(crate) fn world() -> World {
     world.change("annulled", Action::Annul, AeoStatus::Annulled);
     world.certify_with("silent", |it| it.terms.consent = false);
     world.certify_with("brief", |it| {
-        (it.valid_from, it.effective_ms, it.terms_ms) = (Date::of_ms(day(10)), day(10), day(10));
+        it.valid_from = Date::of_ms(day(10));
+        it.effective_ms = day(10);
+        it.terms_ms = day(10);
         it.terms.valid_until = Some(Date::of_ms(day(20)));
-        (it.terms.types, it.terms.roles) = (vec![C, S], vec![Importer, Exporter, Broker]);
+        it.terms.types = vec![C, S];
+        it.terms.roles = vec![Importer, Exporter, Broker];
     });
     world.certify_with("broker", |it| {
-        (it.valid_from, it.effective_ms, it.terms_ms) = (Date::of_ms(day(10)), day(10), day(10));
-        (it.terms.types, it.terms.roles) = (vec![C], vec![Broker]);
+        it.valid_from = Date::of_ms(day(10));
+        it.effective_ms = day(10);
+        it.terms_ms = day(10);
+        it.terms.types = vec![C];
+        it.terms.roles = vec![Broker];
     });
     for mra in arrangements() {
         let value = RecordValue::Plain(cbor::encode(&mra).into());
@@ -165,7 +171,8 @@ pub(crate) fn world() -> World {
         ("cl-sna", "valid", AliasMode::Sender, 1, None),
         ("mx-anam", "brief", AliasMode::Receiver, 1, None),
     ] {
-        let (alias, operator) = (operator("alias"), operator(target));
+        let alias = operator("alias");
+        let operator = operator(target);
         let periods = vec![Period { from_ms: day(from), until_ms: until.map(day), mode }];
         let value =
             Alias { alias, operator, member: member.into(), mode, identifier: None, periods };
@@ -197,7 +204,9 @@ pub(crate) fn row(it: &Eligibility) -> String {
     let since = it.answer.since_ms.map(|it| it.to_string()).unwrap_or_default();
     let types = it.types.iter().map(|it| it.name()).collect::<Vec<_>>().join("+");
     let roles = it.roles.iter().map(|it| it.name()).collect::<Vec<_>>().join("+");
-    let (party, issuer, reason) = (&it.query.member, &it.query.partner, it.answer.reason_name());
+    let party = &it.query.member;
+    let issuer = &it.query.partner;
+    let reason = it.answer.reason_name();
     format!("{party},{issuer},{number},{reason},{since},{types},{roles}")
 }
 
@@ -221,8 +230,10 @@ fn a_refusal_of_the_authorizations_own_type_or_role_is_no_older_than_its_terms()
 
 #[test]
 fn proofs_decide_benefits_with_every_reason() {
-    let (world, arrangements) = (world(), arrangements());
-    let (mut proofs, mut reasons) = (Vec::<Value>::new(), BTreeSet::new());
+    let world = world();
+    let arrangements = arrangements();
+    let mut proofs = Vec::<Value>::new();
+    let mut reasons = BTreeSet::new();
     for (index, (listings, cases)) in CASES.iter().enumerate() {
         let claims = listings.split(' ').map(|it| Claim::Listing(world.listing(key(it))));
         let bundle = world.bundle(&[1, 2, 3], claims.collect());

@@ -137,7 +137,8 @@ fn another_log_of_the_size_that_is_known_is_refused() {
         world.close();
         world.bundle(&[1, 2, 3], vec![])
     };
-    let (known, other) = (after("amend"), after("annul"));
+    let known = after("amend");
+    let other = after("annul");
     let genesis = Trust::in_genesis(&World::new().genesis);
     let pin = known.verify(&genesis).unwrap().pin();
     let verify = |bundle: &ProofBundle, pin| {

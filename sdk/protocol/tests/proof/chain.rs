@@ -95,7 +95,8 @@ fn bundles(history: &History) -> Vec<(&'static str, &'static str, ProofBundle, V
     let first = || bundle(&history.founded, &[1, 2, 3, 4]);
     let second = || bundle(&history.admitted, &[1, 2, 3, 6]);
     let newest = || bundle(&history.rightly_recovered(), &[1, 7]);
-    let (mut cut_off, mut resealed) = (history.rotated.clone(), history.forked());
+    let mut cut_off = history.rotated.clone();
+    let mut resealed = history.forked();
     cut_off.close();
     resealed.replace(1, 9, &[3, 4, 6]);
     vec![
@@ -130,7 +131,8 @@ fn bundles(history: &History) -> Vec<(&'static str, &'static str, ProofBundle, V
 /// The receipts of `nodes` for the newest transaction.
 fn receipt_file(world: &World, nodes: &[NodeId], seals: &[Seal]) -> SealedStatement {
     let claim = world.transaction(*world.transactions().last().unwrap());
-    let (checkpoint, index) = (world.head(&[]).checkpoint().unwrap(), claim.index - 1);
+    let checkpoint = world.head(&[]).checkpoint().unwrap();
+    let index = claim.index - 1;
     let evidence = Evidence::Inclusion { index, path: world.path(index, checkpoint.size) };
     let sign = |node: &_| Receipt::sign(&checkpoint, evidence.clone(), &attestation_key(*node));
     let statement = Statement::decode(&claim.statement).unwrap();
@@ -140,12 +142,14 @@ fn receipt_file(world: &World, nodes: &[NodeId], seals: &[Seal]) -> SealedStatem
 
 #[rustfmt::skip]
 fn receipts(history: &History) -> Vec<(&'static str, &'static str, SealedStatement, Verdict)> {
-    let (recovered, mut cut_off) = (history.rightly_recovered(), history.rotated.clone());
+    let recovered = history.rightly_recovered();
+    let mut cut_off = history.rotated.clone();
     cut_off.certify("lost");
     let first = || receipt_file(&history.founded, &[1, 2, 3], &[]);
     let plain = |nodes| receipt_file(&recovered, nodes, &[]);
     let sealed = |nodes| receipt_file(&recovered, nodes, &recovered.seals);
-    let (mut bad_receipt, mut bad_seal) = (plain(&[1, 7, 8]), sealed(&[7, 8]));
+    let mut bad_receipt = plain(&[1, 7, 8]);
+    let mut bad_seal = sealed(&[7, 8]);
     bad_receipt.transparent.receipts[0].signature[0] ^= 1;
     bad_seal.seals[0].head.cosignatures[0].signature[0] ^= 1;
     vec![
@@ -168,7 +172,8 @@ fn receipts(history: &History) -> Vec<(&'static str, &'static str, SealedStateme
 
 #[test]
 fn proofs_and_receipts_verify_at_any_age() {
-    let (history, mut trusts) = (History::new(), Map::new());
+    let history = History::new();
+    let mut trusts = Map::new();
     let mut vector = |name: &str, trust: &str, (field, file): (&str, Vec<u8>), verdict: Verdict| {
         trusts.insert(trust.into(), trust_file(&verifier(&history, trust)));
         let mut vector =
@@ -182,7 +187,8 @@ fn proofs_and_receipts_verify_at_any_age() {
         }
         vector
     };
-    let (mut of_bundles, mut of_receipts) = (Vec::new(), Vec::new());
+    let mut of_bundles = Vec::new();
+    let mut of_receipts = Vec::new();
     for (name, trust, bundle, verdict) in bundles(&history) {
         let verifier = verifier(&history, trust);
         let signers = verifier.bundle(&bundle).map(|it| it.signers).map_err(cause);

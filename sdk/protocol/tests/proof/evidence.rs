@@ -84,7 +84,8 @@ impl Court {
     }
 
     fn two_histories(&self, first: Checkpoint, second: Checkpoint) -> Evidence {
-        let (first, second) = (signed(ACCUSED, first), signed(ACCUSED, second));
+        let first = signed(ACCUSED, first);
+        let second = signed(ACCUSED, second);
         by_checkpoints(Misconduct::TwoHistories { first, second, path: self.path(2, 3) })
     }
 
@@ -115,7 +116,8 @@ impl Court {
     }
 
     fn two_blocks(&self, first: &Block, second: &Block) -> Evidence {
-        let (first, second) = (first.signed_header(), second.signed_header());
+        let first = first.signed_header();
+        let second = second.signed_header();
         by_blocks(Misconduct::TwoBlocks { first, second })
     }
 

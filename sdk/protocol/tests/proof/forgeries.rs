@@ -82,7 +82,8 @@ fn found(bundle: &mut ProofBundle) -> &mut Found {
 
 fn disclosures(forger: &mut Forger) {
     let shown = |number| forger.world.disclosing(records::RECORD, number).disclosure;
-    let (newest, superseded) = (shown(2), shown(1));
+    let newest = shown(2);
+    let superseded = shown(1);
     let changed = newest.clone().map(|mut it| {
         it.fields[0].field.value = commitment::Value::Text("conforming".into());
         it
@@ -342,7 +343,9 @@ fn head_twice() -> Forgery {
     let head = world.head(&[1, 2, 3]);
     let mut claim = world.transaction(*world.transactions().last().unwrap());
     assert_eq!(claim.block, None);
-    let (index, path, leaf) = (head.size - 1, head.path.clone(), head.block.clone());
+    let index = head.size - 1;
+    let path = head.path.clone();
+    let leaf = head.block.clone();
     claim.block = Some(BlockInclusion { index, path, leaf });
     Forgery {
         why: "the head's block twice",
@@ -375,7 +378,8 @@ fn every_changed_byte_is_refused() {
         world.operator("unknown"),
     ];
     let bundle = world.bundle(&[1, 2, 3], claims);
-    let (file, body) = (bundle.encode(), cbor::encode(&bundle));
+    let file = bundle.encode();
+    let body = cbor::encode(&bundle);
     assert!(accepted(&file, &trust));
     let change = |bytes: &[u8], at: usize, flipped: u8| {
         let mut changed = bytes.to_vec();

@@ -86,7 +86,8 @@ const CASES: &[(&str, &str, &str, &[Expected])] = &[
 ];
 
 pub(crate) fn vectors() -> Value {
-    let (trust, [open, _]) = (Trust::in_genesis(&World::new().genesis), arrangements());
+    let trust = Trust::in_genesis(&World::new().genesis);
+    let [open, _] = arrangements();
     let mut proofs = Vec::new();
     for &(member, state, name, expected) in CASES {
         let world = without(member, state != "present");
@@ -100,7 +101,8 @@ pub(crate) fn vectors() -> Value {
         let title = format!("{member} is {state}: operator {name}");
         let questions = expected.iter().map(|&(effective, known, standing, document, reason)| {
             let asked = question(name, &format!("effective={effective} known={known}"));
-            let (as_of, decision) = (asked.as_of, proven.decide(Some(&open), &asked));
+            let as_of = asked.as_of;
+            let decision = proven.decide(Some(&open), &asked);
             let found =
                 removals.authorization(&proven.authorizations(asked.tag, None, as_of)[0], as_of);
             let issued = documents::standing(history, as_of).unwrap().unwrap();
@@ -145,7 +147,8 @@ fn a_bundle_names_issuers_and_parties() {
 
 #[test]
 fn results_may_differ_across_a_scheduled_change_or_midnight() {
-    let (mut world, noon) = (World::new(), day(5) + 43_200_000);
+    let mut world = World::new();
+    let noon = day(5) + 43_200_000;
     world.certify_with("scheduled", |it| it.effective_ms = noon);
     let scheduled = bundle(&world, [key("h/scheduled")]);
     assert!(scheduled.may_differ(noon - 1, noon));

@@ -30,7 +30,8 @@ const URUGUAY: u8 = 205;
 const BRAZIL_ROTATED: u8 = 206;
 
 fn member(id: &str, root: u8) -> Member {
-    let (country, root_key) = (id[..2].to_uppercase(), key(root).public().to_bytes());
+    let country = id[..2].to_uppercase();
+    let root_key = key(root).public().to_bytes();
     Member { id: id.into(), name: id.into(), country, root_key }
 }
 
@@ -49,7 +50,8 @@ pub(crate) fn genesis() -> Genesis {
 
 /// Adds cosignatures, whether or not the signer set has these keys.
 fn cosign(head: &mut Head, signers: &[(NodeId, SigningKey)]) {
-    let (checkpoint, time_s) = (head.checkpoint().unwrap(), head.block.time_ms / 1000);
+    let checkpoint = head.checkpoint().unwrap();
+    let time_s = head.block.time_ms / 1000;
     let signed =
         signers.iter().map(|(id, key)| SignedCheckpoint::sign(checkpoint, *id, time_s, key));
     head.cosignatures.extend(signed.map(|it| Cosignature::from(&it)));
@@ -126,7 +128,8 @@ fn vector(name: &str, bundle: &ProofBundle, pin: Option<Pin>) -> Value {
 fn accepted(history: &History) -> Vec<Value> {
     let History { founded, admitted, removed, rotated } = history;
     let recovered = history.rightly_recovered();
-    let (before, after) = (pin_of(founded, &[1, 2, 3]), pin_of(&recovered, &[1, 7]));
+    let before = pin_of(founded, &[1, 2, 3]);
+    let after = pin_of(&recovered, &[1, 7]);
     let mut by_a_root_key = bundle(founded, &[1, 2]);
     cosign(&mut by_a_root_key.head, &[(ROOT + 2, key(PERU))]);
     let cases = [
@@ -164,7 +167,8 @@ fn refused(history: &History) -> Vec<Value> {
     // The root signers at the recovery are Argentina, Brazil, Peru and Uruguay.
     let root = |at, seed| (ROOT + at, key(seed));
     let recovery = |signers: &[_]| bundle(&history.recovered(signers), &[1, 7]);
-    let (recovered, forked) = (history.rightly_recovered(), history.forked());
+    let recovered = history.rightly_recovered();
+    let forked = history.forked();
     let after = pin_of(&recovered, &[1, 7]);
     assert!(forked.head(&[]).size > after.unwrap().size);
     let mut resealed = forked.clone();
@@ -239,7 +243,8 @@ fn refused(history: &History) -> Vec<Value> {
 fn a_receipt_of_a_later_epoch_verifies_and_states_its_epoch() {
     let world = History::new().rightly_recovered();
     let claim = world.transaction(world.transactions()[0]);
-    let (checkpoint, key) = (world.head(&[]).checkpoint().unwrap(), attestation_key(1));
+    let checkpoint = world.head(&[]).checkpoint().unwrap();
+    let key = attestation_key(1);
     let evidence = receipt::Evidence::Inclusion { index: claim.index, path: claim.path };
     let receipt = Receipt::decode(&Receipt::sign(&checkpoint, evidence, &key).encode()).unwrap();
     let verify = |it: &Receipt| it.verify_inclusion(&cbor::encode(&claim.outcome), &key.public());

@@ -130,7 +130,8 @@ fn world() -> World {
         ("covered", "br-rfb", "BR-COVERED", |_| ()),
         ("uncovered", "br-rfb", "BR-UNCOVERED", |_| ()),
         ("uncovered", "uy-dna", "UY-UNCOVERED", |it| {
-            (it.status, it.terms.roles) = (AeoStatus::Suspended, vec![SupplyChainRole::Broker]);
+            it.status = AeoStatus::Suspended;
+            it.terms.roles = vec![SupplyChainRole::Broker];
         }),
         ("renewed", "uy-dna", "UY-A", |it| (it.status, it.valid_from) = (AeoStatus::Revoked, Date::of_ms(day(1)))),
         ("renewed", "uy-dna", "UY-B", |it| it.status = AeoStatus::Revoked),
@@ -138,7 +139,9 @@ fn world() -> World {
     let mut world = benefits::world();
     for (subject, member, number, adjust) in grants {
         world.certify_with(number, |it| {
-            (it.operator, it.member, it.number) = (tag(subject), member.into(), number.into());
+            it.operator = tag(subject);
+            it.member = member.into();
+            it.number = number.into();
             adjust(it);
         });
     }
@@ -149,7 +152,8 @@ fn row(&(entry, matched, subjects, _): &Case) -> ListRow {
     let (subjects, only) = subjects.split_once('=').unwrap_or((subjects, ""));
     let subjects = subjects.split(',').filter(|it| !it.is_empty());
     let mut row = ListRow::default();
-    (row.entry, row.matched) = (entry.into(), matched.into());
+    row.entry = entry.into();
+    row.matched = matched.into();
     row.subjects = subjects.map(|it| ListSubject::new(tag(it), identifier(it))).collect();
     row.only = only.split_once(' ').map(|(member, number)| (member.into(), number.into()));
     row
@@ -213,7 +217,8 @@ fn verify(file: &[u8], key: Option<&[u8; 32]>) -> Result<ProvenList, ChainError>
 fn accepted(name: &str, list: &ListProof, expected: &[&str]) -> Value {
     let file = list.encode();
     let [keyed, keyless] = [Some(&KEY), None].map(|key| verify(&file, key).unwrap());
-    let (mut rows, mut found) = (Vec::new(), Vec::new());
+    let mut rows = Vec::new();
+    let mut found = Vec::new();
     for ((row, result), keyless) in list.rows().zip(&keyed.rows).zip(&keyless.rows) {
         assert_eq!((result.reason, &result.verdict), (keyless.reason, &keyless.verdict), "{name}");
         let deciding = result.verdict.as_ref().map(|it| &it.0.authorization.authorization);
@@ -278,7 +283,8 @@ fn bad(world: &World) -> Vec<Value> {
     let claiming = |text: &'static str| {
         changed(&honest, |it| {
             let row = &mut it.parts[0].rows[0];
-            (row.entry, row.subjects[0].identifier) = (text.into(), identifier(text));
+            row.entry = text.into();
+            row.subjects[0].identifier = identifier(text);
         })
     };
     let mut foreign = World::founded(Genesis { name: "proofs/other".into(), ..genesis() });
@@ -326,7 +332,8 @@ fn lists_have_the_results_of_the_vectors() {
         assert_eq!(spells(entry, &it), expected, "{entry}: {text}");
         json!({ "entry": entry, "scheme": it.scheme, "identifier": it.value, "spells": expected })
     };
-    let (world, spellings) = (world(), SPELLINGS.iter().map(spelling).collect::<Vec<_>>());
+    let world = world();
+    let spellings = SPELLINGS.iter().map(spelling).collect::<Vec<_>>();
     let vectors = json!({
         "trust": trusted(&Trust::in_genesis(&world.genesis)), "lookup_key": hex::encode(KEY),
         "accepted": good(&world), "refused": bad(&world), "spellings": spellings,

@@ -101,7 +101,8 @@ fn of_tag(tag: Hash, more: &[StateKey]) -> Vec<StateKey> {
 
 /// Returns each file with its name, and the expected reason, number, tie and name without the lookup key.
 fn files(world: &World) -> Vec<(&'static str, ProofFile, String)> {
-    let (now, mra) = (world.now_ms(), benefits::arrangements()[0].id.clone());
+    let now = world.now_ms();
+    let mra = benefits::arrangements()[0].id.clone();
     let of_mra = [key(&format!("m/{mra}"))];
     let file = |subject, effective_ms, keys, details| {
         ProofFile::new(
@@ -125,8 +126,9 @@ fn files(world: &World) -> Vec<(&'static str, ProofFile, String)> {
     };
     let number =
         |number: &str| Subject::Authorization { issuer: "uy-dna".into(), number: number.into() };
-    let (suspended, exporter, own) =
-        (operator("suspended"), SupplyChainRole::Exporter, [details_key(1)]);
+    let suspended = operator("suspended");
+    let exporter = SupplyChainRole::Exporter;
+    let own = [details_key(1)];
     let detailed = || file(status(tag(), RUT), now, of_tag(tag(), &own), vec![disclosure(1)]);
     let mut early = file(number("UY-RUT"), now, of_tag(tag(), &[]), vec![]);
     early.question.as_mut().unwrap().as_of.recorded_ms = day(1);
@@ -201,7 +203,8 @@ fn a_file_gives_the_answer_to_its_question() {
     let world = world();
     let trust = Trust::in_genesis(&world.genesis);
     let verifier = Verifier::new(trust.clone());
-    let (all, mut accepted) = (files(&world), Vec::new());
+    let all = files(&world);
+    let mut accepted = Vec::new();
     for (name, file, expected) in &all {
         let bytes = file.encode();
         assert_eq!(ProofFile::decode(&bytes).as_ref(), Ok(file));
@@ -210,7 +213,8 @@ fn a_file_gives_the_answer_to_its_question() {
         let deciding = answer.authorization.as_ref().map(|it| &it.authorization);
         let holder =
             deciding.and_then(|it| answer.details.holder(&it.member, &it.number)?.name.as_deref());
-        let (number, tie) = (deciding.map(|it| &*it.number), answer.tie.map(Tie::name));
+        let number = deciding.map(|it| &*it.number);
+        let tie = answer.tie.map(Tie::name);
         assert_eq!(
             Vec::from_iter([answer.reason, number, tie, holder].into_iter().flatten()).join(" "),
             *expected,
@@ -234,7 +238,8 @@ fn a_file_gives_the_answer_to_its_question() {
     published.certify_with("published", |it| it.terms.identifier = Some(rut("214033020011")));
     let contradicted = changed(&|it| {
         let operator = Named::new(operator("published"), rut(RUT));
-        (it.bundle, it.details) = (bundle(&published, of_tag(operator.tag, &[])), vec![]);
+        it.bundle = bundle(&published, of_tag(operator.tag, &[]));
+        it.details = vec![];
         it.question.as_mut().unwrap().subject =
             Subject::Operator { operator, party: "br-rfb".into() };
         it.question.as_mut().unwrap().as_of.recorded_ms = published.now_ms();
@@ -278,7 +283,8 @@ fn a_file_gives_the_answer_to_its_question() {
 
     let mut trust = trusted(&trust);
     trust["contracts"]["aeo-details"] = DETAILS.into();
-    let (key, list) = (hex::encode(KEY), list(&world, &verifier));
+    let key = hex::encode(KEY);
+    let list = list(&world, &verifier);
     assert_kept(
         "question.json",
         &json!({ "trust": trust, "lookup_key": key, "accepted": accepted, "refused": refused, "list": list }),
@@ -289,8 +295,9 @@ fn a_file_gives_the_answer_to_its_question() {
 fn list(world: &World, verifier: &Verifier) -> Value {
     let row = |entry: &str| {
         let mut row = ListRow::default();
-        (row.entry, row.matched, row.subjects) =
-            (entry.into(), "other-identifier".into(), vec![ListSubject::new(tag(), None)]);
+        row.entry = entry.into();
+        row.matched = "other-identifier".into();
+        row.subjects = vec![ListSubject::new(tag(), None)];
         row
     };
     let now = world.now_ms();
@@ -323,7 +330,8 @@ fn list(world: &World, verifier: &Verifier) -> Value {
 
 #[test]
 fn a_disclosure_narrows_to_any_of_its_fields() {
-    let (record, secret) = (record(), Secret::new([1; 32]));
+    let record = record();
+    let secret = Secret::new([1; 32]);
     let among = |mask: usize| {
         let chosen: Vec<_> = record
             .fields()

@@ -57,8 +57,8 @@ fn prove(world: &World, kind: Kind, names: &[&str], as_of: AsOf) -> (Vec<u8>, Ve
     if kind == Kind::List {
         let row = |name: &&str| {
             let mut row = ListRow::default();
-            (row.entry, row.subjects) =
-                ((*name).into(), vec![ListSubject::new(operator(name), None)]);
+            row.entry = (*name).into();
+            row.subjects = vec![ListSubject::new(operator(name), None)];
             row
         };
         let mut inquiry = Inquiry::new("br-rfb".into(), as_of);
@@ -70,11 +70,14 @@ fn prove(world: &World, kind: Kind, names: &[&str], as_of: AsOf) -> (Vec<u8>, Ve
         return (list.encode(), rows.iter().map(|it| it.reason).collect());
     }
     let identifier = PublicIdentifier { scheme: "duns".into(), value: "150000011".into() };
-    let (operator, party) = (Named::new(operator(names[0]), identifier), "br-rfb".into());
+    let operator = Named::new(operator(names[0]), identifier);
+    let party = "br-rfb".into();
     let (subject, arrangement) = match kind {
         Kind::Benefit => {
-            let (issuer, mra) = ("uy-dna".into(), "south".into());
-            let (aeo_type, role) = (AeoType::S, SupplyChainRole::Exporter);
+            let issuer = "uy-dna".into();
+            let mra = "south".into();
+            let aeo_type = AeoType::S;
+            let role = SupplyChainRole::Exporter;
             (
                 Subject::Benefit { operator, party, issuer, mra, aeo_type, role },
                 Some(key("m/south")),
@@ -98,7 +101,8 @@ fn change(world: &mut World, name: &str, is_certified: bool, choice: u8, from: u
         2 => return withholdings::decide(world, name, true, from),
         _ => {
             return world.change_with(name, Action::Amend, |it| {
-                (it.effective_ms, it.terms_ms) = (day(from), day(from));
+                it.effective_ms = day(from);
+                it.terms_ms = day(from);
                 match choice % 5 {
                     3 => it.terms.consent ^= true,
                     _ => it.terms.roles = vec![SupplyChainRole::Importer],
@@ -110,10 +114,12 @@ fn change(world: &mut World, name: &str, is_certified: bool, choice: u8, from: u
 }
 
 fn saved(mut world: World, seed: u8) -> Vec<Saved> {
-    let (mut all, mut certified) = (Vec::new(), Vec::new());
+    let mut all = Vec::new();
+    let mut certified = Vec::new();
     for step in 0..STEPS {
         let [what, who, choice, when, ..] = tagged("precinto/test-report", &[&[seed, step]]).0;
-        let (name, on) = (NAMES[usize::from(who) % NAMES.len()], 20 + u64::from(when % 10));
+        let name = NAMES[usize::from(who) % NAMES.len()];
+        let on = 20 + u64::from(when % 10);
         if what % 9 < 5 {
             change(&mut world, name, certified.contains(&name), choice, on);
             certified.push(name);
@@ -159,7 +165,8 @@ fn alias_after_an_absence(mut world: World) -> Vec<Value> {
 
 #[test]
 fn newer_files_change_some_answers_of_each_kind() {
-    let (world, mut counts) = (benefits::world(), BTreeMap::new());
+    let world = benefits::world();
+    let mut counts = BTreeMap::new();
     let mut sets = Vec::new();
     for seed in 0..SEEDS {
         let all = saved(world.clone(), seed);

@@ -182,7 +182,8 @@ fn list(world: &World, verifier: &Verifier) -> Value {
     ];
     let rows = cases.map(|(name, ..)| {
         let mut row = ListRow::default();
-        (row.entry, row.matched) = (name.into(), "name".into());
+        row.entry = name.into();
+        row.matched = "name".into();
         row.subjects = vec![ListSubject::new(operator(name), None)];
         row
     });
@@ -212,9 +213,11 @@ fn list(world: &World, verifier: &Verifier) -> Value {
 
 /// Returns the world in which `valid` and `silent` are aliases of each other, with the contract's marks.
 fn joined() -> World {
-    let (mut world, mode) = (world(), aeo::AliasMode::Sender);
+    let mut world = world();
+    let mode = aeo::AliasMode::Sender;
     for (from, to) in [("valid", "silent"), ("silent", "valid")] {
-        let (alias, operator) = (operator(from), operator(to));
+        let alias = operator(from);
+        let operator = operator(to);
         let periods = vec![aeo::Period { from_ms: day(39), until_ms: None, mode }];
         let value = aeo::Alias {
             alias,

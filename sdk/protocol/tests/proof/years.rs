@@ -105,9 +105,10 @@ fn check(file: &[u8], trust: &Trust, operators: &[Operator]) {
         for &(known, day, eligible) in &operator.known_day_eligible {
             let [effective_ms, recorded_ms] = [day, known].map(|it| Date(it).end_ms() - 1);
             let mut question = Question::new(operator.tag, AsOf { effective_ms, recorded_ms });
-            (question.party, question.issuer) = (Some("br-rfb".into()), Some("uy-dna".into()));
-            (question.aeo_type, question.role) =
-                (Some(AeoType::S), Some(SupplyChainRole::Exporter));
+            question.party = Some("br-rfb".into());
+            question.issuer = Some("uy-dna".into());
+            question.aeo_type = Some(AeoType::S);
+            question.role = Some(SupplyChainRole::Exporter);
             let found = proven.decide(Some(&mra), &question);
             let asked = (index, known, day, &found);
             let is_due = found.reason == BenefitReason::Due;

@@ -126,7 +126,8 @@ impl Forgery {
                 steps.insert(at, steps[at].clone());
             }
             Forgery::SwapSteps(a, b) => {
-                let (a, b) = (at(a), at(b));
+                let a = at(a);
+                let b = at(b);
                 steps.swap(a, b);
             }
             _ => {}

@@ -39,7 +39,8 @@ proptest! {
 
     #[test]
     fn a_prefix_and_its_end_enclose_exactly_its_keys(a in components(), b in components()) {
-        let (prefix, key) = (key_of(&a), key_of(&b));
+        let prefix = key_of(&a);
+        let key = key_of(&b);
         let shares = a.0 == b.0 && b.1.starts_with(&a.1);
         prop_assert_eq!(prefix.is_prefix_of(&key), shares);
         let below_end = prefix.prefix_end().is_none_or(|end| key.as_bytes() < &end[..]);

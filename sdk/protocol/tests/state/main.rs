@@ -67,8 +67,10 @@ fn naive_root(entries: &[(&StateKey, &Entry)], from: usize) -> Hash {
             let at = (from..).find(|at| !matches!(split(*at), n if n == 0 || n == entries.len()));
             let at = at.unwrap();
             let (left, right) = entries.split_at(split(at));
-            let (left, right) = (naive_root(left, at + 1), naive_root(right, at + 1));
-            let (index, count) = ((at as u16).to_be_bytes(), (entries.len() as u64).to_be_bytes());
+            let left = naive_root(left, at + 1);
+            let right = naive_root(right, at + 1);
+            let index = (at as u16).to_be_bytes();
+            let count = (entries.len() as u64).to_be_bytes();
             tagged("precinto/state-node", &[&index, &count, &left.0, &right.0])
         }
     }

@@ -16,7 +16,8 @@ proptest! {
 
     #[test]
     fn proofs_say_what_the_map_says(model in models(), key in keys()) {
-        let (trie, root) = (trie_of(&model), model_root(&model));
+        let trie = trie_of(&model);
+        let root = model_root(&model);
         let proof: StateProof = cbor::decode(&cbor::encode(&trie.prove(&key))).unwrap();
         prop_assert_eq!(proof.verify_key(&root, &key), Ok(model.get(&key).copied()));
         let expected = under(&model, &key);
@@ -33,7 +34,8 @@ proptest! {
     /// one key's presence never passes as another's absence.
     #[test]
     fn an_honest_proof_never_misleads_about_another_key(model in models(), made_for in keys()) {
-        let (trie, root) = (trie_of(&model), model_root(&model));
+        let trie = trie_of(&model);
+        let root = model_root(&model);
         let proof = trie.prove(&made_for);
         let prefix_proof = trie.prove_prefix(&made_for);
         let shorter = made_for.components().fold(vec![StateKey::new(made_for.contract())], |mut all, c| {
@@ -60,7 +62,8 @@ proptest! {
         stranger in keys(),
         forgery in forgeries(),
     ) {
-        let (trie, root) = (trie_of(&model), model_root(&model));
+        let trie = trie_of(&model);
+        let root = model_root(&model);
         let known = model.keys().nth(pick.index(model.len().max(1)));
         for key in known.into_iter().chain([&stranger]) {
             let honest = trie.prove(key);

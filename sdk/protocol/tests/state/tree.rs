@@ -16,7 +16,8 @@ proptest! {
         batches in vec(vec((keys(), prop::option::weighted(0.7, entries())), 0..20), 1..6),
         (prefix, after) in (keys(), keys()),
     ) {
-        let (mut trie, mut model) = (Trie::new(), Model::new());
+        let mut trie = Trie::new();
+        let mut model = Model::new();
         let mut versions = Vec::new();
         for batch in batches {
             versions.push((trie.clone(), trie.root()));
@@ -54,7 +55,8 @@ proptest! {
 #[test]
 fn a_tree_is_built_from_ascending_keys_only() {
     let entry = Entry::plain(b"");
-    let (a, b) = (key(&[b"a"]), key(&[b"b"]));
+    let a = key(&[b"a"]);
+    let b = key(&[b"b"]);
     assert_eq!(Trie::from_sorted([(&b, entry), (&a, entry)]).unwrap_err(), NotAscending);
     assert_eq!(Trie::from_sorted([(&a, entry), (&a, entry)]).unwrap_err(), NotAscending);
     assert!(Trie::from_sorted([(&a, entry), (&b, entry)]).is_ok());

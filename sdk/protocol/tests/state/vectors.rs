@@ -57,7 +57,8 @@ fn golden_vectors_of_record_logs() {
 #[test]
 fn golden_vectors_of_trees() {
     for vector in list(&vectors()["trees"]) {
-        let (name, root) = (&vector["name"], hash(&vector["root"]));
+        let name = &vector["name"];
+        let root = hash(&vector["root"]);
         let model: Model = list(&vector["entries"]).iter().map(entry_of).collect();
         let trie = trie_of(&model);
         assert_eq!(trie.root(), root, "{name}");

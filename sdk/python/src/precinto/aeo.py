@@ -153,7 +153,8 @@ class Aeo:
         return [read(AuthorizationVersion, it) for it in answer["versions"]]
 
     def _entries(self, path: tuple[str, ...], query: Query, known: When | None) -> Iterator[HistoryEntry]:
-        start, known_at = 0, to_parameter(known)
+        start = 0
+        known_at = to_parameter(known)
         while True:
             page = {**query, "from": start, "known": known_at}
             answer = self._transport.get(*path, query=page)
@@ -372,9 +373,11 @@ def _as_of(effective: When | None, known: When | None, consistency: Consistency)
 def _row(row: Row) -> dict[str, Any]:
     match row:
         case Certification():
-            action, form = Action.CERTIFY, to_form(row)
+            action = Action.CERTIFY
+            form = to_form(row)
         case Amendment():
-            action, form = Action.AMEND, to_form(row)
+            action = Action.AMEND
+            form = to_form(row)
         case (action, change):
             form = to_form(change)
     return {"action": action, **form}

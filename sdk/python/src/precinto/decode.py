@@ -84,7 +84,9 @@ def problem_error(
 ) -> PrecintoError:
     """Converts a problem document (RFC 9457) to an error."""
     try:
-        code, detail, hint = problem["code"], problem["detail"], problem["hint"]
+        code = problem["code"]
+        detail = problem["detail"]
+        hint = problem["hint"]
     except (KeyError, TypeError) as error:
         raise unexpected(f"not a valid problem document: {error!r}", status) from error
     retry = Retry.NEVER
@@ -106,7 +108,8 @@ def problem_error(
 def _make_reader(shape: Any) -> Reader:
     if dataclasses.is_dataclass(shape):
         return _class_reader(shape)
-    origin, arguments = typing.get_origin(shape), typing.get_args(shape)
+    origin = typing.get_origin(shape)
+    arguments = typing.get_args(shape)
     if origin in (types.UnionType, typing.Union):
         choices = [it for it in arguments if it is not type(None)]
         # Only enumerations can be alternatives.

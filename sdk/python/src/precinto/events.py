@@ -67,7 +67,8 @@ def follow(
     """Yields events in order; raises `PrecintoError` if the node refuses or stays unreachable."""
     follower = _Follower(after=after, since=since)
     patience = transport.reconnect_for if reconnect_for is None else reconnect_for
-    failures, give_up_at = 0, 0.0
+    failures = 0
+    give_up_at = 0.0
     while True:
         try:
             query = {"contract": contract, "topic": topic, "from": follower.begin}
@@ -109,7 +110,8 @@ class _Follower:
         data = "\n".join(message.data)
         try:
             if message.kind == "closed":
-                self.begin, self.last = json.loads(data)["resume"], None
+                self.begin = json.loads(data)["resume"]
+                self.last = None
                 return None
             self.last = message.id or self.last
             return read(Event, json.loads(data)) if data else None

@@ -179,7 +179,8 @@ def pages(
         yield replace(page, items=tuple(it for it in map(_item, page.items) if it is not None))
         if not page.more:
             return
-        after, query["wait_ms"] = page.next, 0
+        after = page.next
+        query["wait_ms"] = 0
 
 
 _ITEMS: dict[str, type[FeedItem]] = {

@@ -43,7 +43,8 @@ class Parser:
             else:
                 if self._message != Message():
                     messages.append(self._message)
-                self._message, self._size = Message(), 0
+                self._message = Message()
+                self._size = 0
         if self._size + len(self._rest) > MAX_MESSAGE_BYTES:
             raise unexpected(f"a message of the event stream exceeds {MAX_MESSAGE_BYTES} bytes")
         return messages

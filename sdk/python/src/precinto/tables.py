@@ -181,7 +181,8 @@ class Tables:
             remarks.update(len(rows) + at for at in page["remarks"])
             rows += page["rows"]
             if (cursor := page.get("next")) is None:
-                columns, codes = tuple(page["columns"]), tuple(page["code_columns"])
+                columns = tuple(page["columns"])
+                codes = tuple(page["code_columns"])
                 return TableRows(columns=columns, code_columns=codes, rows=rows, remarks=frozenset(remarks))
 
     @marks_outage
@@ -223,7 +224,8 @@ class Tables:
         """
         older, newer = sorted((since, to))
         owner, name = table or (COMMON, f"hs-{older}-{newer}")
-        version, wanted = self.in_force(owner, name), list(dict.fromkeys(codes))
+        version = self.in_force(owner, name)
+        wanted = list(dict.fromkeys(codes))
         path = (*_TABLES, owner, name, "versions", str(version.number), "correlate")
         found: list[tuple[str, ...]] = []
         for start in range(0, len(wanted), _CODES_AT_ONCE):
@@ -291,7 +293,8 @@ class Tables:
             hint = "Use `precinto table publish`, which reads larger files and works with older nodes."
             raise PrecintoError("bad-file", "the node cannot read this file with a layout", hint)
         if preview := preview or self._check(content, table=table):
-            rows, source = preview.total_rows, source if preview.source is None else preview.source
+            rows = preview.total_rows
+            source = source if preview.source is None else preview.source
         else:
             text = content.decode("utf-8-sig")
             rows = sum(1 for _ in csv.reader(io.StringIO(text), delimiter=separator_of(text))) - 1
@@ -337,7 +340,8 @@ class Tables:
                 return None
             raise
         if errors := [error for row in preview.rows for error in row.errors]:
-            first, lines = errors[0], name_lines(sorted({it.line for it in errors}))
+            first = errors[0]
+            lines = name_lines(sorted({it.line for it in errors}))
             cause = f"{first.field} {first.value!r} {first.reason}" if first.field else first.reason
             cause += f" (row {first.position})" if first.position else ""
             detail = f"the table has errors on {lines}; the first: {cause}"

@@ -152,7 +152,8 @@ class Transport:
             PrecintoError: the node's refusal, or the first failure if no repetition determines the outcome.
 
         """
-        key, started = secrets.token_hex(16), time.monotonic()
+        key = secrets.token_hex(16)
+        started = time.monotonic()
         try:
             response = self._send(
                 method, path, query=query, form=form, body=body, repeatable=False, key=key
@@ -309,7 +310,9 @@ def _present(query: Query | None) -> dict[str, str | int]:
 def _authorities(ca_file: str | Path | None) -> ssl.SSLContext | bool:
     """Returns the certificate authorities of `ca_file` or the environment, or `True` for those of httpx."""
     if ca_file:
-        option, file, folder = "ca_file", str(ca_file), None
+        option = "ca_file"
+        file = str(ca_file)
+        folder = None
     else:
         option = "PRECINTO_CA_FILE" if os.environ.get("PRECINTO_CA_FILE") else "SSL_CERT_FILE"
         file = os.environ.get(option, "")
@@ -373,7 +376,8 @@ def _refusal(response: httpx.Response) -> PrecintoError:
         error = unexpected(f"HTTP status {status} without a problem document", status)
         # A proxy between here and the node answers so while the node is away.
         if status in (502, 503, 504):
-            error.retry, error.maybe_done = Retry.LATER, True
+            error.retry = Retry.LATER
+            error.maybe_done = True
         return error
 
 

@@ -84,7 +84,8 @@ function ofHead(w: Words, head: ProvenHead, effectiveMs: bigint, limits: Message
   if (signersReplaced) notices.unshift(w.t("signersReplaced", { time: w.time(signersReplaced.timeMs) }));
   if (epoch > 0n) notices.push(w.t("recovered"));
   if (effectiveMs > timeMs) notices.push(w.t("future"));
-  const [members, time] = [w.list(signedBy.map((it) => w.member(it.member))), w.time(timeMs)];
+  const members = w.list(signedBy.map((it) => w.member(it.member)));
+  const time = w.time(timeMs);
   return {
     ...EMPTY,
     signed: w.t("signedBy", { members, time }),
@@ -176,7 +177,8 @@ const withoutGreen = (cell: Cell): Cell => (cell.tone === "valid" ? { ...cell, t
 type Lead = Pick<Description, "verdict" | "subject" | "question" | "notices">;
 
 function stored(w: Words, proven: Proven, question: Question, answer: Answer): Lead {
-  const [{ subject }, { authorization, tie }] = [question, answer];
+  const { subject } = question;
+  const { authorization, tie } = answer;
   const named = subjectOf(w, subject);
   const values = {
     subject: named,

@@ -58,10 +58,8 @@ export function checkedList(
   const totals = Object.fromEntries(
     GROUPS.map((group) => [group, w.count(count((it) => groupOf(it) === group))]),
   );
-  const [untied, absent] = [
-    count((it) => it.proven && !it.tie),
-    count((it) => it.reason === "no-authorization"),
-  ];
+  const untied = count((it) => it.proven && !it.tie);
+  const absent = count((it) => it.reason === "no-authorization");
   const rows = list.rows.map((it, at) => tableRow(w, it, at));
   const groups = GROUPS.map((group) => ({
     label: w.t(group),

@@ -10,7 +10,8 @@ use crate::{
 /// `make run` builds without development dependencies, and `make test` with them.
 #[test]
 fn development_dependencies_add_no_feature_to_the_node() {
-    let (run, test) = (cargo::features("normal,build"), cargo::features("normal,build,dev"));
+    let run = cargo::features("normal,build");
+    let test = cargo::features("normal,build,dev");
     assert!(run.len() > 500 && test.len() > run.len(), "the graph is not read right");
     let twice: Vec<_> = run.difference(&test).collect();
     assert!(twice.is_empty(), "the tests compile these again, with more features: {twice:#?}");

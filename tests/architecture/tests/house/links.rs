@@ -16,7 +16,8 @@ impl Repository {
     pub(crate) fn read() -> Repository {
         let ignored = fs::read_to_string(root().join(".gitignore")).expect("a .gitignore");
         let ignored: Vec<_> = ignored.lines().filter_map(|line| line.strip_prefix('/')).collect();
-        let (mut repository, mut unread) = (Repository(BTreeMap::new()), vec![root()]);
+        let mut repository = Repository(BTreeMap::new());
+        let mut unread = vec![root()];
         while let Some(path) = unread.pop() {
             let name = path.strip_prefix(root()).expect("below the root").to_string_lossy();
             if name == ".git" || ignored.contains(&&*name) || path.join("CACHEDIR.TAG").exists() {
@@ -153,7 +154,8 @@ fn anchors(text: &str) -> BTreeSet<String> {
         shown.extend(parts.filter_map(|part| Some(part.split_once(')')?.1)));
         let mut slug = shown.to_lowercase().replace(' ', "-");
         slug.retain(|c| c.is_alphanumeric() || matches!(c, '-' | '_'));
-        let (mut anchor, mut repeats) = (slug.clone(), 0);
+        let mut anchor = slug.clone();
+        let mut repeats = 0;
         while !anchors.insert(anchor) {
             repeats += 1;
             anchor = format!("{slug}-{repeats}");

@@ -26,7 +26,8 @@ fn a_guide_has_at_most_350_words_eight_steps_and_one_image() {
     let guides: Vec<_> = repository.pages().filter(|it| is_guide(it.0)).collect();
     assert!(!guides.is_empty(), "the guides are not where this test looks");
     let problems = guides.iter().filter_map(|(page, text)| {
-        let (words, steps) = (words(text), prose(text).filter(|it| is_step(it)).count());
+        let words = words(text);
+        let steps = prose(text).filter(|it| is_step(it)).count();
         let images = text.matches("![").count() + text.matches("<img ").count();
         let is_short = words <= 350 && (1..=8).contains(&steps) && images <= 1;
         (!is_short).then(|| format!("{page}: {words} words, {steps} steps, {images} images"))

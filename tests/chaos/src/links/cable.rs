@@ -71,7 +71,8 @@ impl Namespace {
 
     /// The command whose last arguments are run in it.
     pub(super) fn command(&self) -> Vec<OsString> {
-        let (process, file) = (std::process::id(), self.0.as_raw_fd());
+        let process = std::process::id();
+        let file = self.0.as_raw_fd();
         vec!["nsenter".into(), format!("--net=/proc/{process}/fd/{file}").into()]
     }
 }

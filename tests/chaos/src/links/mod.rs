@@ -83,7 +83,8 @@ impl Links {
             socket.connect(peer.local_addr()?)?;
             socket.set_read_timeout(Some(ECHO_WITHIN))?;
         }
-        let (began, mut buffer) = (Instant::now(), [0; ECHO_BYTES]);
+        let began = Instant::now();
+        let mut buffer = [0; ECHO_BYTES];
         for _ in 0..packets {
             sender.send(&buffer)?;
         }

@@ -161,7 +161,8 @@ impl Switch {
             let Some(to) = destination(packet).filter(|to| self.cables.contains_key(to)) else {
                 continue;
             };
-            let (sender, receiver) = ((self.number)(from), (self.number)(to));
+            let sender = (self.number)(from);
+            let receiver = (self.number)(to);
             let arrivals = self.rules().arrivals(sender, receiver);
             let slow = self.rules().slow_link(sender, receiver);
             self.packets.fetch_add(1, Ordering::Relaxed);
@@ -183,7 +184,8 @@ impl Switch {
             return self.cables[&to].send(packet);
         }
         let Ok(place) = self.on_the_way.clone().try_acquire_owned() else { return };
-        let (switch, packet) = (self.clone(), packet.to_vec());
+        let switch = self.clone();
+        let packet = packet.to_vec();
         tokio::spawn(async move {
             sleep(delay).await;
             switch.cables[&to].send(&packet);
@@ -258,7 +260,8 @@ mod tests {
 
     #[test]
     fn a_poor_link_loses_repeats_and_delays_as_often_as_it_says() {
-        let (delay, jitter) = (Duration::from_millis(10), Duration::from_millis(5));
+        let delay = Duration::from_millis(10);
+        let jitter = Duration::from_millis(5);
         let mut rules =
             rules(vec![rule(1, 2, Fate::Poor { delay, jitter, lost: 200, twice: 100 })]);
         let all: Vec<_> = (0..10_000).map(|_| rules.arrivals(1, 2)).collect();

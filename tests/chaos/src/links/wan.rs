@@ -119,7 +119,9 @@ mod tests {
     /// Sends 1,000 bytes (4 ms on an access link) along each path at the same time. Returns the index and the transit
     /// time in milliseconds of each packet that arrives, and the number of dropped packets.
     fn transit(paths: &[(u64, u64)]) -> (Vec<(u8, u128)>, u64) {
-        let (mut wan, began, mut arrived) = (Wan::default(), Instant::now(), Vec::new());
+        let mut wan = Wan::default();
+        let began = Instant::now();
+        let mut arrived = Vec::new();
         for (index, path) in paths.iter().enumerate() {
             wan.send(began, SlowLink::INTERNATIONAL, *path, Duration::ZERO, &[index as u8; 1000]);
         }

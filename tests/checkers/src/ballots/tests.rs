@@ -85,7 +85,8 @@ fn an_early_late_repeated_or_withdrawn_enactment_is_found() {
     assert!(accepted().enacted(1, 9, 1).is_err());
     assert!(accepted().enacted(1, EXPIRES_MS, 1).is_err());
     assert!(accepted().enacted(2, 50, 1).is_err());
-    let (mut twice, mut withdrawn) = (accepted(), accepted());
+    let mut twice = accepted();
+    let mut withdrawn = accepted();
     twice.enacted(1, 50, 1).expect("the first time");
     assert!(twice.enacted(1, 51, 2).is_err());
     withdrawn.called("a", "withdraw", &cbor::encode(&1_u64)).expect("an open proposal");

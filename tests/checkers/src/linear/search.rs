@@ -91,7 +91,8 @@ impl<C: Clone + PartialEq> Calls<C> {
     /// The points one call further, the most promising last.
     fn successors<O: Object<Call = C>>(&self, point: &Point<O>) -> Vec<Point<O>> {
         let (answered, until) = self.next_answered(point);
-        let (mut successors, mut misfits) = (Vec::new(), Vec::new());
+        let mut successors = Vec::new();
+        let mut misfits = Vec::new();
         for index in answered {
             let call = &self.answered[index].call;
             match point.state.after(call) {

@@ -118,6 +118,7 @@ impl Model {
 }
 
 fn signer(key_id: KeyId, identity: &Identity) -> Signer {
-    let (member, roles) = (identity.member.clone(), identity.roles.clone());
+    let member = identity.member.clone();
+    let roles = identity.roles.clone();
     Signer { key_id, member, roles, pseudonym: None }
 }

@@ -106,7 +106,8 @@ impl Model {
     pub fn block(&mut self, block: &Block, told: &[(TransactionId, Outcome)]) -> Verdict {
         let content = block.content();
         self.height += 1;
-        let (mut told, mut recovered) = (told.iter(), false);
+        let mut told = told.iter();
+        let mut recovered = false;
         for (index, item) in content.items.iter().enumerate() {
             // Of a void, expired or repeated item nothing may be told: it would be found in the place
             // of the next one, or left over.

@@ -98,7 +98,8 @@ impl Model {
             }
             "replace-node" => {
                 let new: ReplaceNode = args(call);
-                let (id, key) = (new.successor.replaces, new.successor.identity_key);
+                let id = new.successor.replaces;
+                let key = new.successor.identity_key;
                 if let Some(old) = self.node_keys.insert(new.successor.id, key) {
                     unreachable!("node ids are used once: {old:?}");
                 }

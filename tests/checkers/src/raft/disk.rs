@@ -52,7 +52,8 @@ impl State {
         }
         self.log.extend(task.entries.iter().map(|entry| (entry.index, entry.term)));
         if let Some(hard_state) = task.hard_state {
-            (self.term, self.vote) = (hard_state.term, hard_state.vote);
+            self.term = hard_state.term;
+            self.vote = hard_state.vote;
         }
     }
 

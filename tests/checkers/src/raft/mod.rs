@@ -254,7 +254,8 @@ impl RaftChecker {
     }
 
     fn commit(&mut self, node: NodeId, entry: &Committed, durable: Durable<'_>) -> Verdict {
-        let (index, term) = (entry.index, entry.term);
+        let index = entry.index;
+        let term = entry.term;
         let written = self.entries.get(&(index, term)).map(|(digest, _)| *digest);
         let digest = match entry.change {
             // Its payload is raft's encoding, which is not handed out.

@@ -143,7 +143,8 @@ async fn a_learner_that_was_away_too_long_catches_up_by_a_snapshot() {
 
     fs::remove_file(obstacle).unwrap();
     whole_history(&network, LEARNER).await;
-    let (learner, id) = (network.client(LEARNER), missed.id());
+    let learner = network.client(LEARNER);
+    let id = missed.id();
     assert_eq!(learner.submit(&missed, Some(WAIT)).await.unwrap().status, Status::Committed);
     learner.receipt(id).await.unwrap();
     learner.proof(ProofOf::Transaction(&id.to_string())).await.unwrap();
@@ -158,7 +159,8 @@ async fn a_learner_that_was_away_too_long_catches_up_by_a_snapshot() {
     write(&network, author, 5).await;
     let end = audit::assert_agreement(&network, &NODES).await;
     assert!(end > height);
-    let (voter, learner) = (network.client(VOTERS[0]), network.client(LEARNER));
+    let voter = network.client(VOTERS[0]);
+    let learner = network.client(LEARNER);
     let voter = audit::blocks(&voter, 1, end).await;
     let learner = audit::blocks(&learner, 1, end).await;
     audit::assert_same_blocks(&voter, &learner, (VOTERS[0], LEARNER));

@@ -53,7 +53,8 @@ async fn benefit(brazil: &Client, date: Option<&str>) -> BenefitAnswer {
 #[tokio::test]
 async fn a_benefit_follows_arrangement_alias_and_suspension() {
     let network = Network::start().await;
-    let (uruguay, brazil) = (network.client(1), network.client(2));
+    let uruguay = network.client(1);
+    let brazil = network.client(2);
     uruguay.aeo_certify(&certification(RUT, "UY-1".into()), WAIT).await.unwrap();
     assert_eq!(benefit(&brazil, None).await.reason, "unknown-mra");
 

@@ -74,7 +74,8 @@ impl History<'_> {
     }
 
     fn terms(&self, mut body: Value) -> Value {
-        let (types, roles) = (["AEOC", "AEOS"], ["importer", "exporter"]);
+        let types = ["AEOC", "AEOS"];
+        let roles = ["importer", "exporter"];
         body["types"] = json!(types[self.pick(&[0..2, 0..2, 1..2])]);
         body["roles"] = json!(roles[self.pick(&[0..2, 0..2, 1..2])]);
         body["valid_until"] = json!(self.pick(&[None, Some(self.day(4, 9).to_string())]));
@@ -106,7 +107,8 @@ impl History<'_> {
 
     /// Changes an authorization now, in the past or in the future, or declares or retires an alias.
     async fn change(&mut self, step: usize) {
-        let (node, identifier) = (self.pick(&NODES), self.pick(&IDENTIFIERS[..3]));
+        let node = self.pick(&NODES);
+        let identifier = self.pick(&IDENTIFIERS[..3]);
         let effective = self.pick(&[None, Some(self.day(-6, -1)), Some(self.day(1, 6))]);
         let mut body = json!({
             "scheme": "aeo", "identifier": identifier, "number": identifier,
@@ -154,8 +156,10 @@ impl History<'_> {
     async fn compare(&self, client: &precinto_client::Client) -> String {
         let member = |index: usize| self.network.member(NODES[index % 3]).to_string();
         let first = self.below(3);
-        let (party, issuer) = (member(first), member(first + 1 + self.below(2)));
-        let (identifier, mra) = (self.pick(&IDENTIFIERS), self.pick(&["early", "early", "late"]));
+        let party = member(first);
+        let issuer = member(first + 1 + self.below(2));
+        let identifier = self.pick(&IDENTIFIERS);
+        let mra = self.pick(&["early", "early", "late"]);
         let role = self.pick(&["importer", "exporter", "exporter"]);
         let aeo_type = self.pick(&["AEOC", "AEOS", "AEOS"]);
         let midnight = self.day(-9, 9).start_ms();
@@ -173,7 +177,8 @@ impl History<'_> {
         };
         let file = self.network.root().join("random.precinto");
         let mut stored = ProofOptions::default();
-        (stored.effective, stored.known) = (Some(effective.clone()), Some(known.clone()));
+        stored.effective = Some(effective.clone());
+        stored.known = Some(known.clone());
         let is_stored = self.below(2) == 0;
         let (proof, options) = if is_stored {
             (client.proof_with(ProofOf::Benefit(&question), &stored).await, "--json --check".into())
@@ -188,7 +193,8 @@ impl History<'_> {
         let args: Vec<_> =
             ["verify", file.to_str().unwrap()].into_iter().chain(options.split(' ')).collect();
         let output = run(self.network, &args);
-        (question.date, question.known) = (Some(effective), Some(known));
+        question.date = Some(effective);
+        question.known = Some(known);
         let answer = client.aeo_benefit(&question).await.unwrap();
         let context = format!("seed {}: {options}: {answer:?}: {output:?}", self.seed);
         assert_eq!(output.status.code(), Some(if answer.due { 0 } else { 5 }), "{context}");

@@ -197,7 +197,8 @@ async fn holds(network: &Network, expected: &[&str]) {
             let partners = network.client(node).exchange().await.unwrap().partners;
             partners.into_iter().find(|it| it.member == member).unwrap().total
         };
-        let (sent, received) = (total(1, "cl-sna").await, total(LEARNER, "uy-dna").await);
+        let sent = total(1, "cl-sna").await;
+        let received = total(LEARNER, "uy-dna").await;
         let named = network.client(LEARNER).search("arroz", 20).await.ok()?.operators;
         let count = expected.len() as u64;
         ((sent.given, sent.owed, received.held, received.lacking) == (count, 0, count, 0)

@@ -98,7 +98,8 @@ impl Liar {
         let url = format!("http://{}", listener.local_addr().unwrap());
         let asked = Arc::new(Mutex::new(Vec::new()));
         let node = network.node(id).url().trim_start_matches("http://").to_owned();
-        let (paths, lie): (_, Lie) = (asked.clone(), Arc::new(lie));
+        let paths = asked.clone();
+        let lie: Lie = Arc::new(lie);
         tokio::spawn(async move {
             while let Ok((client, _)) = listener.accept().await {
                 tokio::spawn(serve(client, node.clone(), paths.clone(), lie.clone()));
@@ -193,7 +194,8 @@ fn leaders(network: &Network) -> BTreeMap<KeyId, SigningKey> {
 /// The same block without its last transaction, signed by its leader as if it had ordered that.
 fn shortened(block: &[u8], leaders: &BTreeMap<KeyId, SigningKey>) -> Vec<u8> {
     let block = Block::decode(block).unwrap();
-    let (header, mut content) = (&block.header, block.content());
+    let header = &block.header;
+    let mut content = block.content();
     content.items.pop().unwrap();
     let place = BlockPlace {
         origin: header.origin,

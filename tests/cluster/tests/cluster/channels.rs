@@ -42,7 +42,8 @@ fn draft_file(network: &Network) -> PathBuf {
 /// The arguments with which a node joins.
 fn join(network: &Network, node: u64) -> Vec<String> {
     let admin = network.directory().join("members").join(network.member(node)).join("admin.key");
-    let (draft, place) = (draft_file(network), network.node(node).directory());
+    let draft = draft_file(network);
+    let place = network.node(node).directory();
     let p2p = format!("{}:{}", network.address(), 7800 + node);
     let paths = [draft.as_path(), place, &admin].map(|path| path.to_str().unwrap().to_owned());
     let [draft, place, admin] = paths;
@@ -59,7 +60,8 @@ fn succeeds(network: &Network, args: &[impl AsRef<str>]) -> String {
 
 /// Drafts the channel, as a member of it.
 fn draft(network: &Network, more: &[&str]) {
-    let (place, file) = (network.node(1).directory().to_str().unwrap(), draft_file(network));
+    let place = network.node(1).directory().to_str().unwrap();
+    let file = draft_file(network);
     let members = ["--member", "uy-dna", "--member", "br-rfb"];
     let draft = ["channel", "draft", NAME, place, "--to", file.to_str().unwrap()];
     assert!(run(network, &[&draft[..], &members, more].concat()).status.success());
@@ -198,10 +200,8 @@ async fn what_two_members_share_in_a_channel_of_their_own_leaves_no_trace_elsewh
 
 /// Brazil replaces its admin key and its root key, with and without the channel's genesis at hand.
 async fn key_changes_reach_the_channel(network: &Network) {
-    let [root, dir] = [
-        network.root().to_str().unwrap().to_owned(),
-        network.directory().to_str().unwrap().to_owned(),
-    ];
+    let root = network.root().to_str().unwrap().to_owned();
+    let dir = network.directory().to_str().unwrap().to_owned();
     let attempt = |text: &str| {
         let text = text.replace('@', &format!("{root}/")).replace('~', &dir);
         let at = if text.starts_with("--at") { "" } else { "--at 2" };
@@ -354,7 +354,8 @@ async fn a_node_leaves_a_channel_while_it_runs_and_comes_back_or_forgets_it() {
     // A directory that is lost without leaving is a problem.
     network.kill(2);
     fs::rename(place.join(NAME), place.join("un.mounted")).unwrap();
-    let (node, file) = (network.node(2).directory(), network.root().join("2.backup"));
+    let node = network.node(2).directory();
+    let file = network.root().join("2.backup");
     let backup = ["node", "backup", node.to_str().unwrap(), "--output", file.to_str().unwrap()];
     assert_fails(&network, &backup, 1, &["is missing: bring that directory back"]);
     fs::rename(place.join("un.mounted"), place.join(NAME)).unwrap();

@@ -57,8 +57,8 @@ async fn a_classifier_is_registered_shown_and_traced() {
     let record = json!({"member": "br-rfb", "id": theirs, "version": 1, "commitment": scan.public.commitment});
     let [model, weights, inside, outside] = ["model", "weights", "in", "out"]
         .map(|it| network.root().join(it).to_str().unwrap().to_owned());
-    let (directory, register) =
-        (Path::new(&model), ["--account", "analyst", "model", "register", &model]);
+    let directory = Path::new(&model);
+    let register = ["--account", "analyst", "model", "register", &model];
     assert_fails(&network, &register, 1, &["card.json", "[invalid-model]"]);
     write_model(directory, "", 1, &record);
     assert_fails(&network, &register, 1, &["/engine", "[invalid-model]"]);

@@ -26,7 +26,8 @@ async fn a_leader_whose_clock_is_an_hour_off_gives_way_and_the_network_goes_on()
         let wrong = network.leader_among(&VOTERS).await;
         let others: Vec<u64> = VOTERS.into_iter().filter(|id| *id != wrong).collect();
         network.node(wrong).shift_clock(shift);
-        let (client, sane) = (network.client(wrong), network.client(others[0]));
+        let client = network.client(wrong);
+        let sane = network.client(others[0]);
         eventually("the leader gives way and says why", PATIENCE, async || {
             let told = client.readiness().await.ok()?;
             let leader = sane.status().await.ok()?.leader?;

@@ -196,7 +196,8 @@ async fn arrangements_aliases_and_benefits_by_commands() {
 
 fn keys_are_enrolled_rotated_and_revoked_by_commands(network: &Network) {
     let file = |name: &str| network.root().join(name).to_str().unwrap().to_owned();
-    let (one, two) = (file("one.key"), file("two.key"));
+    let one = file("one.key");
+    let two = file("two.key");
     json(network, &["identity", "enrol", "--role", "officer", "--new-key", &one]);
     let officers = |network: &Network| {
         let all = json(network, &["identity", "list"]);

@@ -113,8 +113,9 @@ struct Case {
 
 impl Case {
     async fn file(network: &Network, name: &str) -> Case {
-        let (owner, word, reference) =
-            (network.client(1), format!("Vrunkel{name}"), format!("R-{name}"));
+        let owner = network.client(1);
+        let word = format!("Vrunkel{name}");
+        let reference = format!("R-{name}");
         let result = file(&owner, finding(&reference, &word)).await;
         let images = [word.clone().into_bytes(), b"top".into()];
         let scan = file_scan(&owner, Some(&reference), &images).await;
@@ -153,7 +154,8 @@ impl Case {
     async fn difference(&self, network: &Network, state: &str) -> Option<String> {
         let column = STATES.iter().position(|it| *it == state).unwrap();
         for (_, path, needle, cells) in ROUTES {
-            let (text, cell) = (get(network, &self.fill(path)).await, cells.as_bytes()[column]);
+            let text = get(network, &self.fill(path)).await;
+            let cell = cells.as_bytes()[column];
             let is_marked = cell != b'y'
                 || state == "current"
                 || text.contains(&format!("\"state\":\"{state}\""));
@@ -179,7 +181,8 @@ async fn get(network: &Network, path: &str) -> String {
             .bearer_auth(token.trim())
             .send();
         let response = response.await.ok().filter(|it| it.status() != 503)?;
-        let (status, text) = (response.status().as_u16(), response.text().await.ok()?);
+        let status = response.status().as_u16();
+        let text = response.text().await.ok()?;
         assert!([200, 404].contains(&status), "{path}: {text}");
         (!text.contains("\"indexing\":true") && !text.contains("\"more\":true,\"channel"))
             .then(|| if status == 200 { text } else { String::new() })
@@ -355,7 +358,8 @@ async fn replaced_versions_are_erased_everywhere(network: &mut Network, case: &C
 
     let owner = network.node(1).client("supervisor");
     let first = owner.record_version(TYPE, &case.result, None, 1).await.unwrap().public.commitment;
-    let (vault, backup) = (network.node(2).directory().join("vault"), network.root().join("vault"));
+    let vault = network.node(2).directory().join("vault");
+    let backup = network.root().join("vault");
     network.kill(2);
     copy(&vault, &backup);
     let traces = [1, 2].map(|it| Traces::read(network.node(it).directory(), &first).unwrap());

@@ -81,7 +81,8 @@ pub(crate) async fn an_old_list_does_not_undo_a_new_name(network: &Network) {
 
 /// Nodes 1 and 6 belong to one member, and only node 6 requires approval.
 pub(crate) async fn an_approval_does_not_undo_a_change_at_another_node(network: &Network) {
-    let (first, second) = (network.client(1), network.client(6));
+    let first = network.client(1);
+    let second = network.client(6);
     let chief = network.node(6).client("supervisor");
     let id = file(&first, "First.", Some(0)).await.id.unwrap();
     let arrived = async |version: u32| {

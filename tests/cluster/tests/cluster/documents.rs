@@ -30,8 +30,9 @@ async fn a_bill_of_lading_has_one_holder_and_is_proven_without_any_node() {
     let mut network = Network::start().await;
     let bill = file(&network, "bill.txt", "Bill of lading MSCUUY123456, 20 t of rice");
     let ([shipper, bank, buyer], buyer_public) = {
-        let (shipper, bank, buyer) =
-            (key(&network, "shipper.key"), key(&network, "bank.key"), key(&network, "buyer.key"));
+        let shipper = key(&network, "shipper.key");
+        let bank = key(&network, "bank.key");
+        let buyer = key(&network, "buyer.key");
         ([shipper.0, bank.0, buyer.0], buyer.1)
     };
     assert_fails(&network, &["document", "verify", &bill, "--check"], 5, &[]);
@@ -134,10 +135,12 @@ async fn the_node_and_the_verifier_agree_on_random_histories(network: &Network) 
     let (holder, _) = key(network, "holder.key");
     for case in 0..8_usize {
         let name = format!("random-{case}");
-        let (path, next) = (file(network, &name, &name), format!("{case:064}"));
+        let path = file(network, &name, &name);
+        let next = format!("{case:064}");
         let from = Date(today.0 - 4 + below(6));
         let until = Date(from.0 + below(8));
-        let (first, last) = (from.to_string(), until.to_string());
+        let first = from.to_string();
+        let last = until.to_string();
         let terms = ["--kind", "other", "--from", &first, "--until", &last];
         let replace = [&["issue", &next, "--replaces", &path][..], &terms].concat();
         let mut steps =
@@ -153,7 +156,8 @@ async fn the_node_and_the_verifier_agree_on_random_histories(network: &Network) 
             (_, 6) => steps.push(surrender),
             _ => steps.extend([surrender, (replace, Some("replaced"))]),
         }
-        let (mut changes, mut done) = (Vec::new(), Value::Null);
+        let mut changes = Vec::new();
+        let mut done = Value::Null;
         for (command, status) in steps {
             done = json(network, &[&["document"][..], &command].concat());
             changes.push((done["time_ms"].as_u64().unwrap(), status));

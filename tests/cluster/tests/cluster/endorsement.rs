@@ -96,7 +96,8 @@ async fn a_second_member_signs_what_its_policy_asks_for() {
     join_all((0..96).map(single)).await;
     // The loser of a race gets the contract's code, also if the endorsers learn of the winner first.
     let racer = async |node: u64| {
-        let (client, mut won) = (network.client(node), 0);
+        let client = network.client(node);
+        let mut won = 0;
         for n in 0..20 {
             match client.endorse_and_submit(&author.certify(&format!("RACE{n}")), Some(WAIT)).await
             {
@@ -137,7 +138,8 @@ async fn members_that_refuse_or_are_away_are_named() {
     // A member may be slow once.
     let refused = eventually("all three refuse", PATIENCE, async || {
         let refused = uruguay.aeo_certify(&certification("B1"), Some(WAIT)).await.unwrap_err();
-        let (text, others) = (refused.to_string(), ["ar-arca", "bo-an", "py-dnit"]);
+        let text = refused.to_string();
+        let others = ["ar-arca", "bo-an", "py-dnit"];
         let refuses = |member| text.contains(&format!("{member} refused [refused-by-rule]"));
         others.into_iter().all(refuses).then_some(refused)
     })

@@ -17,7 +17,8 @@ const NODE: u64 = 3;
 fn file_year(network: &Network, year: &str, is_heavy: bool) {
     let first = Date::parse(&format!("{year}-01-01")).unwrap();
     let result = |number: u32| {
-        let (time, mass) = (format!("{}T12:00:00Z", Date(first.0 + number)), 1 + number * 37 % 100);
+        let time = format!("{}T12:00:00Z", Date(first.0 + number));
+        let mass = 1 + number * 37 % 100;
         let found = (mass > 50) == is_heavy;
         let mut result = json!({
             "reference": format!("{year}-{number}"), "kind": "control", "controlled": time, "entered": time,
@@ -26,8 +27,8 @@ fn file_year(network: &Network, year: &str, is_heavy: bool) {
             "lines": [{"line": 1, "hs": "240220", "net_mass": mass.to_string()}],
         });
         if found {
-            (result["result"], result["irregularities"]) =
-                ("A5".into(), json!([{"type": "other", "severity": "major"}]));
+            result["result"] = "A5".into();
+            result["irregularities"] = json!([{"type": "other", "severity": "major"}]);
         }
         format!("{result}\n")
     };

@@ -76,7 +76,8 @@ pub(crate) async fn file_scan(
         record["reference"] = reference.into();
     }
     for (listed, image) in record["images"].as_array_mut().unwrap().iter_mut().zip(images) {
-        let (digest, bytes) = (sha256(&[image]), image.len() as u64);
+        let digest = sha256(&[image]);
+        let bytes = image.len() as u64;
         listed["sha256"] = digest.to_hex().into();
         listed["bytes"] = bytes.into();
         for (index, chunk) in (0..).zip(image.chunks(CHUNK_BYTES)) {
@@ -227,7 +228,8 @@ async fn images_are_fetched_by_partners_whose_annotators_agree() {
     let record = async || partner.record("reference-data", &id, Some("uy-dna")).await.ok()?.record;
     eventually("the record at the partner's", PATIENCE, record).await;
     let read = async |client: &Client, image: &[u8]| {
-        let (digest, mut content) = (sha256(&[image]), Vec::new());
+        let digest = sha256(&[image]);
+        let mut content = Vec::new();
         for index in 0..3 {
             let chunk = client.chunk("reference-data", &id, "uy-dna", (&digest, index));
             content.extend(chunk.await?);
@@ -363,13 +365,15 @@ async fn what_was_shared_for_a_time_is_destroyed_afterwards() {
     arrived(&partner, "A-1").await;
 
     // Of these five files, a record names two and a table names one.
-    let (admin, contents) = (network.node(2).client("admin"), [1, 2, 3, 4].map(|it| vec![it; 9]));
+    let admin = network.node(2).client("admin");
+    let contents = [1, 2, 3, 4].map(|it| vec![it; 9]);
     let [filed, _, removed, expiring] = contents.each_ref().map(|it| sha256(&[it]));
     for content in &contents {
         partner.add_chunk(&sha256(&[content]), 9, 0, content.clone()).await.unwrap();
     }
     file_images(&partner, contents.first_chunk().unwrap()).await;
-    let (table, rows) = (network.root().join("offices.csv"), "code,name\nA,Santos\n");
+    let table = network.root().join("offices.csv");
+    let rows = "code,name\nA,Santos\n";
     fs::write(&table, rows).unwrap();
     let publish = format!(
         "--at 2 --account supervisor table publish {} --name offices --common --kind codes --label 1 --from 2026-01-01",

@@ -53,7 +53,8 @@ fn mentions(path: &Path, text: &str) -> bool {
 
 /// Returns the current documents of a client's member.
 pub(crate) async fn documents(client: &Client) -> Vec<Value> {
-    let (member, mut documents) = (client.status().await.unwrap().member, Vec::new());
+    let member = client.status().await.unwrap().member;
+    let mut documents = Vec::new();
     for record_type in TYPES {
         let page =
             client.find_records(record_type, &RecordFilter::default(), None, None).await.unwrap();
@@ -69,7 +70,8 @@ pub(crate) async fn documents(client: &Client) -> Vec<Value> {
 
 /// Gives the learner, whose `document` records need approval, records of every type and status, and a partner's record.
 pub(crate) async fn fill(network: &Network) {
-    let (owner, chief) = (network.client(LEARNER), network.node(LEARNER).client("supervisor"));
+    let owner = network.client(LEARNER);
+    let chief = network.node(LEARNER).client("supervisor");
     let own = |command: &str| run(network, 0, &format!("--at {LEARNER} {command}"));
     let shared = NewAgreement { parties: vec!["br-rfb".into(), "cl-sna".into()], ..agreement() };
     chief.propose_agreement(&shared, Some(WAIT)).await.unwrap();
@@ -86,8 +88,8 @@ pub(crate) async fn fill(network: &Network) {
     let mistake = file(&owner, finding("MISTAKE", "Routine.")).await;
     chief.withdraw_record(TYPE, &mistake, "mistake", Some(WAIT)).await.unwrap();
     // The scan's annotations refer to this table.
-    let (labels, content) =
-        (network.root().join("labels.csv"), "code,name\nnarcotics.brick,Brick\n");
+    let labels = network.root().join("labels.csv");
+    let content = "code,name\nnarcotics.brick,Brick\n";
     fs::write(&labels, content).unwrap();
     own(&format!(
         "table publish {} --name cargo-labels --kind labels --label 2026-1 --from 2020-01-01",
@@ -107,12 +109,14 @@ pub(crate) async fn fill(network: &Network) {
     let mut card: Value = serde_json::from_slice(&card).unwrap();
     card["trained"] = json!("2026-01-01T00:00:00Z");
     for part in ["file", "manifest"] {
-        let (digest, bytes) = (sha256(&[part.as_bytes()]), part.len() as u64);
-        (card[part]["sha256"], card[part]["bytes"]) = (json!(digest.to_hex()), json!(bytes));
+        let digest = sha256(&[part.as_bytes()]);
+        let bytes = part.len() as u64;
+        card[part]["sha256"] = json!(digest.to_hex());
+        card[part]["bytes"] = json!(bytes);
         owner.add_chunk(&digest, bytes, 0, part.into()).await.unwrap();
     }
-    let (analyst, cards) =
-        (network.node(LEARNER).client("analyst"), [to_raw_value(&card).unwrap()]);
+    let analyst = network.node(LEARNER).client("analyst");
+    let cards = [to_raw_value(&card).unwrap()];
     let filed = analyst.file_records("model", &cards, BatchMode::Strict, Some(WAIT)).await.unwrap();
     assert_eq!(filed.results[0].outcome, "filed", "{filed:?}");
     arrived(&owner, "PARTNER").await;
@@ -120,8 +124,10 @@ pub(crate) async fn fill(network: &Network) {
 
 /// Interrupts backups of the learner, and then creates `plain.backup`, which has no ledger.
 pub(crate) async fn interrupt_backups(network: &Network) {
-    let (from, place) = (network.node(LEARNER).directory(), network.root().join("backups"));
-    let (request, count) = (from.join("backup.request"), || fs::read_dir(&place).unwrap().count());
+    let from = network.node(LEARNER).directory();
+    let place = network.root().join("backups");
+    let request = from.join("backup.request");
+    let count = || fs::read_dir(&place).unwrap().count();
     fs::create_dir(&place).unwrap();
     // The command waits for the frozen node's copy.
     network.freeze(LEARNER);
@@ -138,7 +144,8 @@ pub(crate) async fn interrupt_backups(network: &Network) {
         assert_eq!([count() > 0, request.exists()], [signal == Signal::KILL; 2]);
     }
     network.thaw(LEARNER);
-    let (from, to) = (from.display(), place.display());
+    let from = from.display();
+    let to = place.display();
     run(network, 0, &format!("node backup {from} --to {to}/plain.backup"));
     let refused = run(network, 1, &format!("node export {from} --to {to}/export"));
     assert!(refused.to_string().contains("stop the node"), "{refused}");
@@ -152,9 +159,10 @@ pub(crate) async fn round_trip(
     channel: &str,
     target: &Client,
 ) {
-    let (node, root) = (network.node(LEARNER).directory(), network.root());
-    let (from, backup) =
-        (node.display().to_string(), format!("{}/backups/plain.backup", root.display()));
+    let node = network.node(LEARNER).directory();
+    let root = network.root();
+    let from = node.display().to_string();
+    let backup = format!("{}/backups/plain.backup", root.display());
     let export = |exit, source: &str, to: &str| {
         run(network, exit, &format!("node export {source} --to {}", root.join(to).display()))
     };

@@ -30,7 +30,8 @@ pub(crate) async fn a_key_and_a_cursor_hold_at_both_nodes(network: &Network) {
     let imported = import.output().unwrap();
     assert!(String::from_utf8_lossy(&imported.stderr).contains("other nodes: 1"), "{imported:?}");
 
-    let (http, urls) = (reqwest::Client::new(), [1, 6].map(|it| network.node(it).url()));
+    let http = reqwest::Client::new();
+    let urls = [1, 6].map(|it| network.node(it).url());
     let send = async |request: reqwest::RequestBuilder| -> Option<Value> {
         request.bearer_auth(token.as_str().unwrap()).send().await.ok()?.json().await.ok()
     };
@@ -38,7 +39,8 @@ pub(crate) async fn a_key_and_a_cursor_hold_at_both_nodes(network: &Network) {
         let mut body = json!({ "scheme": "duns", "identifier": "150000011", "number": "F-1", "class": "security" });
         if action.is_empty() {
             body.as_object_mut().unwrap().remove("class");
-            (body["types"], body["roles"]) = (json!(["AEOS"]), json!(["exporter"]));
+            body["types"] = json!(["AEOS"]);
+            body["roles"] = json!(["exporter"]);
             body["valid_from"] = "2026-01-01".into();
         }
         let url = format!("{}/v1/aeo/authorizations{action}?wait=committed", urls[node]);

@@ -39,7 +39,8 @@ async fn call(
     let request =
         HTTP.with(|http| body.map_or_else(|| http.get(&url), |it| http.post(&url).json(&it)));
     let response = request.bearer_auth(token.trim()).send().await.ok()?;
-    let (status, text) = (response.status(), response.text().await.ok()?);
+    let status = response.status();
+    let text = response.text().await.ok()?;
     assert!(![400, 403, 500].contains(&status.as_u16()), "{path}: {text}");
     status.is_success().then(|| serde_json::from_str(&text).unwrap_or_default())
 }
@@ -177,7 +178,8 @@ impl History {
     ) {
         let withheld = withheld.iter().map(|it| (*it).into()).collect();
         let share = Share { record_type: TYPE.into(), withheld, ..Share::default() };
-        let (replaces, purposes) = (self.agreements.insert(node, id.clone()), vec![purpose.into()]);
+        let replaces = self.agreements.insert(node, id.clone());
+        let purposes = vec![purpose.into()];
         let terms = SharingTerms {
             replaces,
             purposes,
@@ -211,7 +213,8 @@ impl History {
     }
 
     async fn change(&mut self, step: usize, issuers: &[u64]) {
-        let (node, number) = (self.pick(issuers), self.pick(&["1", "2"]));
+        let node = self.pick(issuers);
+        let number = self.pick(&["1", "2"]);
         // Such a change takes effect during a later step.
         let effective = self.pick(&[None, Some((now_ms() + 300).to_string())]);
         match self.pick(&[0, 0, 1, 2, 2, 2, 3, 4, 5, 6, 6, 7]) {
@@ -244,10 +247,8 @@ impl History {
                 self.agree(node, format!("a{step}"), withheld, purpose, None).await;
             }
             5 => {
-                let (supervisor, action) = (
-                    self.network.node(node).client("supervisor"),
-                    self.pick(&["suspend", "resume"]),
-                );
+                let supervisor = self.network.node(node).client("supervisor");
+                let action = self.pick(&["suspend", "resume"]);
                 drop(
                     supervisor.change_agreement(&self.agreements[&node], action, Some(WAIT)).await,
                 );
@@ -279,8 +280,8 @@ impl History {
         let deadline = tokio::time::Instant::now() + PATIENCE;
         loop {
             let followed = self.consumer.follow(&self.network).await;
-            let (copy, node) =
-                (followed.map(|()| self.consumer.state()), truth(&self.network).await);
+            let copy = followed.map(|()| self.consumer.state());
+            let node = truth(&self.network).await;
             if copy.is_some() && copy == node {
                 return node.unwrap();
             }
@@ -295,9 +296,10 @@ impl History {
 fn seizure(reference: &str, variant: usize, exporter: &str) -> Value {
     let mut result: Value = serde_json::from_str(COCAINE).unwrap();
     let time = format!("{}T23:30:00-03:00", Date::of_ms(now_ms() - 2 * DAY_MS));
-    (result["controlled"], result["entered"]) = (time.clone().into(), time.into());
-    (result["reference"], result["author"]["remarks"]) =
-        (reference.into(), variant.to_string().into());
+    result["controlled"] = time.clone().into();
+    result["entered"] = time.into();
+    result["reference"] = reference.into();
+    result["author"]["remarks"] = variant.to_string().into();
     result["operators"] = json!([{ "role": "exporter", "scheme": "duns", "value": exporter }]);
     result
 }
@@ -305,7 +307,8 @@ fn seizure(reference: &str, variant: usize, exporter: &str) -> Value {
 #[tokio::test]
 async fn a_consumer_of_the_feed_equals_the_node() {
     let seed = std::env::var("PROPTEST_RNG_SEED").unwrap_or_else(|_| "1".into());
-    let (network, consumer) = (Network::start().await, Consumer::default());
+    let network = Network::start().await;
+    let consumer = Consumer::default();
     let (agreements, filed) = Default::default();
     let mut history = History { network, seed, draws: Cell::new(0), consumer, agreements, filed };
     let grant = json!({ "types": ["AEOS"], "roles": ["exporter"], "valid_from": "2026-01-01", "consent": true });
@@ -391,7 +394,8 @@ async fn only_the_owner_counts_a_result_that_is_shared_for_training(history: &mu
 
 /// Uruguay seizes goods of Brazil's AEO number 7.
 async fn a_seizure_reaches_the_issuer_and_the_declaration(history: &mut History) {
-    let (port, output) = (localhost_port(), history.network.root().join("pages"));
+    let port = localhost_port();
+    let output = history.network.root().join("pages");
     let add =
         ["--at", "br-rfb", "--account", "admin", "webhook", "add", "--feed", "--topic", "finding"];
     let webhook =
@@ -415,7 +419,8 @@ async fn a_seizure_reaches_the_issuer_and_the_declaration(history: &mut History)
     only_the_owner_counts_a_result_that_is_shared_for_training(history).await;
     history.agree(1, "alerts".into(), &[], "joint-operation", None).await;
     delivered("finding").await;
-    let (id, found) = (history.filed[0].1.clone(), changes(history, &["--dismiss"]));
+    let id = history.filed[0].1.clone();
+    let found = changes(history, &["--dismiss"]);
     let operator = &found[0]["operators"][0];
     assert_eq!(found[0]["controlled_on"], seized["controlled"].as_str().unwrap()[..10]);
     assert_eq!(
@@ -437,7 +442,8 @@ async fn a_seizure_reaches_the_issuer_and_the_declaration(history: &mut History)
         declared("150000011", "CSQU3054383", "090111"),
         declared("150000011", "MSKU9070323", "080390"),
     ];
-    let (officer, body) = ((READER, "officer"), json!({ "declarations": declarations }));
+    let officer = (READER, "officer");
+    let body = json!({ "declarations": declarations });
     let checked =
         call(&history.network, officer, "aeo/eligibility?findings=true", Some(body)).await.unwrap();
     let matched = list(&checked, "declarations")

@@ -171,7 +171,8 @@ pub(crate) fn localhost_port() -> u16 {
 fn network_file(api: Ipv4Addr, installed: &[&str]) -> String {
     let mut text = String::from("name = \"founded\"\n");
     for (member, node) in FOUNDERS {
-        let (country, port) = (member[..2].to_uppercase(), localhost_port());
+        let country = member[..2].to_uppercase();
+        let port = localhost_port();
         text += &format!(
             "[[members]]\nid = \"{member}\"\nname = \"Customs of {country}\"\ncountry = \"{country}\"\n\
              [[nodes]]\nid = {node}\nmember = \"{member}\"\nrole = \"voter\"\n\
@@ -278,12 +279,14 @@ pub(crate) fn assert_keys_stay_with_their_members(root: &Path, members: &[&str])
         }
     }
     for file in &all {
-        let (bytes, travels) = (fs::read(file).unwrap(), file.parent() == Some(root));
+        let bytes = fs::read(file).unwrap();
+        let travels = file.parent() == Some(root);
         for (at, byte) in bytes.iter().enumerate() {
             for (secret, key, own) in &secrets[usize::from(*byte)] {
                 if bytes[at..].starts_with(secret) {
                     let is_shared = key.ends_with("lookup.key") && !travels;
-                    let (key, place) = (key.display(), file.display());
+                    let key = key.display();
+                    let place = file.display();
                     assert!(is_shared || file.starts_with(own), "{key} is in {place}");
                 }
             }

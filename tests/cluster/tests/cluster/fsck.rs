@@ -97,8 +97,8 @@ async fn a_ledger_that_is_behind_its_raft_log_is_executed_as_far_as_it_came() {
     let mut network = Network::start().await;
     let [leader, voter, _] = VOTERS;
     let author = Author::enrol(&network, leader).await;
-    let (ledger, before) =
-        (network.node(voter).directory().join("data/ledger-0"), network.root().join("before"));
+    let ledger = network.node(voter).directory().join("data/ledger-0");
+    let before = network.root().join("before");
     network.kill(voter);
     copy(&ledger, &before);
     network.boot(voter);

@@ -19,7 +19,8 @@ pub(crate) fn propose(network: &Network, actions: &str) -> u64 {
 
 /// Casts the yes votes of these members, each at its own node, and waits until the proposal is enacted.
 pub(crate) async fn enact(network: &Network, proposal: u64, members: &[&str]) -> Value {
-    let (shell, show) = (shell(network), format!("proposal show {proposal}"));
+    let shell = shell(network);
+    let show = format!("proposal show {proposal}");
     for member in members {
         shell.until(member, &show, |it| it["status"] == "open").await;
         shell.ok(member, &format!("--account admin proposal vote {proposal} yes"));
@@ -47,7 +48,8 @@ async fn conclude_an_agreement(network: &Network) {
 }
 
 async fn admit_chile(network: &mut Network) {
-    let (shell, address) = (shell(network), network.address());
+    let shell = shell(network);
+    let address = network.address();
     let member = format!("--genesis {UY}/genesis.cbor --member {CL} --name Aduanas --country CL");
     let node = format!("--node 4 --role learner --address {address}:7704 --api {address}:8704");
     shell.ok(CL, &format!("network request {member} {node} --to chile.request"));
@@ -152,8 +154,8 @@ async fn prove_perus_authorization(network: &Network, certified: &Value, removed
     shell.until(UY, "aeo show PE-1 --proof andes.precinto --short", |_| true).await;
     shell.refused(UY, "verify andes.precinto", "signer set 3");
     shell.ok(UY, "trust --to trust.json");
-    let (online, offline) =
-        (format!("aeo show PE-1 --member {PE}"), "verify andes.precinto --trust trust.json");
+    let online = format!("aeo show PE-1 --member {PE}");
+    let offline = "verify andes.precinto --trust trust.json";
     for (command, pointer) in
         [(&*online, "/authorizations/0"), (offline, "/proves/0/authorizations/0")]
     {

@@ -200,7 +200,8 @@ struct Notarized {
 
 impl Notarized {
     async fn new(exchange: &Exchange, reference: &str) -> Notarized {
-        let (text, schema) = (document(reference), Schema::newest(RecordType::ControlResult));
+        let text = document(reference);
+        let schema = Schema::newest(RecordType::ControlResult);
         let fields = commitment::Record::read(schema.record_type, schema.hash(), &text).unwrap();
         let secret = *sha256(&[reference.as_bytes()]).as_bytes();
         let version = Notarize {
@@ -217,7 +218,8 @@ impl Notarized {
             approved_by: None,
         };
         exchange.do_as_partner(control::CONTRACT, "notarize", cbor::encode(&version)).await;
-        let (id, commitment) = (version.id, version.commitment);
+        let id = version.id;
+        let commitment = version.commitment;
         let wanted = Wanted { record_type: schema.record_type, id, commitment };
         Notarized { wanted, given: Given::Whole { text, secret } }
     }
@@ -260,7 +262,8 @@ async fn what_a_partner_gives_is_what_it_has_notarized_or_it_is_refused() {
     content[100] ^= 1;
     let damaged = GivenChunk { bytes: whole.len() as u64, content };
     request.respond.respond(cbor::encode(&damaged)).unwrap();
-    let (honest, refused) = (ask.records[1], ask.records[0]);
+    let honest = ask.records[1];
+    let refused = ask.records[0];
     let (ask, request) = exchange.asked().await;
     assert!(ask.receipts.contains(&Receipt { record: honest, fault: None }), "{ask:?}");
     assert!(!ask.receipts.contains(&Receipt { record: refused, fault: None }), "{ask:?}");

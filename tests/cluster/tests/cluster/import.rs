@@ -65,7 +65,8 @@ fn list(network: &Network, rows: usize) -> PathBuf {
 /// Transactions committed so far.
 async fn granted(network: &Network) -> u64 {
     let client = network.client(1);
-    let (mut from, mut committed) = (1, 0);
+    let mut from = 1;
+    let mut committed = 0;
     loop {
         let page = client.blocks(Some(from), Some(100)).await.unwrap().blocks;
         let Some(last) = page.last() else { return committed };

@@ -168,8 +168,8 @@ async fn searches_proxies_large_files_and_json_output() {
     }
 
     let node = network.node(1).directory().to_str().unwrap();
-    let (trail, backup) =
-        (format!("{node}/audit/trail-00000000000000000001.jsonl"), path(&network, "backup"));
+    let trail = format!("{node}/audit/trail-00000000000000000001.jsonl");
+    let backup = path(&network, "backup");
     for command in [
         &["network", "policy"][..],
         &["node", "config", node],

@@ -178,7 +178,8 @@ impl Court {
     async fn hears(&mut self, lie: impl FnOnce(&mut Vec<Vec<u8>>)) {
         let before = self.liar.hear(0).await.size;
         for operator in ["A1", "A2", "A3"] {
-            let (client, item) = (self.network.client(1), self.author.certify(operator));
+            let client = self.network.client(1);
+            let item = self.author.certify(operator);
             assert!(client.submit(&item, Some(WAIT)).await.unwrap().height.is_some());
         }
         let truth = self.liar.hear(before + 9).await;

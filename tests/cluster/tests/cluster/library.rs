@@ -16,8 +16,8 @@ const TYPE: &str = "reference-data";
 /// Returns a PNG of 800 by 400 pixels that is larger than one chunk.
 fn noise() -> Vec<u8> {
     let pixels = (0..10_000u32).flat_map(|it| sha256(&[&it.to_le_bytes()]).0).collect();
-    let (image, mut file) =
-        (GrayImage::from_raw(800, 400, pixels).unwrap(), Cursor::new(Vec::new()));
+    let image = GrayImage::from_raw(800, 400, pixels).unwrap();
+    let mut file = Cursor::new(Vec::new());
     image.write_to(&mut file, ImageFormat::Png).unwrap();
     file.into_inner()
 }
@@ -42,7 +42,8 @@ async fn scans(client: &Client, total: u64) {
 #[tokio::test]
 async fn a_partner_views_images_until_they_are_erased() {
     let network = Network::start_voters().await;
-    let (owner, partner) = (network.client(1), network.client(2));
+    let owner = network.client(1);
+    let partner = network.client(2);
     let images = [b"<script>a file of another format</script>".to_vec(), noise()];
     let id = file_images(&owner, &images).await;
     let [other, png] = images

@@ -69,8 +69,8 @@ async fn partners_return_what_they_hold_in_full_and_references_keep_their_ids() 
     let images = [1_u8, 3].map(|seed| [seed, seed + 1].map(|it| vec![it; CHUNK_BYTES + 1]));
     let early = file(&owner, finding("EARLY", "Before the backup.")).await;
     let old_scan = file_scan(&owner, Some("S-1"), &images[0]).await;
-    let (old, backup) =
-        (network.node(LEARNER).directory().to_owned(), network.root().join("backup"));
+    let old = network.node(LEARNER).directory().to_owned();
+    let backup = network.root().join("backup");
     precinto(&network, &format!("node backup {} --to {}", old.display(), backup.display()));
 
     let late = file(&owner, finding("LATE", "Después de la copia.")).await;

@@ -79,7 +79,8 @@ async fn a_model_is_trained_approved_used_and_traced() {
 
     // The partner's results are still arriving: training waits for them.
     let trained = json(&network, &TRAIN);
-    let (card, data) = (&trained["card"], &trained["card"]["data"]);
+    let card = &trained["card"];
+    let data = &trained["card"]["data"];
     assert_eq!((&card["reference"], &trained["status"]), (&json!("risk/1"), &json!("candidate")));
     let used: u64 =
         data["sources"].as_array().unwrap().iter().map(|it| it["results"].as_u64().unwrap()).sum();
@@ -195,7 +196,8 @@ async fn invalid_declarations_do_not_stop_the_others(network: &Network) {
         declaration["reference"] = format!("D-{number}").into();
         to_raw_value(&declaration).unwrap()
     };
-    let (many, client): (Vec<_>, _) = ((0..1_000).map(numbered).collect(), network.client(1));
+    let many: Vec<_> = (0..1_000).map(numbered).collect();
+    let client = network.client(1);
     let options = ScoreOptions { reasons: Some(0), random_share: Some(0.2), model: None };
     let scores = client.score(&many, &options).await.unwrap().scores;
     assert!((120..280).contains(&scores.iter().filter(|it| it.random).count()));
@@ -207,10 +209,12 @@ async fn invalid_declarations_do_not_stop_the_others(network: &Network) {
 }
 
 async fn the_rates_follow_the_ledger(network: &Network, results: u64) {
-    let (client, partner) = (network.client(1), network.client(2));
+    let client = network.client(1);
+    let partner = network.client(2);
     let [chief, partners_chief] = [1, 2].map(|node| network.node(node).client("supervisor"));
     let before = score_with(&client, results).await;
-    let (reasons_before, mut ids) = (reasons(&client).await, Vec::new());
+    let reasons_before = reasons(&client).await;
+    let mut ids = Vec::new();
     for number in 1..=6 {
         ids.push(file(&partner, finding(&format!("F-{number}"), "Routine.")).await);
     }
@@ -250,11 +254,13 @@ async fn the_rates_follow_the_ledger(network: &Network, results: u64) {
 
 /// The node, which has the aliases in its register, and the client, which requests them, must compute the same rates.
 async fn an_alias_joins_the_results_of_a_firm(network: &Network) {
-    let (rut, duns) = (["uy-rut", "217610870014"], ["duns", "150483782"]);
+    let rut = ["uy-rut", "217610870014"];
+    let duns = ["duns", "150483782"];
     let named = |[scheme, value]: [&str; 2]| json!([{ "role": "exporter", "scheme": scheme, "value": value }]);
-    let (mut result, mut declared) =
-        (serde_json::from_str::<Value>(finding("F-9", "-").get()).unwrap(), declaration());
-    (result["operators"], declared["operators"]) = (named(["tin", "UY217610870014"]), named(duns));
+    let mut result = serde_json::from_str::<Value>(finding("F-9", "-").get()).unwrap();
+    let mut declared = declaration();
+    result["operators"] = named(["tin", "UY217610870014"]);
+    declared["operators"] = named(duns);
     result["identifiers"] = json!([{ "scheme": "ucr", "value": "5UY9" }]);
     file(&network.client(1), to_raw_value(&result).unwrap()).await;
     let [declarations, model] = ["alias.json", "alias.model"].map(|it| path(network, it));
@@ -287,7 +293,8 @@ async fn an_alias_joins_the_results_of_a_firm(network: &Network) {
 }
 
 fn a_backtest_knows_only_earlier_results(network: &Network, declarations: &str) {
-    let (all, first) = (fs::read_to_string(declarations).unwrap(), path(network, "first.json"));
+    let all = fs::read_to_string(declarations).unwrap();
+    let first = path(network, "first.json");
     fs::write(&first, all.lines().next().unwrap()).unwrap();
     let controls = |score: &Value| -> u64 {
         score["reasons"].as_array().unwrap().iter().filter_map(|it| it["controls"].as_u64()).sum()
@@ -304,7 +311,8 @@ fn a_backtest_knows_only_earlier_results(network: &Network, declarations: &str) 
 
 fn published_exchange_rates_apply_without_retraining(network: &Network) {
     let score = |amount: &str, currency: &str| {
-        let (mut declaration, file) = (declaration(), path(network, "priced.json"));
+        let mut declaration = declaration();
+        let file = path(network, "priced.json");
         let value = json!({"amount": amount, "currency": currency});
         declaration["lines"] =
             json!([{"line": 1, "hs": "640399", "net_mass": "100", "value": value}]);
@@ -353,7 +361,9 @@ async fn an_import_keeps_the_lineage_of_its_table(network: &Network) {
 async fn a_second_node_scores_like_the_first_until_the_retention_period_ends() {
     let mut network = Network::make_of("bconnect").await;
     // Nodes 1 and 6 are Brazil's.
-    let (first, second, partner) = (1, 6, 2);
+    let first = 1;
+    let second = 6;
+    let partner = 2;
     network.boot_all().await;
     fill(&network, "br-rfb");
     let share = Share { record_type: TYPE.into(), ..Share::default() };

@@ -183,7 +183,8 @@ fn find_names(network: &Network) {
 async fn check_consignors(network: &Network) {
     let rows: Vec<_> = (0..CONSIGNORS).map(|n| format!("{},Montevideo", 160_000_000 + n)).collect();
     let manifest = file(network, "manifest.csv", &format!("DUNS,Port\n{}\n", rows.join("\n")));
-    let (table, proof) = (path(network, "consignors.csv"), path(network, "consignors.precinto"));
+    let table = path(network, "consignors.csv");
+    let proof = path(network, "consignors.precinto");
     let line = "aeo check --column duns --role exporter --date 2026-03-01 --watch --check";
     let text =
         printed(network, &at_brazil(line, &[&manifest, "--output", &table, "--proof", &proof]), 0);
@@ -210,7 +211,8 @@ async fn check_consignors(network: &Network) {
 
 /// Returns the node's results.
 fn check_every_kind(network: &Network) -> Value {
-    let (table, proof) = (path(network, "kinds.csv"), path(network, "kinds.precinto"));
+    let table = path(network, "kinds.csv");
+    let proof = path(network, "kinds.precinto");
     let entries: Vec<&str> = KINDS.iter().flat_map(|it| ["--entry", it.0]).collect();
     let files = ["--output", table.as_str(), "--proof", proof.as_str()];
     let checked = cli(network, &at_brazil("aeo check", &[&entries[..], &files[..]].concat()));
@@ -279,8 +281,11 @@ fn check_parties(network: &Network) {
 }
 
 async fn list_register(network: &Network) {
-    let (mut query, mut numbers) = (RegisterQuery::default(), Vec::new());
-    (query.sort, query.descending, query.limit) = (Some("number".into()), true, Some(100));
+    let mut query = RegisterQuery::default();
+    let mut numbers = Vec::new();
+    query.sort = Some("number".into());
+    query.descending = true;
+    query.limit = Some(100);
     loop {
         let page = network.client(BRAZIL).aeo_register(&query).await.unwrap();
         assert_eq!(page.total, 207);
@@ -388,7 +393,8 @@ async fn dismiss(network: &mut Network) {
     let watched = cli(network, &at_brazil("aeo watch list --account supervisor", &[]));
     assert_eq!(column(&watched["authorizations"], "/number"), json!(["UY-NS-1"]));
 
-    let (directory, backup) = (network.node(BRAZIL).directory(), path(network, "brazil.backup"));
+    let directory = network.node(BRAZIL).directory();
+    let backup = path(network, "brazil.backup");
     printed(network, &["node", "backup", directory.to_str().unwrap(), "--to", &backup], 0);
     let backup = String::from_utf8_lossy(&fs::read(backup).unwrap()).into_owned();
     for account in ["officer", "supervisor"] {

@@ -42,8 +42,8 @@ async fn until(network: &Network, node: u64, command: &str, exit: i32, says: &st
 /// Lets Uruguay share its findings with Peru, and both file one. Returns when Peru has Uruguay's.
 async fn share(network: &Network, channel: &str) {
     fs::write(network.root().join("finding.json"), FINDING).unwrap();
-    let (chief, parties) =
-        (format!("{channel} --account supervisor"), "--party uy-dna --party pe-sunat");
+    let chief = format!("{channel} --account supervisor");
+    let parties = "--party uy-dna --party pe-sunat";
     let terms = "--share control-result --purpose joint-operation --from 2026-01-01";
     expect(network, 1, &format!("{chief} agreement propose pool {parties} {terms}"), 0, "");
     until(network, 3, &format!("{chief} agreement sign pool"), 0, "").await;

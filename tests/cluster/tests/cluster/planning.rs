@@ -75,7 +75,8 @@ fn of_report(report: &Value) -> Outcome {
             outcome.rows.entry(row["line"].as_u64().unwrap()).or_default().push(kind.into());
         }
     }
-    let (names, count) = (&report["names"], |it: &Value| it.as_array().map_or(0, Vec::len) as u64);
+    let names = &report["names"];
+    let count = |it: &Value| it.as_array().map_or(0, Vec::len) as u64;
     let lost =
         names["not_kept"].as_array().into_iter().flatten().map(|it| count(&it["lines"])).sum();
     outcome.names = [names["new"].as_u64().unwrap_or(0), count(&names["to_amend"]), lost];
@@ -109,7 +110,8 @@ fn of_preview(rows: &[PlannedRow], restore: bool) -> Outcome {
 #[tokio::test]
 async fn the_dry_run_the_preview_and_the_import_agree() {
     let network = Network::start_voters().await;
-    let (client, file) = (network.client(1), network.root().join("list.csv"));
+    let client = network.client(1);
+    let file = network.root().join("list.csv");
     let import = |options: &[&str]| {
         run(&network, &[&["aeo", "import", file.to_str().unwrap(), "--json"], options].concat())
     };
@@ -136,14 +138,14 @@ async fn the_dry_run_the_preview_and_the_import_agree() {
         std::fs::write(&file, list(round)).unwrap();
         let mut options = ImportOptions::default();
         options.statuses = flags.contains(&"--statuses").then(|| "criteria".into());
-        (options.restore, options.no_amend) =
-            (flags.contains(&"--restore"), flags.contains(&"--no-amend"));
+        options.restore = flags.contains(&"--restore");
+        options.no_amend = flags.contains(&"--no-amend");
         let preview = async || {
             client.aeo_preview(list(round).as_bytes(), &json!({}), false, &options).await.unwrap()
         };
 
-        let (planned, dry) =
-            (preview().await, import(&[flags, &["--skip-bad", "--dry-run"]].concat()));
+        let planned = preview().await;
+        let dry = import(&[flags, &["--skip-bad", "--dry-run"]].concat());
         let real = import(&[flags, &["--skip-bad"]].concat());
         let [dry_report, report] =
             [&dry, &real].map(|it| serde_json::from_slice::<Value>(&it.stdout).unwrap());
@@ -178,7 +180,8 @@ async fn the_dry_run_the_preview_and_the_import_agree() {
                     .as_object_mut()
                     .unwrap()
                     .retain(|key, _| key != "valid_from" && key != "follows");
-                (amendment["action"], amendment["types"]) = ("amend".into(), json!(["AEOC"]));
+                amendment["action"] = "amend".into();
+                amendment["types"] = json!(["AEOC"]);
                 amendment["effective"] = ahead.as_str().into();
                 Some(amendment)
             };

@@ -151,9 +151,11 @@ async fn new_signers_are_sealed_and_remembered() {
     let (before, path) = file(&network, "before");
     prove(&network, "br-rfb", &["aeo", "show", "uy-rut", RUT, "--proof", &path]).await;
 
-    let (from, to) = (network.node(LEARNER).directory(), network.directory().join("nodes/5"));
+    let from = network.node(LEARNER).directory();
+    let to = network.directory().join("nodes/5");
     let address = network.address();
-    let (p2p, api) = (format!("{address}:7705"), format!("{address}:8705"));
+    let p2p = format!("{address}:7705");
+    let api = format!("{address}:8705");
     let prepare = ["node", "prepare", to.to_str().unwrap(), "--from", from.to_str().unwrap()];
     let options = ["--node", "5", "--p2p", &p2p, "--api", &api];
     let run_plain = |args: &[&str]| {
@@ -164,7 +166,8 @@ async fn new_signers_are_sealed_and_remembered() {
     run_plain(&[&prepare[..], &options].concat());
     let request = to.join("replace-node.cbor");
     let admin = network.directory().join("members/cl-sna/admin.key");
-    let (request, admin) = (request.to_str().unwrap(), admin.to_str().unwrap());
+    let request = request.to_str().unwrap();
+    let admin = admin.to_str().unwrap();
     run_plain(&["node", "replace", "--request", request, "--admin-key", admin]);
     network.adopt(5, to);
     network.boot(5);

@@ -74,10 +74,12 @@ async fn nginx_separates_clients_guards_metrics_and_passes_streams_and_imports()
     network.boot(1);
     // The SDK's client installs the TLS provider that reqwest needs.
     drop(network.client(1));
-    let (node, listen) = (network.node(1), format!("{}:8443", network.address()));
+    let node = network.node(1);
+    let listen = format!("{}:8443", network.address());
     let _nginx = Nginx::start(binary, network.root(), &listen, node.url());
     let url = format!("https://{listen}");
-    let (careless, ana) = (client_at(8), client_at(9));
+    let careless = client_at(8);
+    let ana = client_at(9);
     eventually("the node responds through nginx", WITHIN, async || {
         let response = ana.get(format!("{url}/livez")).send().await.ok()?;
         response.status().is_success().then_some(())

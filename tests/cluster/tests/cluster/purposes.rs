@@ -66,12 +66,15 @@ async fn usable_as(client: &Client, outline: bool) -> Vec<TrainingResult> {
 /// All changes since a point, in pages of two, and the point to resume from.
 async fn changes(client: &Client, since: &str) -> (Vec<KeptRecord>, String) {
     let scope = RecordScope { changed_since: Some(since.into()), purpose: None };
-    let (mut all, mut cursor, mut resume) = (Vec::new(), None::<String>, None);
+    let mut all = Vec::new();
+    let mut cursor = None::<String>;
+    let mut resume = None;
     loop {
         let query = (&RecordFilter::default(), &scope);
         let page = client.find_records_in(TYPE, query, cursor.as_deref(), Some(2)).await.unwrap();
         all.extend(page.records);
-        (cursor, resume) = (page.next, resume.or(page.resume));
+        cursor = page.next;
+        resume = resume.or(page.resume);
         if cursor.is_none() {
             return (all, resume.unwrap());
         }
@@ -81,7 +84,8 @@ async fn changes(client: &Client, since: &str) -> (Vec<KeptRecord>, String) {
 #[tokio::test]
 async fn training_reads_only_what_is_shared_for_training_and_owners_see_it_as_such() {
     let network = Network::start_with_parameters(&[("reading-period-ms", 2_000)]).await;
-    let (analyst, owner) = (network.node(1).client("analyst"), network.client(2));
+    let analyst = network.node(1).client("analyst");
+    let owner = network.client(2);
     let school = SharingTerms { purposes: vec!["operator-training".into()], ..terms(results(&[])) };
     agree(&network, [2, 1], "school", school).await;
     // More than the 1,000 ordinary reads that raise the alarm.
@@ -168,7 +172,8 @@ async fn each_result_counts_once(network: &Network) {
         chapter: 0,
         categories: vec![],
     };
-    let (commitment, schema) = (public.commitment.parse().unwrap(), public.schema.parse().unwrap());
+    let commitment = public.commitment.parse().unwrap();
+    let schema = public.schema.parse().unwrap();
     let copy = cbor::encode(&Notarize {
         id: RecordId([7; 16]),
         commitment,
@@ -199,7 +204,8 @@ async fn each_result_counts_once(network: &Network) {
 /// Peru's record and scan reach Uruguay whole, then under a narrower agreement, then under none.
 async fn every_route_follows_the_agreement_in_force(network: &Network) {
     const SCAN: &str = "reference-data";
-    let (owner, peru) = (network.client(3), Some("pe-sunat"));
+    let owner = network.client(3);
+    let peru = Some("pe-sunat");
     let at = |account| network.node(1).client(account);
     let both = |of_results, of_scans| {
         vec![results(of_results), Share { record_type: SCAN.into(), ..results(of_scans) }]
@@ -207,8 +213,8 @@ async fn every_route_follows_the_agreement_in_force(network: &Network) {
     agree(network, [3, 1], "wide", SharingTerms { shares: both(&[], &[]), ..terms(results(&[])) })
         .await;
     let images = [vec![1; 9], vec![2; 9]];
-    let (scan, id) =
-        (file_images(&owner, &images).await, file(&owner, finding("P-1", "Quintanilla.")).await);
+    let scan = file_images(&owner, &images).await;
+    let id = file(&owner, finding("P-1", "Quintanilla.")).await;
     let digests = images.map(|it| sha256(&[&it]));
     let chunk = async |account, image: usize| {
         at(account).chunk(SCAN, &scan, "pe-sunat", (&digests[image], 0)).await
@@ -308,7 +314,8 @@ async fn every_route_follows_the_agreement_in_force(network: &Network) {
 #[tokio::test]
 async fn a_pull_returns_every_change_since_the_last_and_says_what_is_missing() {
     let mut network = Network::start().await;
-    let (analyst, owner) = (network.node(1).client("analyst"), network.client(2));
+    let analyst = network.node(1).client("analyst");
+    let owner = network.client(2);
     let mut ids = Vec::new();
     for reference in ["A-1", "A-2", "A-3", "A-4", "A-5"] {
         ids.push(file(&owner, finding(reference, "Routine.")).await);

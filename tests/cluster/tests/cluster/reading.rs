@@ -111,7 +111,8 @@ async fn an_owner_is_told_who_reads_its_records_and_takes_only_what_was_notarize
     let node = Author::of_node(&network, LEARNER);
     for honest in [false, true] {
         let until_ms = (now_ms() / PERIOD_MS + 1) * PERIOD_MS;
-        let (notarized, other) = (list(900), list(9));
+        let notarized = list(900);
+        let other = list(9);
         let (root, _) = reading::tell(&notarized);
         let args = cbor::encode(&Reading { node: LEARNER, until_ms, root });
         in_time("the end of the period", &owner, async || {

@@ -61,7 +61,8 @@ async fn a_leader_that_was_frozen_gives_no_stale_answer() {
     let operator = author.operator("F1");
     let client = network.client(leader);
     let asked = tokio::spawn(async move {
-        let (scheme, identifier) = (&operator.scheme, &operator.identifier);
+        let scheme = &operator.scheme;
+        let identifier = &operator.identifier;
         client.aeo_find(scheme, identifier, Consistency::Linearizable).await
     });
     tokio::task::yield_now().await;

@@ -91,8 +91,8 @@ async fn tables_are_filed_once_and_never_misread() {
     );
     assert_eq!(filed(&network, "T-2").await, []);
     // Another client writes the same record with other spacing.
-    let (client, spaced) =
-        (network.client(1), RawValue::from_string(format!("{record:#}")).unwrap());
+    let client = network.client(1);
+    let spaced = RawValue::from_string(format!("{record:#}")).unwrap();
     let again =
         client.file_records("control-result", &[spaced], BatchMode::Strict, None).await.unwrap();
     assert_eq!(again.results[0].outcome, "unchanged");

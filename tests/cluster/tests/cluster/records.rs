@@ -65,7 +65,8 @@ async fn a_record_stays_private_and_is_proven_field_by_field() {
 
     // Others know that it is there, and have nothing of it.
     let id = second.id.unwrap();
-    let (another, all) = (network.client(2), RecordFilter::default());
+    let another = network.client(2);
+    let all = RecordFilter::default();
     assert!(another.find_records(TYPE, &all, None, None).await.unwrap().records.is_empty());
     for node in NODES {
         let private =
@@ -94,7 +95,8 @@ async fn a_record_stays_private_and_is_proven_field_by_field() {
 #[tokio::test]
 async fn a_schema_that_nobody_knows_stops_no_filing() {
     let network = Network::start_voters().await;
-    let (client, supervisor) = (network.client(1), network.node(1).client("supervisor"));
+    let client = network.client(1);
+    let supervisor = network.node(1).client("supervisor");
     let request = PublishRequest {
         name: "schema-control-result".into(),
         kind: "schema".into(),
@@ -136,7 +138,8 @@ async fn a_list_is_checked_whole_and_then_approved_by_a_second_person() {
     let whole = run(&network, &["record", "file", TYPE, list]);
     let told = String::from_utf8_lossy(&whole.stderr).into_owned();
     assert!(told.contains("line 1: /route/via/0") && told.contains("nothing was filed"), "{told}");
-    let (officer, chief) = (network.client(1), network.node(1).client("supervisor"));
+    let officer = network.client(1);
+    let chief = network.node(1).client("supervisor");
     assert!(chief.pending_records(TYPE, None).await.unwrap().pending.is_empty());
 
     run(&network, &["record", "file", TYPE, list, "--skip-bad"]);
@@ -144,7 +147,8 @@ async fn a_list_is_checked_whole_and_then_approved_by_a_second_person() {
     assert_eq!((again.outcome.as_str(), again.transaction.is_none()), ("proposed", true));
     let waiting = chief.pending_records(TYPE, None).await.unwrap().pending;
     let [waiting] = &waiting[..] else { panic!("{waiting:?}") };
-    let (id, proposal) = (waiting.id.as_str(), waiting.proposal.as_str());
+    let id = waiting.id.as_str();
+    let proposal = waiting.proposal.as_str();
     assert_eq!(again.proposal.as_deref(), Some(proposal), "the same document waits once");
     let unknown = officer.record(TYPE, id, None).await.unwrap_err();
     assert_eq!(unknown.code(), Some("unknown-record"), "nothing of it is on the ledger");
@@ -171,7 +175,8 @@ async fn a_list_is_checked_whole_and_then_approved_by_a_second_person() {
     let mut other = good;
     other["reference"] = "BE/ANR/2026-004713".into();
     let filed = file(&officer, &other.to_string()).await;
-    let (id, proposal) = (filed.id.unwrap(), filed.proposal.unwrap());
+    let id = filed.id.unwrap();
+    let proposal = filed.proposal.unwrap();
     [2, 3].iter().for_each(|&node| network.kill(node));
     let named = [(id.as_str(), proposal.as_str())];
     let approval = chief.approve_records(TYPE, &named, Some(Duration::from_secs(1)));

@@ -45,9 +45,11 @@ fn a_foreign_history_is_refused(network: &Network) {
 
 /// Restores nodes 4 and 5 from the backups, and applies a recovery in which they succeed nodes 2 and 3.
 fn recover(network: &mut Network) {
-    let (address, mut successors) = (network.address(), String::new());
+    let address = network.address();
+    let mut successors = String::new();
     for (member, node) in [(BR, 4), (PE, 5)] {
-        let (to, p2p) = (format!("{member}/nodes/{node}"), format!("{address}:770{node}"));
+        let to = format!("{member}/nodes/{node}");
+        let p2p = format!("{address}:770{node}");
         let options = format!("--node {node} --p2p {p2p} --api {address}:870{node}");
         shell(network).ok(member, &format!("node restore {member}.backup --to {to} {options}"));
         adopt(network, member, node);
@@ -104,7 +106,8 @@ fn a_lost_admin_key_is_replaced(network: &Network) {
 }
 
 async fn a_node_joins_the_new_epoch(network: &mut Network) {
-    let (shell, address) = (shell(network), network.address());
+    let shell = shell(network);
+    let address = network.address();
     let node = format!("--node 6 --role learner --address {address}:7706 --api {address}:8706");
     shell.ok(
         UY,

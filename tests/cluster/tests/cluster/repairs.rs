@@ -19,7 +19,8 @@ fn sign(network: &Network, file: &str, member: &str, options: &str) {
 
 /// Creates the member's node `new` in place of `old`, and returns its request file.
 fn prepare(network: &mut Network, member: &str, old: u64, new: u64) -> String {
-    let (to, address) = (format!("{member}/nodes/{new}"), network.address());
+    let to = format!("{member}/nodes/{new}");
+    let address = network.address();
     let options = format!("--node {new} --p2p {address}:770{new} --api {address}:870{new}");
     shell(network).ok(member, &format!("node prepare {to} --from {member}/nodes/{old} {options}"));
     adopt(network, member, new);
@@ -27,7 +28,8 @@ fn prepare(network: &mut Network, member: &str, old: u64, new: u64) -> String {
 }
 
 async fn a_wrong_module_is_not_installed_and_its_proposal_is_cancelled(network: &Network) {
-    let (shell, wrong) = (shell(network), network.root().join("wrong"));
+    let shell = shell(network);
+    let wrong = network.root().join("wrong");
     shell.ok(UY, "contract export --to wrong");
     fs::copy(wrong.join("aeo.wasm"), wrong.join("governance.wasm")).unwrap();
     shell.refused(UY, "contract export --to wrong", "governance.wasm already exists");

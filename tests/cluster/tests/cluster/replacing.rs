@@ -66,7 +66,8 @@ fn register(network: &Network, member: &str, channel: &str) {
     let below = if channel == "main" { String::new() } else { format!("channels/{channel}") };
     let request = new_directory(network).join(below).join("replace-node.cbor");
     let admin = network.directory().join("members").join(member).join("admin.key");
-    let (request, admin) = (request.display(), admin.display());
+    let request = request.display();
+    let admin = admin.display();
     let text = format!("--channel {channel} node replace --request {request} --admin-key {admin}");
     with_restore_token(network, &text);
 }
@@ -86,12 +87,14 @@ async fn replace(network: &mut Network, member: &str, erased: &str) {
 /// Creates the additional channel.
 fn found_channel(network: &Network) {
     let draft = network.root().join("draft");
-    let (draft, first) = (draft.display(), network.node(1).directory().display());
+    let draft = draft.display();
+    let first = network.node(1).directory().display();
     let members = "--member uy-dna --member br-rfb --member pe-sunat";
     precinto(network, &words(&format!("channel draft {CHANNEL} {first} {members} --to {draft}")));
     for node in [1, 2, 3, 1, 2] {
         let admin = network.directory().join("members").join(network.member(node));
-        let (admin, place) = (admin.display(), network.node(node).directory().display());
+        let admin = admin.display();
+        let place = network.node(node).directory().display();
         let p2p = format!("{}:{}", network.address(), 7800 + node);
         let text =
             format!("channel join {draft} {place} --p2p {p2p} --admin-key {admin}/admin.key");
@@ -137,7 +140,8 @@ async fn a_voter_whose_disk_is_lost_is_replaced_from_its_backup() {
     let images = [1_u8, 2].map(|seed| vec![seed; CHUNK_BYTES + 1]);
     let scan = file_images(&owner, &images).await;
 
-    let (backup, identity) = (network.root().join("node.backup"), network.root().join("age.key"));
+    let backup = network.root().join("node.backup");
+    let identity = network.root().join("age.key");
     fs::write(&identity, IDENTITY).unwrap();
     let directory = network.node(lost).directory().to_owned();
     let mut command =
@@ -168,7 +172,9 @@ async fn a_voter_whose_disk_is_lost_is_replaced_from_its_backup() {
     fs::remove_dir_all(&directory).unwrap();
 
     let to = new_directory(&network);
-    let (backup, identity, to) = (backup.display(), identity.display(), to.display());
+    let backup = backup.display();
+    let identity = identity.display();
+    let to = to.display();
     let text =
         format!("node restore {backup} --identity {identity} --to {to} {}", new_node(&network));
     precinto(&network, &words(&text));
@@ -208,7 +214,8 @@ async fn a_voter_whose_disk_is_lost_is_replaced_from_its_backup() {
     // Programs keep their tokens.
     let restored = Client::new(network.node(NEW).url(), old_token.trim()).unwrap();
     for image in &images {
-        let (digest, mut content) = (sha256(&[image]), Vec::new());
+        let digest = sha256(&[image]);
+        let mut content = Vec::new();
         for index in 0..2 {
             let chunk = restored.chunk("reference-data", &scan, "uy-dna", (&digest, index));
             content.extend(chunk.await.unwrap());
@@ -279,8 +286,10 @@ async fn a_learner_is_replaced_and_the_old_one_ends() {
     let erased = file(&network.client(LEARNER), finding("A-0", "Told by an informant.")).await;
     exporting::fill(&network).await;
     exporting::interrupt_backups(&network).await;
-    let (to, backup) = (new_directory(&network), network.root().join("node.backup"));
-    let (to, backup) = (to.display(), backup.display());
+    let to = new_directory(&network);
+    let backup = network.root().join("node.backup");
+    let to = to.display();
+    let backup = backup.display();
     let from = network.node(LEARNER).directory().display();
     precinto(&network, &words(&format!("node backup {from} --ledger --to {backup}")));
     let chief = network.node(LEARNER).client("supervisor");
@@ -291,8 +300,8 @@ async fn a_learner_is_replaced_and_the_old_one_ends() {
     write(&network, author, VOTERS[0], 30).await;
     precinto(&network, &words(&format!("node restore {backup} --to {to} {}", new_node(&network))));
     replace(&mut network, "cl-sna", &erased).await;
-    let (node, line) =
-        (network.node(NEW), format!("destroyed a record owner=\"cl-sna\" record={erased}"));
+    let node = network.node(NEW);
+    let line = format!("destroyed a record owner=\"cl-sna\" record={erased}");
     eventually("the erasure", PATIENCE, async || node.log().contains(&line).then_some(())).await;
     assert!(network.ended(LEARNER).await.success(), "it ends in good order");
     network.boot(LEARNER);

@@ -13,8 +13,8 @@ async fn a_restored_voter_stops_or_is_named_for_the_fork() {
     let leader = network.leader_among(&VOTERS).await;
     let voter = VOTERS.into_iter().find(|it| *it != leader).unwrap();
     let author = Author::enrol(&network, leader).await;
-    let (data, snapshot) =
-        (network.node(voter).directory().join("data"), network.root().join("copy"));
+    let data = network.node(voter).directory().join("data");
+    let snapshot = network.root().join("copy");
     network.kill(voter);
     copy(&data, &snapshot);
     network.boot(voter);

@@ -248,7 +248,8 @@ async fn count_controls(network: &Network) {
 
 /// Returns the references of the matching control results, read in pages of one.
 async fn references(network: &Network, node: u64, filter: &str) -> String {
-    let (mut all, mut cursor) = (Vec::new(), String::new());
+    let mut all = Vec::new();
+    let mut cursor = String::new();
     loop {
         let path = format!("records/control-result?outline=true&limit=1&{filter}{cursor}");
         let page = get(network, node, &path).await;
@@ -316,7 +317,8 @@ async fn find_controls(network: &Network) {
 }
 
 async fn list_transactions(network: &Network) {
-    let (mut all, mut cursor) = (Vec::new(), String::new());
+    let mut all = Vec::new();
+    let mut cursor = String::new();
     loop {
         let path = format!("transactions?contract=aeo&member=uy-dna&limit=3{cursor}");
         let page = get(network, 1, &path).await;
@@ -327,7 +329,8 @@ async fn list_transactions(network: &Network) {
     let methods = column(&all.clone().into(), "method");
     assert_eq!(all.len(), 8, "{methods}");
     assert_eq!((&methods[0], &methods[3]), (&json!("revoke"), &json!("suspend")));
-    let (id, time) = (all[3]["id"].as_str().unwrap(), &all[3]["time_ms"]);
+    let id = all[3]["id"].as_str().unwrap();
+    let time = &all[3]["time_ms"];
     let path = format!("transactions?contract=aeo&from_ms={time}&until_ms={time}");
     assert_eq!(get(network, 1, &path).await["transactions"], json!([all[3]]));
     let rejected = get(network, 1, "transactions?contract=aeo&status=rejected").await;

@@ -114,8 +114,8 @@ async fn a_node_that_is_set_back_shows_nothing_that_was_taken_back_since_and_des
     let id = file(&owner, finding("A-1", "Told by an informant.")).await;
     arrived(&partner, "A-1").await;
 
-    let (place, backup) =
-        (network.node(LEARNER).directory().to_owned(), network.root().join("backup"));
+    let place = network.node(LEARNER).directory().to_owned();
+    let backup = network.root().join("backup");
     network.kill(LEARNER);
     copy(&place, &backup);
     network.boot(LEARNER);

@@ -210,7 +210,8 @@ async fn partners_fetch_a_table(network: &Network) {
     assert_eq!(json(network, &find)["records"][0]["record"], described);
 
     // Publishing again shares a version that has no record. A rejected publication shares nothing.
-    let (owner, text) = (network.client(1), "code\nA\n");
+    let owner = network.client(1);
+    let text = "code\nA\n";
     let bare = request("bare", text.as_bytes(), false);
     owner.publish_table(&bare, Some(WAIT)).await.unwrap();
     let said = notices(network, "Bad Name", text, &[]);
@@ -307,7 +308,8 @@ async fn a_digest_discloses_no_file(network: &Network) {
     let receivers = owner.table_receivers(&own.digest, false).await.unwrap();
     assert_eq!(receivers.obstacle.as_deref(), Some("private-file"));
 
-    let (table, unfiled) = (offices().into_bytes(), vec![3; 9]);
+    let table = offices().into_bytes();
+    let unfiled = vec![3; 9];
     for (node, content) in [(1, &images[0]), (2, &table)] {
         let refused = publish_common(node, "held", content).await.unwrap_err();
         assert_eq!(refused.code(), Some("invalid-field"));
@@ -326,7 +328,8 @@ async fn a_digest_discloses_no_file(network: &Network) {
 async fn open_tables_are_published_as_they_are() {
     let data = env::var_os("PRECINTO_DATA").map(PathBuf::from).unwrap_or_default();
     let path = |name: &str| data.join(name).to_str().unwrap().to_owned();
-    let (hs, countries) = (path("harmonized-system.csv"), path("country-codes.csv"));
+    let hs = path("harmonized-system.csv");
+    let countries = path("country-codes.csv");
     if fs::metadata(&hs).is_err() || fs::metadata(&countries).is_err() {
         return precinto_cluster_tests::skip(
             "tables::open_tables",

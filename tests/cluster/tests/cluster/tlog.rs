@@ -48,7 +48,8 @@ impl Stranger {
             self.get(&path).await.error_for_status().ok()
         });
         let bundle = answer.await.bytes().await.unwrap();
-        let (mut rest, mut entries) = (&bundle[..], Vec::new());
+        let mut rest = &bundle[..];
+        let mut entries = Vec::new();
         while let Some((length, more)) = rest.split_first_chunk() {
             let (entry, more) = more.split_at(u16::from_be_bytes(*length).into());
             entries.push(entry.to_vec());
@@ -128,7 +129,8 @@ fn verifiers(policy: &str) -> VerifierList {
 
 /// Certifies operators; the last transaction.
 async fn write(network: &Network) -> TransactionId {
-    let (author, client) = (Author::enrol(network, 1).await, network.client(1));
+    let author = Author::enrol(network, 1).await;
+    let client = network.client(1);
     let one = |n: usize| author.certify(&format!("TLOG{n}")).encode();
     let results = client.submit_many((0..TRANSACTIONS).map(one).collect(), Some(WAIT)).await;
     let mut last = None;
@@ -164,7 +166,8 @@ async fn strangers_verify_the_whole_log_with_tools_of_their_own() {
         })
         .await;
 
-    let (size, root) = (checkpoint.size(), *checkpoint.hash());
+    let size = checkpoint.size();
+    let root = *checkpoint.hash();
     let leaves: Vec<u64> = (0..size).map(|index| stored_hash_index(0, index)).collect();
     let hashes = TileHashReader::new(size, root, &stranger).read_hashes(&leaves).unwrap();
     let mut entries = Vec::new();
@@ -193,6 +196,7 @@ fn check_proof(proof: &str, known: &VerifierList, entries: &[Vec<u8>]) {
     note.verify(known).unwrap();
     let checkpoint = Checkpoint::from_bytes(note.text()).unwrap();
     let path = path.iter().map(|hash| Hash::parse_hash(hash).unwrap()).collect();
-    let (size, root) = (checkpoint.size(), *checkpoint.hash());
+    let size = checkpoint.size();
+    let root = *checkpoint.hash();
     check_record(&path, size, root, index, record_hash(&entry)).unwrap();
 }

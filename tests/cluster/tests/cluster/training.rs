@@ -37,12 +37,15 @@ pub(crate) async fn audited_routes(network: &Network, account: &str) -> Vec<Stri
 
 fn options(name: &str, trees: usize, depth: usize) -> TrainingOptions {
     let mut options = TrainingOptions::default();
-    (options.name, options.trees, options.depth) = (Some(name.into()), Some(trees), Some(depth));
+    options.name = Some(name.into());
+    options.trees = Some(trees);
+    options.depth = Some(depth);
     options
 }
 
 pub(crate) async fn a_job_acts_as_its_analyst(network: &Network) {
-    let (node, password) = (network.node(1), "a long and rare password");
+    let node = network.node(1);
+    let password = "a long and rare password";
     let roles = ["analyst", "supervisor"].map(String::from);
     node.client("admin").add_user("dora", &roles, Some(password)).await.unwrap();
     let log_in = async || {
@@ -85,7 +88,8 @@ fn stat(process: &std::path::Path) -> Vec<String> {
 }
 
 pub(crate) async fn a_job_runs_alone_at_low_priority_until_it_is_cancelled(network: &Network) {
-    let (process, analyst) = (long_job(network).await, network.node(1).client("analyst"));
+    let process = long_job(network).await;
+    let analyst = network.node(1).client("analyst");
     let nice = |process: &std::path::Path| stat(process)[16].parse::<i32>().unwrap();
     assert_eq!(nice(&process), (nice("/proc/self".as_ref()) + 10).min(19));
     let second = analyst.start_training(&TrainingOptions::default()).await;

@@ -24,7 +24,8 @@ async fn restart(network: &mut Network, node: u64) {
 async fn no_file_has_key_or_tokens_once_destruction_is_declared() {
     let mut network = Network::start().await;
     network.pool(TYPE, &[1, LEARNER]).await;
-    let (owner, chief) = (network.client(1), network.node(1).client("supervisor"));
+    let owner = network.client(1);
+    let chief = network.node(1).client("supervisor");
     for is_killed in [false, true] {
         let reference = format!("A-{is_killed}");
         let id = file(&owner, finding(&reference, "Told by an informant.")).await;
@@ -52,8 +53,8 @@ async fn no_file_has_key_or_tokens_once_destruction_is_declared() {
 #[tokio::test]
 async fn a_damaged_vault_is_refused_and_what_it_lacks_is_named() {
     let mut network = Network::start().await;
-    let (client, vault) =
-        (network.client(LEARNER), network.node(LEARNER).directory().join("vault"));
+    let client = network.client(LEARNER);
+    let vault = network.node(LEARNER).directory().join("vault");
     let images = [vec![1; 100], vec![2; 100]];
     let scan = file_images(&client, &images).await;
     let digest = sha256(&[&images[0]]).to_hex();

@@ -57,7 +57,8 @@ async fn a_record_and_its_receipts_verify_offline_and_alterations_are_named() {
         .map(|it| &it["pointer"])
         .collect();
     assert_eq!(named, ["/added", "/lines/0/hs", "/result"]);
-    let (zeros, other_id) = (json!("00".repeat(32)), json!("00".repeat(16)));
+    let zeros = json!("00".repeat(32));
+    let other_id = json!("00".repeat(16));
     for (field, value) in [
         ("version", json!(1)),
         ("member", json!("br-rfb")),
@@ -79,7 +80,8 @@ async fn a_record_and_its_receipts_verify_offline_and_alterations_are_named() {
         (3, &json!(transaction))
     );
     let whole = TransparentStatement::decode(&fs::read(&receipts).unwrap()).unwrap();
-    let (mut repeated, mut broken) = (whole.clone(), whole.clone());
+    let mut repeated = whole.clone();
+    let mut broken = whole.clone();
     repeated.receipts.fill(whole.receipts[0].clone());
     broken.receipts[2].signature[0] ^= 1;
     for file in [repeated, broken] {

@@ -119,7 +119,8 @@ fn one_person_initials_and_another_one_signs(mut ledger: MockLedger) {
         ledger.call(&[second], "sign", &Change { id: "pool".into() }).unwrap();
         ledger.events().last().unwrap().0.clone()
     };
-    let (both, with) = (["br-rfb", "uy-dna"], |two_persons| Terms { two_persons, ..terms() });
+    let both = ["br-rfb", "uy-dna"];
+    let with = |two_persons| Terms { two_persons, ..terms() };
     let refused = propose(&mut ledger, &both, with(Some(false))).unwrap_err();
     assert!(refused.message.contains("two_persons"), "{refused:?}");
     propose(&mut ledger, &both, with(Some(true))).unwrap();
@@ -213,7 +214,8 @@ fn who_destroyed_a_record_is_on_record(mut ledger: MockLedger) {
 }
 
 fn a_member_orders_and_declares_erasures_only_for_itself(mut ledger: MockLedger) {
-    let (record_type, id) = (RecordType::ControlResult, RecordId([1; 16]));
+    let record_type = RecordType::ControlResult;
+    let id = RecordId([1; 16]);
     let order = |before| {
         EraseReplaced::new(RecordRef { owner: "uy-dna".into(), record_type, id }, before, None)
     };

@@ -8,7 +8,8 @@ use precinto_protocol::cbor::encode;
 #[test]
 fn members_draw_until_the_quota_is_used_up() {
     on_both::<Quotas>("example-quota", |mut ledger| {
-        let (uruguay, brazil) = ([signer("uy-dna", &[])], [signer("br-rfb", &[])]);
+        let uruguay = [signer("uy-dna", &[])];
+        let brazil = [signer("br-rfb", &[])];
         ledger.call(&uruguay, "open", &("beef", 100)).unwrap();
         assert_eq!(ledger.call(&brazil, "draw", &("beef", 60)).unwrap(), encode(&40));
         assert_eq!(ledger.events(), [("quota.drawn".into(), encode(&("beef", "br-rfb", 60)))]);

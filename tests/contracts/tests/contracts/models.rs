@@ -156,7 +156,8 @@ fn a_card_never_changes(mut ledger: MockLedger) {
 fn an_active_model_is_retired_before_it_is_withdrawn(mut ledger: MockLedger) {
     register(&mut ledger, 1);
     change(&mut ledger, SUPERVISOR, "activate", 1).unwrap();
-    let (id, reason) = (RecordId([1; 16]), WithdrawalReason::Rights);
+    let id = RecordId([1; 16]);
+    let reason = WithdrawalReason::Rights;
     let withdraw = Withdraw { id, reason, approved_by: None };
     let refused = ledger.call(&person(SUPERVISOR), "withdraw", &withdraw);
     assert_eq!(refused.unwrap_err().code, "wrong-model-status");

@@ -45,14 +45,16 @@ fn query(method: &'static str, args: &impl minicbor::Encode<()>) -> Step {
 }
 
 fn granting(take: &mut Take<'_>, now_ms: u64) -> Step {
-    let (operator, number) = (operator(take), number(take));
+    let operator = operator(take);
+    let number = number(take);
     match take.below(3) {
         0 | 1 => {
             let valid_from = date(take, now_ms);
             call("certify", &Certify { operator, number, valid_from, terms: terms(take, now_ms) })
         }
         _ => {
-            let (effective_ms, terms) = (effective(take, now_ms), terms(take, now_ms));
+            let effective_ms = effective(take, now_ms);
+            let terms = terms(take, now_ms);
             call("amend", &Amend { operator, number, effective_ms, terms })
         }
     }

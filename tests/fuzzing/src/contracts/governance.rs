@@ -39,9 +39,11 @@ fn begin(ledger: &mut MockLedger) {
 
 fn genesis(created_ms: u64) -> Genesis {
     let mut identities = Vec::new();
-    let (mut members, mut nodes) = (Vec::new(), Vec::new());
+    let mut members = Vec::new();
+    let mut nodes = Vec::new();
     for (number, id) in MEMBERS.into_iter().enumerate() {
-        let (admin, node) = (secret(number), secret(number + MEMBERS.len()));
+        let admin = secret(number);
+        let node = secret(number + MEMBERS.len());
         identities.push(identity(&admin, id, Role::Admin, created_ms));
         identities.push(identity(&node, id, Role::Node, created_ms));
         members.push(Member {
@@ -114,7 +116,8 @@ fn time(take: &mut Take<'_>, now_ms: u64) -> u64 {
 }
 
 fn step(take: &mut Take<'_>, ledger: &MockLedger) -> Step {
-    let (now_ms, channel) = (ledger.time_ms, ledger.channel());
+    let now_ms = ledger.time_ms;
+    let channel = ledger.channel();
     let member = take.one(&MEMBERS);
     let possession = |key: &SigningKey| {
         let message = key_possession(&channel, member, &key.public().to_bytes());

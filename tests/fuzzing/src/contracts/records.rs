@@ -50,7 +50,8 @@ fn step<F: Encode<()>>(take: &mut Take<'_>, facts: impl Fn(&mut Take<'_>) -> F) 
             ("withdraw", cbor::encode(&Withdraw { id, reason, approved_by: None }))
         }
         6 if take.below(2) == 0 => {
-            let (member, commitment) = (take.one(&MEMBERS).into(), Hash([take.below(8) as u8; 32]));
+            let member = take.one(&MEMBERS).into();
+            let commitment = Hash([take.below(8) as u8; 32]);
             ("agree", cbor::encode(&Agree { member, id, commitment }))
         }
         _ => return asking(take, id),
@@ -79,7 +80,8 @@ fn asking(take: &mut Take<'_>, id: RecordId) -> Step {
             ("history", cbor::encode(&HistoryQuery { member, id, from }))
         }
         2 => {
-            let (tag, member) = (tag(take), take.option(|_| member));
+            let tag = tag(take);
+            let member = take.option(|_| member);
             let after = take.bytes(40);
             ("tagged", cbor::encode(&TaggedQuery { tag, member, after, limit }))
         }

@@ -124,7 +124,8 @@ impl World {
     /// Executes an entry in a registry that asks for no change of the group.
     fn execute(&mut self, entry: &Committed) -> Input {
         assert_eq!(entry.index, self.applied.index + 1, "entries come in order, each once");
-        (self.applied.index, self.applied.term) = (entry.index, entry.term);
+        self.applied.index = entry.index;
+        self.applied.term = entry.term;
         if !entry.block.is_empty() {
             let block = Block::decode(&entry.block).expect("checked before it was appended");
             self.applied.content = block.header.content;
@@ -226,7 +227,8 @@ impl World {
     /// Content of the newest block at or below this index, as far as the log tells.
     fn content_at(&self, index: u64) -> Hash {
         let last = index.min(self.log.last_index());
-        let (first, end) = (self.log.first_index(), last + 1);
+        let first = self.log.first_index();
+        let end = last + 1;
         let kept =
             if first < end { self.log.entries(first, end, u64::MAX) } else { Ok(Vec::new()) };
         let blocks = kept.expect("the disk works").into_iter().rev();

@@ -54,7 +54,8 @@ impl Process {
         if let Some(draft) = self.attestation.draft(quiet, time_s)?
             && let Some(signed) = self.attestation.saved(draft.save())?
         {
-            let (node, SignedCheckpoint { checkpoint, .. }) = (self.host.node, signed);
+            let node = self.host.node;
+            let SignedCheckpoint { checkpoint, .. } = signed;
             stage.watch.checkpoint.released(node, checkpoint.size, checkpoint.root)?;
             let root = checkpoint.root.as_bytes();
             stage.trace.event(stage.now, node, "signed", checkpoint.size, root);

@@ -51,7 +51,8 @@ impl Process {
 
     /// Takes one step. No peer is Byzantine, so only a disk fault excuses an error.
     pub(super) fn step_backfill(&mut self, stage: &mut Stage) -> Step {
-        let (node, ledger) = (self.host.node, self.ledger.get());
+        let node = self.host.node;
+        let ledger = self.ledger.get();
         let before = ledger.view().base()?;
         let pause = match self.backfill.steps.step(&ledger, &self.backfill.holders, &|| true)? {
             backfill::Step::Complete => {

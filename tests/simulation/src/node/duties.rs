@@ -23,8 +23,10 @@ impl Process {
     /// Makes the calls that are due.
     pub(super) fn see_to_duties(&mut self, stage: &mut Stage) -> Step {
         self.wake(LOOK_EVERY, Wake::Duties, stage);
-        let (node, state) = (self.host.node, StatePort(self.view()));
-        let (registry, leads) = (Registry::new(&state), self.status().leader == Some(node));
+        let node = self.host.node;
+        let state = StatePort(self.view());
+        let registry = Registry::new(&state);
+        let leads = self.status().leader == Some(node);
         if leads
             && registry.recovery()?.is_some()
             && let Some(statement) = &stage.channel.recovery
@@ -46,7 +48,8 @@ impl Process {
                     self.call_governance("installed", cbor::encode(&report), stage);
                 }
             }
-            let (time_ms, height) = (self.applier.last().time_ms, self.height());
+            let time_ms = self.applier.last().time_ms;
+            let height = self.height();
             if leads && proposal.is_due(&registry.configuration()?, time_ms, height) {
                 self.call_governance("advance", cbor::encode(&proposal.id), stage);
             }

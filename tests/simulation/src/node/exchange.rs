@@ -76,7 +76,8 @@ impl Process {
                 }
                 Ok(lacking)
             })?;
-            let (lacking, height) = (lacking.unwrap_or_default(), self.height());
+            let lacking = lacking.unwrap_or_default();
+            let height = self.height();
             self.exchange.lines.entry(owner.clone()).or_default().add(lacking, height);
             if !self.exchange.rounds.values().any(|asking| asking.owner == owner) {
                 self.ask(owner, stage)?;
@@ -117,7 +118,8 @@ impl Process {
 
     fn ask_next(&mut self, mut asking: Asking, stage: &mut Stage) -> Step {
         let Some(node) = asking.left.pop() else { return self.take(asking, stage) };
-        let (number, question) = (self.number(), asking.round.question());
+        let number = self.number();
+        let question = asking.round.question();
         self.exchange.rounds.insert(number, asking);
         stage.send(self.host.node, node, Body::AskRecords(number, question));
         self.wake(ANSWER_WITHIN, Wake::GiveUp(number), stage);
@@ -186,7 +188,8 @@ impl Process {
 
     /// Answers the questions that wait, if this node is up to date.
     fn give(&mut self, stage: &mut Stage) -> Step {
-        let (now, height) = (Duration::from_micros(stage.now), self.height());
+        let now = Duration::from_micros(stage.now);
+        let height = self.height();
         self.exchange.questions.retain(|question| question.until > stage.now);
         if self.exchange.questions.is_empty() {
             return Ok(());

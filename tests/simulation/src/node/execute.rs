@@ -78,7 +78,8 @@ impl Process {
             }
             done => done?,
         };
-        let (node, ledger) = (self.host.node, self.ledger.get());
+        let node = self.host.node;
+        let ledger = self.ledger.get();
         stage.watch.applied(node, &entry, &done, (self.applier.membership(), &ledger))?;
         if let Some(effects) = &done.effects {
             let events = effects.events.iter().map(|it| &it.event);
@@ -87,7 +88,8 @@ impl Process {
             stage.trace.event(stage.now, node, "executed", done.height, root);
             stage.count("blocks executed");
             for (id, record) in &effects.outcomes {
-                let (outcome, message) = (&record.outcome, &record.message);
+                let outcome = &record.outcome;
+                let message = &record.message;
                 stage.trace.remark(stage.now, || format!("n{node}: {id} {outcome:?} {message}"));
             }
         }

@@ -69,13 +69,15 @@ impl Process {
         stage: &mut Stage,
     ) -> Step<Option<Deed>> {
         let id = RecordId([stage.random.below(RECORDS) as u8; 16]);
-        let (owner, record_type) = (member.clone(), RecordType::ControlResult);
+        let owner = member.clone();
+        let record_type = RecordType::ControlResult;
         let newest = agreed.version(&RecordRef { owner, record_type, id })?;
         if newest.as_ref().is_some_and(|it| it.withdrawn.is_some()) {
             return Ok(None);
         }
         if newest.is_some() && stage.random.chance(50) {
-            let (reason, approved_by) = (WithdrawalReason::Mistake, None);
+            let reason = WithdrawalReason::Mistake;
+            let approved_by = None;
             return Ok(Some(("withdraw", cbor::encode(&Withdraw { id, reason, approved_by }))));
         }
         let number = stage.random.next();

@@ -42,7 +42,8 @@ impl Process {
         let (Some(proven), Some(newest)) = (self.provable.proven(), self.provable.newest()) else {
             return Ok(false);
         };
-        let (node, view) = (self.host.node, self.view());
+        let node = self.host.node;
+        let view = self.view();
         let mut questions = vec![Question::Records(RegistryKey::nodes())];
         let mut current = view.state_scan(RegistryKey::nodes().as_bytes(), None, MAX_READ_ITEMS)?;
         for (key, value) in view.state_scan(StateKey::new(PROBE_ID).as_bytes(), None, 1)? {

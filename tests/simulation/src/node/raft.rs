@@ -44,7 +44,8 @@ impl Process {
     pub(super) fn hand_on(&mut self, stage: &mut Stage) -> Step {
         self.handing_on = false;
         let mut output = self.replica.take_output();
-        let (node, status) = (self.host.node, self.replica.status());
+        let node = self.host.node;
+        let status = self.replica.status();
         let synced = self.ledger.get().synced().index;
         stage.watch.output(node, &output, &status, synced)?;
         if let Some(leadership) = output.leadership {

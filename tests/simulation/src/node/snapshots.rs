@@ -104,10 +104,12 @@ impl Process {
             return Ok(());
         };
         let SnapshotMark { index, term } = offer.mark;
-        let (content, time_ms) = (manifest.block.content, manifest.block.time_ms);
+        let content = manifest.block.content;
+        let time_ms = manifest.block.time_ms;
         let applied = Applied { index, term, content, time_ms };
         // Whatever came before is over, and its files are removed.
-        (self.fetch, self.staged) = (None, None);
+        self.fetch = None;
+        self.staged = None;
         self.host.directory.remove_leftovers()?;
         let install = self.host.directory.begin_install(*self.raft_log.identity(), manifest)?;
         self.fetch = Some(Fetch { offer, applied, install, request: 0, attempts: 0 });
@@ -121,7 +123,8 @@ impl Process {
         let Some(chunk) = fetch.install.loader().next_chunk() else { return self.stage(stage) };
         fetch.request = request;
         fetch.attempts += 1;
-        let (from, index) = (fetch.offer.from, fetch.offer.mark.index);
+        let from = fetch.offer.from;
+        let index = fetch.offer.mark.index;
         stage.send(self.host.node, from, Body::AskChunk { request, index, chunk });
         self.wake(CHUNK_WITHIN, Wake::GiveUp(request), stage);
         Ok(())

@@ -38,7 +38,8 @@ impl Newest {
     fn read(ledger: &Ledger) -> Step<Newest> {
         let state = StatePort(ledger.view());
         let registry = Registry::new(&state);
-        let (configuration, pending) = (registry.configuration()?, registry.pending_proposals()?);
+        let configuration = registry.configuration()?;
+        let pending = registry.pending_proposals()?;
         Ok(Newest { configuration, pending })
     }
 }
@@ -123,7 +124,8 @@ impl Watch {
     ) -> Verdict {
         self.client.ledger(self.model.executions())?;
         self.history.check()?;
-        (self.client, self.history) = (ClientChecker::new(), History::default());
+        self.client = ClientChecker::new();
+        self.history = History::default();
         for lost in self.blocks.split_off(cut as usize) {
             let header = &lost.block.header;
             let entry = SnapshotMark { index: header.raft_index, term: header.term };
@@ -164,7 +166,8 @@ impl Watch {
         self.nodes = (head.height, nodes);
         self.groups.push(membership.clone());
 
-        let (index, term) = (recovery.index, recovery.term);
+        let index = recovery.index;
+        let term = recovery.term;
         let cut = self.blocks.last().map_or(0, |it| it.block.header.raft_index);
         self.entries.retain(|entry| entry.index <= cut);
         let block = ledger.view().block(head.height)?.expect("the recovery block is stored");

@@ -287,7 +287,8 @@ pub(crate) fn seen(block: &BlockSummary) -> BlockSeen {
 }
 
 fn restart(log: &RaftLog, applied: u64) -> Restart {
-    let (stored, mark) = (log.hard_state(), log.mark());
+    let stored = log.hard_state();
+    let mark = log.mark();
     let terms = log.first_index()..=log.last_index();
     Restart {
         hard_state: HardState { term: stored.term, vote: stored.vote, commit: stored.commit },
@@ -319,7 +320,8 @@ fn read(view: &LedgerView) -> Result<(BlockSummary, State), Box<dyn std::error::
     for log in view.record_logs() {
         let (bytes, _) = log?;
         let key = StateKey::from_bytes(&bytes)?;
-        let (mut frontier, mut payloads) = (Frontier::new(), Vec::new());
+        let mut frontier = Frontier::new();
+        let mut payloads = Vec::new();
         for entry in view.record_log_entries(&bytes, 0, MAX_READ_ITEMS)? {
             digested.push(sha256(&[&bytes, &entry]));
             frontier.append(leaf_hash(&entry));

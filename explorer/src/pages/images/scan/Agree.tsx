@@ -17,7 +17,8 @@ export function Agree({ record }: { record: Stored }): ReactElement {
       await reload();
       throw new Error(t("changedMeanwhile"));
     }
-    const [params, body] = [{ ...WAIT, path: { id: record.id } }, { member: record.member }];
+    const params = { ...WAIT, path: { id: record.id } };
+    const body = { member: record.member };
     committed(await ok(api.POST("/v1/records/reference-data/{id}/agree", { params, body })));
     announce(t("agreed"));
     await reload();

@@ -88,7 +88,9 @@ export function Details({ scan, isEditable }: { scan: ScanData; isEditable: bool
 const ANSWER_FIELDS = ["annotations", "answers", "agreement"];
 
 export function useChange(): (version: Version, before: Version) => string {
-  const [t, format, members] = [useText("scan", "records"), useFormat(), useMembers()];
+  const t = useText("scan", "records");
+  const format = useFormat();
+  const members = useMembers();
   return (it, before) => {
     const partners = it.public.endorsed_by.filter((member) => !before.public.endorsed_by.includes(member));
     if (partners.length > 0 && it.public.commitment === before.public.commitment)

@@ -24,7 +24,8 @@ interface Props {
 }
 
 export function LightTable({ viewer, panes, tools }: Props): ReactElement {
-  const [t, format] = [useText("scan", "images"), useFormat()];
+  const t = useText("scan", "images");
+  const format = useFormat();
   const { id, view, views, index, pixels: query } = viewer;
   const [pointer, setPointer] = useState<Point>();
   const pixels = query?.data;
@@ -99,7 +100,8 @@ export function LightTable({ viewer, panes, tools }: Props): ReactElement {
 const failure = (pixels: Viewer["pixels"]): string => (pixels?.error instanceof ApiError ? pixels.error.code : "");
 
 function Absent({ viewer: { id, pixels, view } }: { viewer: Viewer }): ReactElement {
-  const [t, { member }] = [useText("scan"), useSession()];
+  const t = useText("scan");
+  const { member } = useSession();
   if (!pixels) return <p>{t("otherFormat", { format: view.format.toUpperCase() })}</p>;
   if (!pixels.error) return <Loading />;
   if (failure(pixels) === "unknown-file") return <p>{t("notServed")}</p>;
@@ -110,7 +112,8 @@ function Absent({ viewer: { id, pixels, view } }: { viewer: Viewer }): ReactElem
 }
 
 function Controls({ viewer }: { viewer: Viewer }): ReactElement {
-  const [t, format] = [useText("scan", "images"), useFormat()];
+  const t = useText("scan", "images");
+  const format = useFormat();
   const { levels, adjust } = viewer;
   // Inverting keeps the same values visible, so it mirrors the brightness.
   const brighter = levels.invert ? 200 : -200;
@@ -162,7 +165,8 @@ function Controls({ viewer }: { viewer: Viewer }): ReactElement {
 }
 
 function Readings({ viewer, pixels, pointer }: { viewer: Viewer; pixels: Pixels; pointer?: Point }): ReactElement {
-  const [t, { view }] = [useText("scan"), viewer];
+  const t = useText("scan");
+  const { view } = viewer;
   const [from = 0, to = 0] = windowOf(pixels, viewer.levels).map(Math.round);
   const inside = pointer && pointer.x >= 0 && pointer.y >= 0 && pointer.x < view.width && pointer.y < view.height;
   return (

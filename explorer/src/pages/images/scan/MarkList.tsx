@@ -19,7 +19,8 @@ interface Props {
 }
 
 export function MarkList({ onAdd, ...props }: Props & { onAdd: (shape: Shape) => void }): ReactElement {
-  const [t, { viewer, marks }] = [useText("scan"), props];
+  const t = useText("scan");
+  const { viewer, marks } = props;
   const [added, setAdded] = useState<number>();
   const addBox = useRef<HTMLButtonElement>(null);
   /** Adds a shape in the middle of the visible area. */
@@ -60,7 +61,8 @@ export function MarkList({ onAdd, ...props }: Props & { onAdd: (shape: Shape) =>
 function Row(props: Props & { mark: Drafted; at: number; focus: boolean; onRemove: () => void }): ReactElement {
   const { viewer, marks, mark, at } = props;
   const { labels, classes, labelled, labelOf, shiftOf } = props.choice;
-  const [t, { shape }] = [useText("scan", "common"), mark];
+  const t = useText("scan", "common");
+  const { shape } = mark;
   const view = viewer.views[mark.image];
   const problem = view ? problemOf(shape, view) : "outside";
   const error = problem && t(`problem.${problem}`, { width: view?.width ?? 0, height: view?.height ?? 0 });

@@ -26,7 +26,8 @@ interface Props {
 }
 
 export function Pane({ viewer, pixels, label, focus, onPoint, children }: Props): ReactElement {
-  const [pane, canvas] = [useRef<HTMLDivElement>(null), useRef<HTMLCanvasElement>(null)];
+  const pane = useRef<HTMLDivElement>(null);
+  const canvas = useRef<HTMLCanvasElement>(null);
   const dragged = useRef<Point>(undefined);
   const { view, levels, scale, zoom, setPane, zoomBy } = viewer;
 
@@ -96,7 +97,8 @@ export function Pane({ viewer, pixels, label, focus, onPoint, children }: Props)
       }}
       onPointerMove={(event) => {
         if (!event.isPrimary) return;
-        const [at, before] = [positionIn(event.currentTarget, event), dragged.current];
+        const at = positionIn(event.currentTarget, event);
+        const before = dragged.current;
         if (!before) return onPoint(viewer.toImage(at));
         dragged.current = at;
         viewer.pan({ x: at.x - before.x, y: at.y - before.y });

@@ -22,8 +22,10 @@ export const snap = ({ x, y }: Point, image: Size): Point => ({
 /** The corners of a box run clockwise from its top left. */
 export function cornersOf({ box, polygon }: Shape): Point[] {
   if (polygon) return polygon.map(({ x, y }) => ({ x: Number(x), y: Number(y) }));
-  const [x, y] = [Number(box.x), Number(box.y)];
-  const [right, bottom] = [x + Number(box.width), y + Number(box.height)];
+  const x = Number(box.x);
+  const y = Number(box.y);
+  const right = x + Number(box.width);
+  const bottom = y + Number(box.height);
   return [
     { x, y },
     { x: right, y },
@@ -33,8 +35,10 @@ export function cornersOf({ box, polygon }: Shape): Point[] {
 }
 
 export function boundsOf(points: Point[]): Bounds {
-  const [xs, ys] = [points.map((it) => it.x), points.map((it) => it.y)];
-  const [x, y] = [Math.min(...xs), Math.min(...ys)];
+  const xs = points.map((it) => it.x);
+  const ys = points.map((it) => it.y);
+  const x = Math.min(...xs);
+  const y = Math.min(...ys);
   return { x, y, width: Math.max(...xs) - x, height: Math.max(...ys) - y };
 }
 
@@ -51,7 +55,8 @@ export const polygonThrough = (points: Point[]): Shape => ({
 export function moved(shape: Shape, by: Point, image: Size): Shape {
   const corners = cornersOf(shape);
   const { x, y, width, height } = boundsOf(corners);
-  const [across, down] = [clamp(by.x, -x, image.width - x - width), clamp(by.y, -y, image.height - y - height)];
+  const across = clamp(by.x, -x, image.width - x - width);
+  const down = clamp(by.y, -y, image.height - y - height);
   const points = corners.map((it) => snap({ x: it.x + across, y: it.y + down }, image));
   return shape.box ? boxAround(points) : polygonThrough(points);
 }

@@ -65,7 +65,8 @@ const sum = (counts: Uint32Array): number => counts.reduce((total, it) => total 
 function extremes(counts: Uint32Array): [low: number, high: number] {
   const total = sum(counts);
   const ignored = total > 100 ? Math.ceil(total * TRIMMED) : 0;
-  let [below, above] = [0, 0];
+  let below = 0;
+  let above = 0;
   return [counts.findIndex((it) => (below += it) > ignored), counts.findLastIndex((it) => (above += it) > ignored)];
 }
 
@@ -101,7 +102,8 @@ export function valuesAt(pixels: Pixels, image: Size, point: Point): number[] {
 
 /** Returns the levels that spread the values between two corners from black to white. */
 export function levelsFor(pixels: Pixels, image: Size, topLeft: Point, bottomRight: Point): Omit<Levels, "invert"> {
-  const [from, to] = [locate(pixels, image, topLeft), locate(pixels, image, bottomRight)];
+  const from = locate(pixels, image, topLeft);
+  const to = locate(pixels, image, bottomRight);
   const counts = histogram(pixels, { ...from, width: to.x - from.x + 1, height: to.y - from.y + 1 });
   const [low, high] = extremes(counts.fill(0, 0, pixels.low).fill(0, pixels.high + 1));
   if (low < 0) return { centre: NEUTRAL.centre, contrast: NEUTRAL.contrast };
@@ -114,7 +116,8 @@ export function levelsFor(pixels: Pixels, image: Size, topLeft: Point, bottomRig
 
 /** Returns the lowest and highest values that the screen tells apart. */
 export function windowOf({ low, high }: Pixels, { centre, contrast }: Levels): [from: number, to: number] {
-  const [middle, half] = [low + centre * (high - low), (high - low) / 2 ** (contrast / 10 + 1)];
+  const middle = low + centre * (high - low);
+  const half = (high - low) / 2 ** (contrast / 10 + 1);
   return [middle - half, middle + half];
 }
 
@@ -125,7 +128,8 @@ export function paint(canvas: HTMLCanvasElement, pixels: Pixels, levels: Levels)
   );
   const { data, channels } = pixels;
   const image = new ImageData(pixels.width, pixels.height);
-  const [rgba, next] = [image.data, channels < 3 ? 0 : 1];
+  const rgba = image.data;
+  const next = channels < 3 ? 0 : 1;
   for (let source = 0, target = 0; source < data.length; source += channels, target += 4) {
     rgba[target] = lookup[data[source] ?? 0] ?? 0;
     rgba[target + 1] = lookup[data[source + next] ?? 0] ?? 0;

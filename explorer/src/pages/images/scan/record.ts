@@ -112,7 +112,8 @@ export const reload = (): Promise<void> => queries.invalidateQueries({ queryKey:
 
 /** Returns the name of an own account, or a number for an annotator whose pseudonym is not resolved. */
 export function useAuthor({ authors }: ScanData): (pseudonym: string | undefined) => string {
-  const [t, person] = [useText("scan"), usePerson()];
+  const t = useText("scan");
+  const person = usePerson();
   return (it) => (it ? (person(it) ?? t("annotatorNo", { number: authors.indexOf(it) + 1 })) : t("unnamed"));
 }
 

@@ -28,9 +28,14 @@ const WAITING: State = { is: "waiting" };
 const isDone = ({ state }: Item): boolean => "href" in state;
 
 export default function Batch(): ReactElement {
-  const [t, c, { member, account }, [, navigate]] = [useText("upload"), useText("common"), useSession(), useLocation()];
+  const t = useText("upload");
+  const c = useText("common");
+  const { member, account } = useSession();
+  const [, navigate] = useLocation();
   const draft = useDraft<Common>("scans", { ...BLANK, threats: [NOT_EXAMINED], fileTimes: false, used: "" });
-  const [faults, running, keys] = [useFaults(), useRef<AbortController>(null), useRef(0)];
+  const faults = useFaults();
+  const running = useRef<AbortController>(null);
+  const keys = useRef(0);
   const [items, setItems] = useState<Item[]>([]);
   const [excess, setExcess] = useState(0);
   const [progress, setProgress] = useState<{ done: number; total: number }>();
@@ -59,7 +64,9 @@ export default function Batch(): ReactElement {
   }
 
   async function submit(): Promise<void> {
-    const [{ signal }, { pseudonym }, common] = [(running.current = new AbortController()), account, draft.value];
+    const { signal } = (running.current = new AbortController());
+    const { pseudonym } = account;
+    const common = draft.value;
     if (!pseudonym) throw new ApiError("role-required");
     const open = items.filter((it) => !isDone(it));
     faults.refused([]);
@@ -177,7 +184,9 @@ export default function Batch(): ReactElement {
 }
 
 function Summary(props: { items: Item[]; failed: number; waiting: number; prefix: string }): ReactElement {
-  const [t, { member }, { items, failed, waiting, prefix }] = [useText("upload"), useSession(), props];
+  const t = useText("upload");
+  const { member } = useSession();
+  const { items, failed, waiting, prefix } = props;
   const count = (...states: string[]): number => items.filter((it) => states.includes(it.state.is)).length;
   const counts = {
     filed: count("filed"),
@@ -214,7 +223,8 @@ interface ReferenceProps {
 
 // The cells are memoized, because each step of one file's progress renders the whole table.
 const Reference = memo(function Reference({ item, prefix, isRunning, change }: ReferenceProps): ReactElement {
-  const [t, { state }] = [useText("common"), item];
+  const t = useText("common");
+  const { state } = item;
   if ("href" in state) return <NewTab href={state.href}>{state.reference}</NewTab>;
   return (
     <input

@@ -25,7 +25,8 @@ const textOf = (t: Text<"upload" | "resultEntry" | "common">, { code }: Fault): 
   t.code("fault", t.has(`fault.${code}`) ? code : "invalid");
 
 export function useFaults(): Faults {
-  const [t, list] = [useText("upload", "resultEntry", "common"), useRef<HTMLDivElement>(null)];
+  const t = useText("upload", "resultEntry", "common");
+  const list = useRef<HTMLDivElement>(null);
   const [all, setAll] = useState<Fault[]>([]);
   return {
     ...{ all, list },
@@ -53,7 +54,8 @@ export function NewTab({ href, children }: { href: string; children: string }): 
 
 /** One error with its field. `files` are the scan's views. */
 export function FaultLine({ fault, files = [] }: { fault: Fault; files?: File[] }): ReactElement {
-  const [t, { pointer, hint, href }] = [useText("upload", "resultEntry", "common"), fault];
+  const t = useText("upload", "resultEntry", "common");
+  const { pointer, hint, href } = fault;
   const file = files[Number(/^\/images\/(\d+)/.exec(pointer)?.[1])];
   const place = file?.name ?? (isWithin(pointer, "/goods/irregularities") ? t("threat") : t.code("field", pointer));
   return (

@@ -28,7 +28,9 @@ async function conflicts(member: string, reference: string): Promise<Fault[]> {
 }
 
 export default function Upload(): ReactElement {
-  const [t, { member, account }, [, navigate]] = [useText("upload", "images"), useSession(), useLocation()];
+  const t = useText("upload", "images");
+  const { member, account } = useSession();
+  const [, navigate] = useLocation();
   const draft = useDraft<Entry>("scan", { ...BLANK, threats: [NOT_EXAMINED] });
   const [views, setViews] = useState<View[]>([]);
   const faults = useFaults();
@@ -40,7 +42,8 @@ export default function Upload(): ReactElement {
   async function submit(): Promise<void> {
     const { signal } = (running.current = new AbortController());
     if (!account.pseudonym) throw new ApiError("role-required");
-    const [record, reference] = [documentOf(draft.value, views, account.pseudonym), draft.value["/reference"].trim()];
+    const record = documentOf(draft.value, views, account.pseudonym);
+    const reference = draft.value["/reference"].trim();
     if (refused((await send(record, "check"))?.faults) || refused(await conflicts(member, reference))) return;
     let before = 0;
     const total = views.reduce((sum, it) => sum + it.file.size, 0);

@@ -22,7 +22,8 @@ interface Props {
 export function Views({ views, setViews, errorAt, onEdit }: Props): ReactElement {
   const t = useText("upload");
   const [refused, setRefused] = useState<string[]>([]);
-  const [reading, count] = [useRef(new Map<number, AbortController>()), useRef(0)];
+  const reading = useRef(new Map<number, AbortController>());
+  const count = useRef(0);
   useEffect(() => {
     const running = reading.current;
     return () => running.forEach((it) => it.abort());
@@ -43,7 +44,8 @@ export function Views({ views, setViews, errorAt, onEdit }: Props): ReactElement
     onEdit();
     if (file.size === 0) return refuse("empty");
     if (file.size > MAX_FILE_GIB * 2 ** 30) return refuse("tooLarge");
-    const [key, controller] = [count.current++, new AbortController()];
+    const key = count.current++;
+    const controller = new AbortController();
     reading.current.set(key, controller);
     setViews((all) => [...all, { ...UNKNOWN, key, file, share: 0, typed: false, view: "" }]);
     try {

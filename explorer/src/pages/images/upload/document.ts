@@ -51,11 +51,9 @@ type Described = Omit<View, "key" | "share" | "typed">;
 
 export function documentOf(entry: Entry, views: Described[], pseudonym: string): object {
   const text = (field: Field): string | undefined => entry[field].trim() || undefined;
-  const [captured, container, description] = [
-    text("/captured"),
-    text("/identifiers/0/value"),
-    text("/goods/declared/0/description"),
-  ];
+  const captured = text("/captured");
+  const container = text("/identifiers/0/value");
+  const description = text("/goods/declared/0/description");
   return {
     reference: text("/reference"),
     nature: text("/nature"),

@@ -88,7 +88,8 @@ export async function startRun({ common, member, pseudonym, signal, tooLarge }: 
       return { is: "known", reference, href: scanPath(scan) };
     // The image can be in the library under another reference only if the node has its file.
     if (!covers && (await isStored(sha256))) covers = await readCovers();
-    const [copy, proposal] = [covers?.get(sha256), proposals.find(hasImage)];
+    const copy = covers?.get(sha256);
+    const proposal = proposals.find(hasImage);
     if (copy) return { is: "known", ...copy };
     if (proposal) return { is: "knownProposed", reference: proposal.reference ?? "", href: APPROVALS };
     if (scan) return taken("exists", scanPath(scan));
@@ -96,7 +97,8 @@ export async function startRun({ common, member, pseudonym, signal, tooLarge }: 
   }
 
   return async (item: Item, report: (state: State) => void): Promise<State> => {
-    const [{ file }, reference] = [item, referenceOf(item, common["/reference"]).trim()];
+    const { file } = item;
+    const reference = referenceOf(item, common["/reference"]).trim();
     if (file.size === 0) return { is: "failed", why: "empty" };
     if (file.size > MAX_FILE_GIB * 2 ** 30) return { is: "failed", why: "tooLarge" };
     report({ is: "reading", share: 0 });

@@ -53,7 +53,8 @@ export async function readHeader(file: File): Promise<Header> {
     // IHDR is always the first chunk. fast-png cannot read it without decoding the image, which would block the page.
     if (text.slice(12, 16) !== "IHDR") throw new RangeError("the file has no IHDR chunk");
     const fields = new DataView(start.buffer);
-    const [width, height] = [fields.getUint32(16), fields.getUint32(20)];
+    const width = fields.getUint32(16);
+    const height = fields.getUint32(20);
     if (width * height <= MAX_PIXELS) (await createImageBitmap(file)).close();
     return header("png", width, height, fields.getUint8(24));
   }

@@ -36,7 +36,8 @@ const partsOf = (reading?: Reading): [string, string][] =>
   ) ?? [];
 
 export function CheckList(): ReactElement {
-  const [t, i] = [useText("listCheck", "operators", "common"), useText("import", "common")];
+  const t = useText("listCheck", "operators", "common");
+  const i = useText("import", "common");
   const schemes = useSchemeOptions();
   const draft = useDraft("list-check", { text: "", date: "", role: "", type: "", scheme: "", ...OPTIONS });
   const { text, sheet, encoding, separator, ...question } = draft.value;
@@ -85,7 +86,8 @@ export function CheckList(): ReactElement {
 
   async function submit(): Promise<void> {
     if (!file && !text.trim()) throw new Error(t("noEntries"));
-    const [input, edit] = [file ?? pasted(text), ++edits.current];
+    const input = file ?? pasted(text);
+    const edit = ++edits.current;
     const mapping = withoutBlanks({ sheet, encoding, separator });
     const readColumn = (choices: Pick<typeof kept, "column" | "parts">): Promise<Reading> =>
       read("entries", input, { ...choices, mapping, role: question.role || undefined }).catch((error: unknown) => {
@@ -211,7 +213,8 @@ export function CheckList(): ReactElement {
 
 /** Says which lines and which column the node read, and offers the other columns. */
 function Column(props: { reading: Reading; value?: string; onChange: (column: string) => void }): ReactElement {
-  const [t, { columns, fields, heading_line, notices, problem }] = [useText("listCheck"), props.reading];
+  const t = useText("listCheck");
+  const { columns, fields, heading_line, notices, problem } = props.reading;
   const example = (samples: string[]): string => (samples[0] ? ` (${samples[0].slice(0, 30)})` : "");
   const value = props.value ?? (problem ? "" : (fields[0]?.column ?? ""));
   return (

@@ -26,7 +26,9 @@ interface Props {
 }
 
 export function Queue({ checked, open, row, onMove }: Props): ReactElement {
-  const [t, members, reasonOf] = [useText("listCheck", "common"), useMembers(), useReason(checked)];
+  const t = useText("listCheck", "common");
+  const members = useMembers();
+  const reasonOf = useReason(checked);
   const panel = useRef<HTMLElement>(null);
   useEffect(() => panel.current?.focus(), [row.position]);
   const [remember, setRemember] = useState(true);

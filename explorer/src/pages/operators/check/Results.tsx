@@ -40,8 +40,10 @@ interface Props {
 }
 
 export function Results({ columnsRead, onEdit, children }: Props): ReactElement {
-  const [t, format] = [useText("listCheck", "operators", "common"), useFormat()];
-  const [query, top] = [useQuery(CHECKED), useRef<HTMLElement>(null)];
+  const t = useText("listCheck", "operators", "common");
+  const format = useFormat();
+  const query = useQuery(CHECKED);
+  const top = useRef<HTMLElement>(null);
   const wasLoaded = useRef(query.isSuccess);
   useEffect(() => {
     // New results come into view. After Back, the page keeps its position.
@@ -104,7 +106,9 @@ function ownHeadings(): string[] {
 }
 
 function Files({ checked, columnsRead }: { checked: Checked; columnsRead: string }): ReactElement {
-  const [t, reasonOf, evidenceOf] = [useText("listCheck", "operators", "common"), useReason(checked), useEvidence()];
+  const t = useText("listCheck", "operators", "common");
+  const reasonOf = useReason(checked);
+  const evidenceOf = useEvidence();
   const { rows, question, effective_ms, known_ms, names, unnamed } = checked;
   const operators = useMemo(() => [...new Set(rows.flatMap((it) => it.authorization?.operator ?? []))], [rows]);
   const name = `list-check-${isoDay(effective_ms)}`;
@@ -121,9 +125,11 @@ function Files({ checked, columnsRead }: { checked: Checked; columnsRead: string
     mutationFn: () => changeWatchList({ add: operators }),
     onSuccess: () => announce(t("watching", { count: operators.length })),
   });
-  const [standingText, notPermitted] = [useStandingText(), useNotPermitted(checked)];
+  const standingText = useStandingText();
+  const notPermitted = useNotPermitted(checked);
   function cells(): Cell[][] {
-    const [day, time] = [isoDay(effective_ms), new Date(checked.cut_off?.now_ms ?? known_ms).toISOString()];
+    const day = isoDay(effective_ms);
+    const time = new Date(checked.cut_off?.now_ms ?? known_ms).toISOString();
     const named = (it: Authorization): string =>
       [it.name, it.member, it.number, standingText(it)].filter(Boolean).join(", ");
     type Column = [title: string, text: (row: Row) => Cell];
@@ -188,8 +194,12 @@ function Files({ checked, columnsRead }: { checked: Checked; columnsRead: string
 }
 
 function Rows({ checked }: { checked: Checked }): ReactElement {
-  const [t, i, format] = [useText("listCheck", "operators", "common"), useText("import"), useFormat()];
-  const [view, reasonOf, evidenceOf] = [useFilters("outcome", "page"), useReason(checked), useEvidence()];
+  const t = useText("listCheck", "operators", "common");
+  const i = useText("import");
+  const format = useFormat();
+  const view = useFilters("outcome", "page");
+  const reasonOf = useReason(checked);
+  const evidenceOf = useEvidence();
   const top = useRef<HTMLDivElement>(null);
   const notPermitted = useNotPermitted(checked);
   const having = (outcome?: string): Row[] => checked.rows.filter((it) => !outcome || it.outcome === outcome);
@@ -205,7 +215,8 @@ function Rows({ checked }: { checked: Checked }): ReactElement {
   // After a decision, the queue shows the next unconfirmed row.
   const [from, setFrom] = useState<number>();
   const queued = from === undefined ? undefined : (open.find((it) => it.position >= from) ?? open[0]);
-  const [isQueued, wasQueued] = [Boolean(queued), useRef(false)];
+  const isQueued = Boolean(queued);
+  const wasQueued = useRef(false);
   useEffect(() => {
     if (wasQueued.current && !isQueued) top.current?.focus({ preventScroll: true });
     wasQueued.current = isQueued;

@@ -157,7 +157,8 @@ export async function decide(checked: Checked, row: Row, decision: Decision): Pr
 
 /** Returns the proof of the results at their own times; undefined if the node no longer gives these results. */
 export async function proofOf(checked: Checked): Promise<ListProof | undefined> {
-  const [{ rows }, then] = [checked, repeated(checked)];
+  const { rows } = checked;
+  const then = repeated(checked);
   const body = { ...then, rows: rows.map(sent) };
   const proof = await listProof(body);
   // The times fix the ledger, but a private record can arrive or go in the meantime.

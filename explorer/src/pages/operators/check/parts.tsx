@@ -46,17 +46,20 @@ export function Findings({
   of: Row;
   notPermitted?: string;
 }): ReactElement {
-  const [t, format] = [useText("listCheck"), useFormat()];
+  const t = useText("listCheck");
+  const format = useFormat();
   if (typeof findings !== "number") return <small>{t("notCounted")}</small>;
   if (findings === 0) return notPermitted ? <small>{t("noneOfPermitted")}</small> : <>{format.number(0)}</>;
   const identifiers = [read_as, authorization?.identifier].flatMap((it) => (it ? `${it.scheme} ${it.value}` : []));
-  const [operator, text] = [[...new Set(identifiers)].join(","), t("findingCount", { count: findings })];
+  const operator = [...new Set(identifiers)].join(",");
+  const text = t("findingCount", { count: findings });
   return <Status tone="ended">{operator ? <Link href={irregularitiesPath(operator)}>{text}</Link> : text}</Status>;
 }
 
 /** Returns a function that says why a row is eligible or not. */
 export function useReason({ names, unnamed }: Checked): (row: Row) => string {
-  const [t, flawText] = [useText("listCheck", "operators"), useFlawText()];
+  const t = useText("listCheck", "operators");
+  const flawText = useFlawText();
   const refusal = useRefusalText();
   return ({ reason, withheld, flaw, arrangements, read_as, isRejected, authorization }) => {
     if (isRejected && !authorization) return t("rejected");

@@ -49,7 +49,8 @@ pub fn recipients(texts: &[String], lists: &[PathBuf]) -> anyhow::Result<Vec<Rec
         recipients.push(parse(text, format!("--recipient number {number}"))?);
     }
     for list in lists {
-        let (name, before) = (list.display(), recipients.len());
+        let name = list.display();
+        let before = recipients.len();
         let text = files::read_small_text(list).with_context(|| format!("cannot read {name}"))?;
         for (number, line) in (1..).zip(text.lines().map(str::trim)) {
             if !line.is_empty() && !line.starts_with('#') {
@@ -183,7 +184,8 @@ fn read_entries(
         *first.path_bytes() == *DESCRIPTION.as_bytes() && size <= MAX_DESCRIPTION_BYTES,
         "the file does not begin with the description of a backup"
     );
-    let (mut first, mut json) = (Hashing::new(first), Vec::new());
+    let mut first = Hashing::new(first);
+    let mut json = Vec::new();
     first.read_to_end(&mut json).context(DAMAGED)?;
     // The manifest is recomputed and only its digest is kept, so memory does not grow with the number of files.
     let mut expected = Sha256::new_with_prefix(first.line(DESCRIPTION, size)?);

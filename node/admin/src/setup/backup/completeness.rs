@@ -39,7 +39,8 @@ pub(super) fn missing(
         Some(directory) => channel.config.vault_key.open_read_only(directory)?,
         None => None,
     };
-    let (mut count, mut digest) = (0, [0; 32]);
+    let mut count = 0;
+    let mut digest = [0; 32];
     for commitment in expected {
         if !opened.as_ref().map_or(Ok(false), |it| it.has(&commitment))? {
             count += 1;

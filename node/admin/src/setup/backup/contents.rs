@@ -303,7 +303,8 @@ impl Contents {
                 config.vault_key.source
             ));
         }
-        let (mut vault_bytes, mut vault_files) = (0, 0);
+        let mut vault_bytes = 0;
+        let mut vault_files = 0;
         if let Some(vault) = &frozen.directory {
             let contents = list(&vault.join("files"))?;
             vault_files = contents.len() as u64;
@@ -315,7 +316,8 @@ impl Contents {
         }
         let registered = channel.configuration()?.nodes.into_iter().find(|it| it.id == config.node);
         let addresses = registered.map(|it| it.addresses).unwrap_or_default();
-        let (name, vault_key) = (name.to_owned(), key.is_some());
+        let name = name.to_owned();
+        let vault_key = key.is_some();
         Ok(SavedChannel {
             name,
             addresses,

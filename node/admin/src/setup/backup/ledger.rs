@@ -40,14 +40,15 @@ impl Contents {
     ) -> anyhow::Result<SavedLedger> {
         let view = archive::read(directory, &channel.genesis.hash())?;
         let height = view.head()?.map_or(0, |head| head.block.height);
-        let (history_from, mut bytes) = (view.history_from()?, 0);
+        let history_from = view.history_from()?;
+        let mut bytes = 0;
         if history_from > 0 || height == 0 {
             self.warnings.push(format!(
                 "the node has not fetched the history of channel {name} yet: keep earlier backups, and repeat this one later"
             ));
         }
-        let (place, (pointer, ledger)) =
-            (format!("{prefix}data/{}", archive::DIRECTORY), archive::layout());
+        let place = format!("{prefix}data/{}", archive::DIRECTORY);
+        let (pointer, ledger) = archive::layout();
         for (file, path) in database_files(directory)? {
             bytes += fs::metadata(&path)?.len();
             self.add(format!("{place}/{ledger}/{file}"), Source::File(path));

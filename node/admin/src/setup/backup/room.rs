@@ -15,7 +15,8 @@ pub(super) fn check(node: &NodeConfig, dir: &Path, bytes: u64) -> anyhow::Result
     let mut used =
         [&node.data, &node.vault, &node.audit, &node.users].into_iter().cloned().chain(channels);
     if used.any(|it| it.metadata().is_ok_and(|it| it.dev() == device)) {
-        let (free, kept) = (files::free_in(dir)?, node.disk_reserve.saturating_mul(2));
+        let free = files::free_in(dir)?;
+        let kept = node.disk_reserve.saturating_mul(2);
         ensure!(
             free >= bytes.saturating_add(kept),
             "{} is on the node's disk, which has {} MiB free: the backup needs {} MiB there, and the node {} MiB. Free \

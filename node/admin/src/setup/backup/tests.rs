@@ -63,7 +63,8 @@ impl Scene {
     }
 
     fn identity(&self, name: &str) -> (PathBuf, Recipient) {
-        let (identity, file) = (Identity::generate(), self.root.path().join(name));
+        let identity = Identity::generate();
+        let file = self.root.path().join(name);
         fs::write(&file, identity.to_string().expose_secret()).unwrap();
         (file, recipients(&[identity.to_public().to_string()], &[]).unwrap().remove(0))
     }
@@ -80,7 +81,8 @@ fn text(file: PathBuf) -> String {
 #[test]
 fn a_restored_node_is_a_new_node_with_the_vault_accounts_and_files() {
     let scene = Scene::new();
-    let (old, new) = (&scene.old, scene.to());
+    let old = &scene.old;
+    let new = scene.to();
     fs::create_dir(old.join("audit")).unwrap();
     fs::write(old.join("audit/trail-1.jsonl"), "{}\n{\"half").unwrap();
     fs::write(scene.root.path().join("chain.pem"), "chain").unwrap();
@@ -146,7 +148,8 @@ fn a_backup_has_no_token_signing_key_or_earlier_backup() {
 #[test]
 fn damage_truncation_and_a_wrong_identity_are_refused() {
     let scene = Scene::new();
-    let ((identity, recipient), (stranger, _)) = (scene.identity("own"), scene.identity("other"));
+    let (identity, recipient) = scene.identity("own");
+    let (stranger, _) = scene.identity("other");
     for recipients in [Vec::new(), vec![recipient]] {
         let _ = fs::remove_file(&scene.file);
         create(&scene.old, &scene.file, &recipients, false).unwrap();
@@ -179,7 +182,8 @@ fn a_check_passes_only_if_it_has_read_the_vault() {
     let readable = VaultCheck::Readable { documents: 0 };
     assert_eq!(verdict(&[]), readable);
     let right = precinto_server::keyfile::read(&scene.old.join("keys/vault.key")).unwrap();
-    let (keys, ran) = ([[7; 32].into(), right], scene.root.path().join("ran"));
+    let keys = [[7; 32].into(), right];
+    let ran = scene.root.path().join("ran");
     let settings = text(scene.old.join(NODE_FILE));
     for source in ["variable PRECINTO_UNSET".into(), format!("program touch {}", ran.display())] {
         fs::write(
@@ -228,7 +232,8 @@ fn a_backup_of_the_first_release_restores_with_a_warning() {
     extract.arg("-xf").arg(Path::new(env!("CARGO_MANIFEST_DIR")).join(recording));
     extract.args(["--wildcards", "*node-1.backup"]).current_dir(root.path());
     assert!(extract.status().unwrap().success());
-    let (file, to) = (root.path().join("node-1.backup"), root.path().join("new"));
+    let file = root.path().join("node-1.backup");
+    let to = root.path().join("new");
     assert!(Kind::of(&file).unwrap() == Kind::First);
     let refused = crate::export::export(&file, &to, &Default::default()).unwrap_err();
     assert!(refused.to_string().contains("holds no private records"), "{refused}");
@@ -241,7 +246,8 @@ fn a_backup_of_the_first_release_restores_with_a_warning() {
 #[test]
 fn a_prepared_node_keeps_its_tokens_and_needs_an_address_that_peers_can_dial() {
     let scene = Scene::new();
-    let (old, to) = (&scene.old, scene.to());
+    let old = &scene.old;
+    let to = scene.to();
     fs::remove_dir_all(old.join("data")).unwrap();
     let mut new = NewNode { p2p: Some("0.0.0.0:7705".parse().unwrap()), ..new_node(5) };
     assert!(successor::prepare(old, &new, &to).unwrap_err().to_string().contains("--address"));
@@ -254,7 +260,8 @@ fn a_prepared_node_keeps_its_tokens_and_needs_an_address_that_peers_can_dial() {
 #[test]
 fn an_archive_has_no_secrets_and_no_node_gets_the_copied_storage() {
     let scene = Scene::new();
-    let (plain, archive) = (scene.root.path().join("plain"), scene.root.path().join("archive"));
+    let plain = scene.root.path().join("plain");
+    let archive = scene.root.path().join("archive");
     create(&scene.old, &plain, &[], false).unwrap();
     let refused = extract_archive(&plain, None, &archive).unwrap_err();
     assert!(format!("{refused:#}").contains("--ledger") && !archive.exists());
@@ -283,7 +290,8 @@ fn an_archive_has_no_secrets_and_no_node_gets_the_copied_storage() {
 #[expect(deprecated, reason = "the age-keygen of Debian 12 creates only X25519 keys")]
 fn only_a_backup_that_reads_back_counts_and_replaces_older_ones() {
     let scene = Scene::new();
-    let (place, data) = (scene.root.path().join("backups"), scene.old.join("data"));
+    let place = scene.root.path().join("backups");
+    let data = scene.old.join("data");
     fs::create_dir(&place).unwrap();
     let old = [
         "node-1-20200101T000000Z.backup",

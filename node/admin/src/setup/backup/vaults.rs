@@ -75,7 +75,8 @@ pub fn check(
 }
 
 fn read_all(vault: &Vault) -> anyhow::Result<usize> {
-    let (mut count, mut named) = (0, Vec::new());
+    let mut count = 0;
+    let mut named = Vec::new();
     vault.check(|defect| {
         count += 1;
         named.extend((count <= MAX_NAMED).then_some(defect.detail));
@@ -97,7 +98,8 @@ impl Extracted {
         scratch: &Path,
         with_ledgers: bool,
     ) -> anyhow::Result<Extracted> {
-        let (name, place) = (file.display(), scratch.display());
+        let name = file.display();
+        let place = scratch.display();
         let kind = Kind::of(file).with_context(|| format!("cannot read {name}"))?;
         let directory = Temporary::directory_in(scratch)
             .with_context(|| format!("cannot create a temporary directory in {place}"))?;

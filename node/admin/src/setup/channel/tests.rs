@@ -60,7 +60,8 @@ fn a_draft_that_was_changed_on_its_way_is_refused() {
     let root = tempfile::tempdir().unwrap();
     let network = development_network(root.path());
     let [uruguay, brazil] = [1, 2].map(|node| node_dir(&network, node));
-    let (mut draft, file) = (draft(&network), root.path().join("drugs.draft"));
+    let mut draft = draft(&network);
+    let file = root.path().join("drugs.draft");
     draft.join(&uruguay, &joining(&network, "uy-dna", 7801), &file).unwrap();
     draft.genesis.nodes[0].attestation_key = [7; 32];
     draft.join(&brazil, &joining(&network, "br-rfb", 7802), &file).unwrap();
@@ -88,7 +89,8 @@ fn names_and_members_that_cannot_be_are_told() {
 fn a_draft_of_format_1_keeps_its_format_and_its_key() {
     let root = tempfile::tempdir().unwrap();
     let network = development_network(root.path());
-    let (file, genesis) = (root.path().join("drugs.draft"), draft(&network).genesis);
+    let file = root.path().join("drugs.draft");
+    let genesis = draft(&network).genesis;
     let first = FirstFormat { version: 1, nodes_each: 1, genesis, lookup_key: [5; 32] };
     fs::write(&file, cbor::encode(&first)).unwrap();
     let join = |node: u64, joining: Joining| {
@@ -105,7 +107,8 @@ fn a_draft_of_format_1_keeps_its_format_and_its_key() {
 fn inherited_problems_are_warnings_and_addresses_are_checked() {
     let root = tempfile::tempdir().unwrap();
     let network = development_network(root.path());
-    let (dir, file) = (node_dir(&network, 1), root.path().join("solo.draft"));
+    let dir = node_dir(&network, 1);
+    let file = root.path().join("solo.draft");
     let mut main = ChannelFiles::read(&dir).unwrap().configuration().unwrap();
     main.parameters.iter_mut().find(|it| it.name == parameter::CALL_FUEL).unwrap().value = 20;
     main.contracts[0].policies[0].policy = "owner and 2 of others".into();

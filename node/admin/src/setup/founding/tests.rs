@@ -19,7 +19,8 @@ struct Ceremony {
 impl Ceremony {
     fn new() -> Ceremony {
         let root = tempfile::tempdir().unwrap();
-        let (config, file) = (root.path().join("network.toml"), root.path().join("draft"));
+        let config = root.path().join("network.toml");
+        let file = root.path().join("draft");
         fs::write(&config, small_network()).unwrap();
         Draft::create(&config, &contracts(root.path()), &file).unwrap();
         Ceremony { root, file }
@@ -115,8 +116,8 @@ fn a_modified_draft_is_refused() {
     assert!(it.refusal(|d| d.sealed = None).contains("no lookup key"));
     let swapped = it.refusal(|d| {
         let channel = d.plan.genesis(d.entries.iter().map(|e| &e.founder)).hash();
-        let (recipients, stranger) =
-            (d.entries.iter().map(|e| &e.recipient), SigningKey::from_seed(&[1; 32]));
+        let recipients = d.entries.iter().map(|e| &e.recipient);
+        let stranger = SigningKey::from_seed(&[1; 32]);
         d.sealed = Some(SealedKey::new(&[2; 32], recipients, &stranger, &channel).unwrap());
     });
     assert!(swapped.contains("no valid signature"));
@@ -166,14 +167,17 @@ fn pair(seed: u8) -> [MemberKey; 2] {
 
 #[test]
 fn members_found_a_network_while_their_root_and_admin_keys_stay_elsewhere() {
-    let (it, first, last) = (Ceremony::new(), pair(1), pair(3));
+    let it = Ceremony::new();
+    let first = pair(1);
+    let last = pair(3);
     assert_eq!(it.join_offline("a", &first).unwrap(), Joined::Unsigned);
     assert!(it.join_in("b", "b").unwrap_err().to_string().contains("signatures of a"));
     assert!(it.sign(&last).unwrap_err().to_string().contains("--root-key is not"));
     it.sign(&first).unwrap();
     // Somebody on the way keeps the node's keys, and signs them with another root key.
     let replaced = it.refusal(|draft| {
-        let (entry, stranger) = (&mut draft.entries[0], pair(7));
+        let entry = &mut draft.entries[0];
+        let stranger = pair(7);
         entry.founder.member.root_key = stranger[0].public();
         entry.founder.admin_key = stranger[1].public();
         entry.sign(stranger.each_ref(), &draft.plan.terms()).unwrap();

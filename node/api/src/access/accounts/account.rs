@@ -318,8 +318,10 @@ mod tests {
 
     #[test]
     fn pseudonyms_differ_between_accounts_and_channels() {
-        let (one, two) = (Hash([1; 32]), Hash([2; 32]));
-        let (ana, beto) = (account("ana"), account("beto"));
+        let one = Hash([1; 32]);
+        let two = Hash([2; 32]);
+        let ana = account("ana");
+        let beto = account("beto");
         assert_eq!(ana.on_behalf(Role::Officer, &one), ana.on_behalf(Role::Officer, &one));
         assert_ne!(ana.on_behalf(Role::Officer, &one), ana.on_behalf(Role::Officer, &two));
         assert_ne!(ana.on_behalf(Role::Officer, &one), beto.on_behalf(Role::Officer, &one));

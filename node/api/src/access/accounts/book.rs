@@ -162,8 +162,8 @@ mod tests {
 
     #[test]
     fn a_file_round_trips_and_a_token_finds_its_account_and_no_other() {
-        let ((ana, _), (beto, token)) =
-            (account("ana", Role::Officer), account("beto", Role::Admin));
+        let (ana, _) = account("ana", Role::Officer);
+        let (beto, token) = account("beto", Role::Admin);
         let book = Book::new(vec![ana, beto]).unwrap();
         let read = Book::from_json(&book.to_json()).unwrap();
         let (found, kept) = read.token(&token_digest(&token)).unwrap();

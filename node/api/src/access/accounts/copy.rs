@@ -45,7 +45,8 @@ impl Accounts {
                 book.add(copy.clone())?;
             }
             book.change(&copy.name.clone(), |account| {
-                (account.roles, account.disabled) = (copy.roles, copy.disabled);
+                account.roles = copy.roles;
+                account.disabled = copy.disabled;
                 account.tokens = copy.tokens;
                 Ok(())
             })

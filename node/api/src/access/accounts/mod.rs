@@ -189,7 +189,8 @@ impl Accounts {
 
     /// Whose bearer token this is, if it is in force. `is_activity` extends a session's idle time.
     pub(crate) fn authenticate(&self, token: &str, is_activity: bool) -> Option<Login> {
-        let (digest, now) = (token_digest(token), Instant::now());
+        let digest = token_digest(token);
+        let now = Instant::now();
         let session = match is_activity {
             true => lock(&self.0.sessions).touch(&digest, now),
             false => lock(&self.0.sessions).get(&digest, now),
@@ -208,7 +209,8 @@ impl Accounts {
         let book = self.0.book();
         if let Some((name, rest)) = session {
             let account = book.get(&name).filter(|account| !account.disabled)?.clone();
-            let (roles, by) = (account.roles.clone(), Credential::Session(digest, rest));
+            let roles = account.roles.clone();
+            let by = Credential::Session(digest, rest);
             return Some(Login { account, roles, by });
         }
         let (account, token) = book.token(&digest).filter(|(account, _)| !account.disabled)?;

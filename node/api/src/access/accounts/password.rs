@@ -140,7 +140,8 @@ fn hash(password: &str) -> String {
 
 /// Returns a hash whose salt and output are zero. It is checked for unknown accounts, so that they take as long as others.
 fn decoy() -> String {
-    let (salt, output) = ("A".repeat(22), "A".repeat(43));
+    let salt = "A".repeat(22);
+    let output = "A".repeat(43);
     format!("$argon2id$v=19$m={MEMORY_KIB},t={PASSES},p={LANES}${salt}${output}")
 }
 
@@ -160,7 +161,8 @@ mod tests {
 
     #[test]
     fn hashes_are_argon2id_with_owasps_parameters_and_a_salt_of_their_own() {
-        let (one, two) = (hash("correct horse battery"), hash("correct horse battery"));
+        let one = hash("correct horse battery");
+        let two = hash("correct horse battery");
         assert!(one.starts_with("$argon2id$v=19$m=19456,t=2,p=1$"), "{one}");
         assert_ne!(one, two);
         assert!(verify("correct horse battery", &one));
@@ -171,7 +173,8 @@ mod tests {
     #[test]
     fn the_decoy_costs_as_much_as_a_real_hash() {
         let lengths = |it: &str| it.split('$').map(str::len).collect::<Vec<_>>();
-        let (decoy, real) = (decoy(), hash("correct horse battery"));
+        let decoy = decoy();
+        let real = hash("correct horse battery");
         assert_eq!(lengths(&decoy), lengths(&real));
         assert!(decoy.split('$').take(4).eq(real.split('$').take(4)), "{decoy}");
         // Any other error would return before the hash is computed.

@@ -37,7 +37,8 @@ pub fn restore_accounts(
             Ok(())
         })?;
     }
-    let (mut restored, now_ms) = (RestoredAccounts::default(), now_ms());
+    let mut restored = RestoredAccounts::default();
+    let now_ms = now_ms();
     for (name, digest) in reissue {
         let Some((account, old)) = book.token(digest) else { continue };
         let has_expired = old.expires_ms.is_some_and(|end_ms| end_ms <= now_ms);

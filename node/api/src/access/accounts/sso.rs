@@ -42,7 +42,8 @@ impl Accounts {
 
     /// Replaces the roles of a person's account, or creates the account as `name`. Without a role, its sessions end.
     pub(crate) async fn store_sso(&self, name: &str, person: &Person) -> Result<(), AccountError> {
-        let (identity, new) = (person.identity.clone(), Account::of_person(name, person)?);
+        let identity = person.identity.clone();
+        let new = Account::of_person(name, person)?;
         let end = person.roles.is_empty().then_some(End { account: name, kept: None });
         self.change(end, move |book| {
             let Some(name) = book.of_identity(&identity).map(|it| it.name.clone()) else {

@@ -190,7 +190,8 @@ mod tests {
 
     #[test]
     fn delays_double_up_to_the_longest_and_another_account_is_free() {
-        let (mut throttle, mut now) = (Throttle::default(), Instant::now());
+        let mut throttle = Throttle::default();
+        let mut now = Instant::now();
         for _ in 0..ACCOUNT.free {
             throttle.begin("ana", source(1), now).unwrap();
         }
@@ -208,7 +209,8 @@ mod tests {
 
     #[test]
     fn a_source_that_tries_many_names_is_slowed_down_whatever_succeeds_in_between() {
-        let (mut throttle, now) = (Throttle::default(), Instant::now());
+        let mut throttle = Throttle::default();
+        let now = Instant::now();
         for n in 0..SOURCE.free {
             throttle.begin(&format!("name{n}"), source(1), now).unwrap();
             if n % 5 == 0 {
@@ -224,7 +226,8 @@ mod tests {
 
     #[test]
     fn an_office_with_corrected_typos_and_occasional_wrong_names_never_waits() {
-        let (mut throttle, mut now) = (Throttle::default(), Instant::now());
+        let mut throttle = Throttle::default();
+        let mut now = Instant::now();
         for n in 0..2_000 {
             let name = format!("desk{n}");
             if n % 10 == 0 {
@@ -245,7 +248,8 @@ mod tests {
             ("dsek", true, false),
             ("root", false, false),
         ] {
-            let (mut throttle, now) = (Throttle::default(), Instant::now());
+            let mut throttle = Throttle::default();
+            let now = Instant::now();
             for n in 0..SOURCE.free {
                 throttle.begin(&format!("{typed}{n}"), source(1), now).unwrap();
                 throttle.forgive_misspellings(&format!("desk{n}"), source(1), |_| exists);
@@ -257,7 +261,8 @@ mod tests {
     #[test]
     fn successful_logins_neither_extend_nor_shorten_the_delays_of_guesses() {
         let guesses = |logins: usize| {
-            let (mut throttle, start) = (Throttle::default(), Instant::now());
+            let mut throttle = Throttle::default();
+            let start = Instant::now();
             let mut accepted = Vec::new();
             for second in 0..3 * 3_600 {
                 let now = start + second * SECOND;
@@ -279,7 +284,8 @@ mod tests {
 
     #[test]
     fn a_successful_single_sign_on_leaves_the_delay_unchanged() {
-        let (mut throttle, now) = (Throttle::default(), Instant::now());
+        let mut throttle = Throttle::default();
+        let now = Instant::now();
         for _ in 0..SOURCE.free {
             throttle.begin_sso(source(1), now).unwrap();
         }
@@ -292,7 +298,8 @@ mod tests {
 
     #[test]
     fn success_forgives_the_account() {
-        let (mut throttle, now) = (Throttle::default(), Instant::now());
+        let mut throttle = Throttle::default();
+        let now = Instant::now();
         for _ in 0..ACCOUNT.free {
             throttle.begin("ana", source(1), now).unwrap();
         }
@@ -302,9 +309,11 @@ mod tests {
 
     #[test]
     fn one_line_of_ipv6_is_one_source_and_the_table_is_bounded() {
-        let (one, two) = ("2001:db8::1".parse().unwrap(), "2001:db8::ffff:2".parse().unwrap());
+        let one = "2001:db8::1".parse().unwrap();
+        let two = "2001:db8::ffff:2".parse().unwrap();
         assert!(keys("a", one) == keys("a", two));
-        let (mut throttle, now) = (Throttle::default(), Instant::now());
+        let mut throttle = Throttle::default();
+        let now = Instant::now();
         for n in 0..MAX_REMEMBERED as u32 {
             let from = IpAddr::from((0x0a00_0000 + n).to_be_bytes());
             throttle.begin(&format!("n{n}"), from, now).unwrap();

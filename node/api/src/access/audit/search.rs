@@ -111,7 +111,8 @@ impl Search {
         position: Option<Position>,
     ) -> io::Result<Found> {
         let position = position.unwrap_or(Position { file: u64::MAX, byte: u64::MAX });
-        let (mut entries, mut looked_at) = (Vec::new(), 0);
+        let mut entries = Vec::new();
+        let mut looked_at = 0;
         for first in files(directory)?.into_iter().rev().filter(|file| *file <= position.file) {
             let file = File::open(directory.join(file_name(first)))?;
             let mut at = Position { file: first, byte: file.metadata()?.len() };
@@ -187,7 +188,8 @@ mod tests {
 
     #[test]
     fn backward_pages_list_every_whole_line_once() {
-        let (directory, mut head) = (tempfile::tempdir().unwrap(), Head::EMPTY);
+        let directory = tempfile::tempdir().unwrap();
+        let mut head = Head::EMPTY;
         let mut lines = |count: u64| -> Vec<u8> {
             (0..count).flat_map(|time_ms| head.append(&act("ana", time_ms))).collect()
         };
@@ -198,7 +200,8 @@ mod tests {
         assert!(newer.len() as u64 > 2 * WINDOW_BYTES);
         std::fs::write(directory.path().join(file_name(1)), older).unwrap();
         std::fs::write(directory.path().join(file_name(501)), newer).unwrap();
-        let (mut numbers, mut position) = (Vec::new(), None);
+        let mut numbers = Vec::new();
+        let mut position = None;
         for size in [350, 350, 300] {
             let page = search(&[]).run_backwards(directory.path(), position).unwrap();
             assert_eq!(page.entries.len(), size);

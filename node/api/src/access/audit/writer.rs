@@ -63,8 +63,8 @@ impl TrailWriter {
         let directory = shared.directory.clone();
         let unusable = |error| TrailError::Io { directory: directory.clone(), error };
         create_directory(&directory).map_err(unusable)?;
-        let (newest, (saved, restarted_ms)) =
-            (files(&directory).map_err(unusable)?.pop(), saved_head(&directory).unzip());
+        let newest = files(&directory).map_err(unusable)?.pop();
+        let (saved, restarted_ms) = saved_head(&directory).unzip();
         shared.restarted_ms.store(restarted_ms.unwrap_or(0), Ordering::Relaxed);
         if has_run && newest.is_none() && saved.is_none() {
             tracing::error!("the audit trail is missing; beginning a new chain");
@@ -389,8 +389,8 @@ mod tests {
             assert_eq!(found, Vec::from_iter(expected.map(|it| (1, 5, it, before as u64 + 1))));
             assert_eq!(verified(&place).seq as usize, before + gaps.len() + 1);
             for gap in gaps {
-                let (file, mut reported) =
-                    (std::fs::read(place.join(file_name(gap.seq))), Vec::new());
+                let file = std::fs::read(place.join(file_name(gap.seq)));
+                let mut reported = Vec::new();
                 verify(&file.unwrap()[..], &mut None, &mut reported).unwrap();
                 assert_eq!(reported, [gap]);
             }
@@ -433,7 +433,8 @@ mod tests {
         assert!(writer.append(&head).is_err(), "a file opened for reading takes no line");
         writer.shared.failing.store(true, Ordering::Relaxed);
         assert_eq!(trail.record(act("ana", 1)), Err(Unavailable));
-        (writer.file, writer.head) = (good, Head::EMPTY);
+        writer.file = good;
+        writer.head = Head::EMPTY;
         writer.write(act("kept", 1));
         trail.record(act("ana", 1)).unwrap();
         assert_eq!(verified(&directory).seq, 1);

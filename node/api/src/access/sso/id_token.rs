@@ -47,7 +47,8 @@ pub(super) fn verify(
     let copy: CoreIdToken = format!("{header}.{copy}.{signature}").parse().map_err(|_| {
         Invalid::Other(format!("one of the claims {} is missing or malformed", CHECKED.join(", ")))
     })?;
-    let (issuer, keys) = (metadata.issuer().clone(), metadata.jwks().clone());
+    let issuer = metadata.issuer().clone();
+    let keys = metadata.jwks().clone();
     let verifier = CoreIdTokenVerifier::new_public_client(client_id.clone(), issuer, keys)
         .insecure_disable_signature_check();
     let checked = copy.claims(&verifier, nonce)?;

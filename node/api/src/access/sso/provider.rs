@@ -80,7 +80,8 @@ impl Provider {
         redirect: RedirectUrl,
         outbound: Outbound,
     ) -> Provider {
-        let (http, cache) = (Http(outbound), Arc::default());
+        let http = Http(outbound);
+        let cache = Arc::default();
         Provider { issuer, client_id, secret, redirect, http, cache }
     }
 
@@ -91,7 +92,8 @@ impl Provider {
     ) -> Result<String, Failure> {
         let metadata = self.metadata(false).await?;
         let client = self.client(&metadata);
-        let (state, nonce) = (attempt.state.clone(), attempt.nonce.clone());
+        let state = attempt.state.clone();
+        let nonce = attempt.nonce.clone();
         let scopes = settings.scopes.iter().filter(|it| *it != "openid");
         let mut request = client
             .authorize_url(CoreAuthenticationFlow::AuthorizationCode, move || state, move || nonce)
@@ -156,7 +158,8 @@ impl Provider {
             methods.contains(&CoreClientAuthMethod::ClientSecretPost)
                 && !methods.contains(&CoreClientAuthMethod::ClientSecretBasic)
         });
-        let (client_id, secret) = (self.client_id.clone(), self.secret.clone());
+        let client_id = self.client_id.clone();
+        let secret = self.secret.clone();
         Client::from_provider_metadata(metadata.clone(), client_id, secret)
             .set_auth_type(if post_only { AuthType::RequestBody } else { AuthType::BasicAuth })
             .set_redirect_uri(self.redirect.clone())
@@ -173,7 +176,8 @@ impl Provider {
         {
             return found.clone();
         }
-        let (issuer, http) = (self.issuer.clone(), self.http.clone());
+        let issuer = self.issuer.clone();
+        let http = self.http.clone();
         // The task fills the cache even if the client disconnects, which could otherwise cause a fetch per request.
         let fetch = tokio::spawn(async move {
             let found = discover(issuer, http).await.map_err(|cause| {

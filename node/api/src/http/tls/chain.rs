@@ -84,7 +84,8 @@ pub(super) fn defects(
             _ => format!("certificate {} of the chain {cause}", index + 1),
         });
     };
-    let (mut issuers, mut needs_issuer) = (RootCertStore::empty(), false);
+    let mut issuers = RootCertStore::empty();
+    let mut needs_issuer = false;
     for (index, certificate) in chain.iter().enumerate() {
         if index > 0 && issuers.add(certificate.clone()).is_err() {
             report(Defect::Chain, index, "is damaged");

@@ -133,7 +133,8 @@ impl Tls {
 
     /// Describes a certificate that expires soon, or files that cannot be reloaded.
     pub fn problem(&self) -> Option<String> {
-        let (expiry_s, file) = (self.expiry.get(), self.files.certificate.display());
+        let expiry_s = self.expiry.get();
+        let file = self.files.certificate.display();
         if self.reload_failed.get() > 0 {
             return Some(format!("{file} or its key is unusable; the log has the cause"));
         }

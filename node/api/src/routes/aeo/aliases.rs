@@ -114,7 +114,8 @@ pub(crate) async fn retire(
     ApiJson(form): ApiJson<RetireForm>,
 ) -> Answer {
     let officer = caller.acting_as(ROLE, &node.channel())?;
-    let (alias, operator) = (form.alias.read(&*node)?.tag, form.operator.read(&*node)?.tag);
+    let alias = form.alias.read(&*node)?.tag;
+    let operator = form.operator.read(&*node)?.tag;
     run(&*node, officer, &wait, call("retire-alias", &RetireAlias { alias, operator })).await
 }
 

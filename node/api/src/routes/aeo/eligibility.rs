@@ -96,7 +96,8 @@ pub(crate) async fn eligibility(
     // All further queries use the same two times, whatever the ledger records meanwhile.
     let as_of = as_of.unwrap_or_else(|| at.present());
     let as_of = aeo::AsOf { recorded_ms: as_of.recorded_ms.min(at.time_ms), ..as_of };
-    let (party, issuer) = (node.member(), &standing.authorization.member);
+    let party = node.member();
+    let issuer = &standing.authorization.member;
     let Snapshot { register, removals, .. } = state.extender.snapshot(Naming::Unneeded).await?;
     let inquiry = Inquiry::new(party.clone(), as_of);
     let verdict = inquiry.verdict(std::slice::from_ref(&standing), register.mras(), &removals);

@@ -50,7 +50,8 @@ pub(super) async fn amendment(
     {
         let before = history.terms(deciding_at(&history.moments, effective_ms).terms);
         for index in amendments_after(&history.moments, effective_ms) {
-            let (later, later_ms) = (history.terms(index), history.moments[index].effective_ms);
+            let later = history.terms(index);
+            let later_ms = history.moments[index].effective_ms;
             guard
                 .check_amendment(before, &args.terms, (later, later_ms))
                 .map_err(|it| ApiError::new("later-amendment", it))?;

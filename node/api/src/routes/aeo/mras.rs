@@ -272,7 +272,8 @@ pub(crate) async fn list(
 /// Shows the removal of a party from the channel as its departure, unless it had left by then.
 fn with_removals(mut mra: Mra, former: &[FormerMember]) -> MraAnswer {
     for FormerMember { member, removed_ms } in former {
-        let (member, removed_ms) = (member.id.clone(), *removed_ms);
+        let member = member.id.clone();
+        let removed_ms = *removed_ms;
         mra.departures.retain(|it| it.member != member || it.effective_ms <= removed_ms);
         let has_left = mra.departures.iter().any(|it| it.member == member);
         if mra.terms.parties.contains(&member) && !has_left {

@@ -324,8 +324,8 @@ pub(crate) async fn number(
     reading.record(names.audited(asked), at.height, 1)?;
     let names = names.reported(&state, &caller).await;
     if let Some(format) = params.proof {
-        let (key, operator) =
-            (key(&authorization.authorization), &authorization.authorization.operator);
+        let key = key(&authorization.authorization);
+        let operator = &authorization.authorization.operator;
         let details = names.disclose(&state, [(&key, "")]).await?;
         return prove_number(&*node, (format, recipient), operator, key, as_of, details).await;
     }
@@ -343,8 +343,8 @@ async fn prove_number(
     as_of: Option<precinto_protocol::aeo::AsOf>,
     details: Vec<(ProofOf, Disclosure)>,
 ) -> Result<Response, ApiError> {
-    let (what, name) =
-        (vec![proof::of_authorization(operator, &issuer, &number)], format!("{issuer}-{number}"));
+    let what = vec![proof::of_authorization(operator, &issuer, &number)];
+    let name = format!("{issuer}-{number}");
     let subject = Subject::Authorization { issuer, number };
     proof::answer(node, format, &name, Asked { subject, as_of, what, details }).await
 }

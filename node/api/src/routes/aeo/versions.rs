@@ -149,7 +149,8 @@ fn version(history: &History, index: usize, phase: Phase) -> AuthorizationVersio
     let is_ahead = transition.effective_ms > history.all[index].recorded_ms;
     let before_ms = transition.effective_ms - u64::from(is_ahead);
     let earlier = deciding_at(&history.moments[..index], before_ms).terms;
-    let (before, after) = (history.terms(earlier), history.terms(index));
+    let before = history.terms(earlier);
+    let after = history.terms(index);
     let [from, to] =
         [earlier, index].map(|at| history.all[at].transition.authorization.valid_from.to_string());
     let moved = (from != to && transition.action == Action::Amend).then(|| ChangedTerm {

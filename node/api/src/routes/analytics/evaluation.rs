@@ -59,7 +59,8 @@ pub(crate) async fn show(
         let invalid = || ApiError::parameter(name, "expected a date as YYYY-MM-DD");
         text.map(|it| Date::parse(&it).ok_or_else(invalid)).transpose()
     };
-    let (from, until) = (day("from", from)?, day("until", until)?);
+    let from = day("from", from)?;
+    let until = day("until", until)?;
     if from.zip(until).is_some_and(|(from, until)| from > until) {
         return Err(ApiError::parameter("until", "must not be before `from`"));
     }

@@ -55,7 +55,8 @@ pub(crate) async fn activate(
     OptionalJson(form): OptionalJson<ModelActivationForm>,
 ) -> Answer {
     let supervisor = caller.acting_as(Role::Supervisor, &state.node.channel())?;
-    let (id, reason) = (read_id(&id)?, reasons::validate(form.reason.as_deref())?);
+    let id = read_id(&id)?;
+    let reason = reasons::validate(form.reason.as_deref())?;
     state.analytics.check_model(id).await?;
     let mut activation = call("activate", id);
     if let Some(reason) = reason {
@@ -85,7 +86,8 @@ pub(crate) async fn approve(
     OptionalJson(form): OptionalJson<ModelActivationForm>,
 ) -> Answer {
     let supervisor = caller.acting_as(Role::Supervisor, &state.node.channel())?;
-    let (id, reason) = (read_id(&id)?, reasons::validate(form.reason.as_deref())?);
+    let id = read_id(&id)?;
+    let reason = reasons::validate(form.reason.as_deref())?;
     state.analytics.check_external(id).await?;
     let mut approval = call("approve", id);
     if let Some(reason) = reason {

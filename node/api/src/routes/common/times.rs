@@ -65,7 +65,8 @@ fn both(
     let asked = |(name, text): (&'static str, Option<&str>)| {
         text.map(|text| read(name, text).map(Time::last_ms)).transpose()
     };
-    let (effective_ms, known_ms) = (asked(effective)?, asked(("known", known))?);
+    let effective_ms = asked(effective)?;
+    let known_ms = asked(("known", known))?;
     Ok(effective_ms.or(known_ms).map(|effective_ms| aeo::AsOf {
         effective_ms,
         // Nothing is recorded later than the state that is read.

@@ -173,10 +173,12 @@ pub(crate) async fn transfer(
 ) -> Answer {
     let officer = caller.acting_as(ROLE, &node.channel())?;
     let document = read_document(&document)?;
-    let (number, signature) = (form.number, bytes("signature", &form.signature)?);
+    let number = form.number;
+    let signature = bytes("signature", &form.signature)?;
     let call = match (form.to, form.acceptance) {
         (Some(to), Some(acceptance)) => {
-            let (to, acceptance) = (bytes("to", &to)?, bytes("acceptance", &acceptance)?);
+            let to = bytes("to", &to)?;
+            let acceptance = bytes("acceptance", &acceptance)?;
             call("transfer", &Transfer { document, to, number, signature, acceptance })
         }
         (None, None) => call("surrender", &Surrender { document, number, signature }),
@@ -281,7 +283,8 @@ pub(crate) async fn cancel_movement(
 }
 
 fn call(method: &str, args: &impl minicbor::Encode<()>) -> OfficerCall {
-    let (contract, method) = (CONTRACT.into(), method.into());
+    let contract = CONTRACT.into();
+    let method = method.into();
     OfficerCall { contract, method, args: cbor::encode(args) }
 }
 

@@ -99,7 +99,8 @@ pub(crate) async fn list(
     reading: Reading,
     ApiQuery(params): ApiQuery<ListParams>,
 ) -> Result<Json<DocumentsAnswer>, ApiError> {
-    let (limit, filter) = (read_limit(params.limit)? as usize, Filter::read(&params)?);
+    let limit = read_limit(params.limit)? as usize;
+    let filter = Filter::read(&params)?;
     check_range(("from", filter.from_ms), ("until", filter.until_ms))?;
     let mut asked = json!({
         "issuer": params.issuer, "holder": params.holder, "kind": params.kind,
@@ -118,7 +119,8 @@ pub(crate) async fn list(
         },
     };
     let mut after = params.cursor.unwrap_or_else(|| source.start(filter.from_ms));
-    let (mut documents, as_of) = (Vec::new(), AsOf::newest(&*node).await?);
+    let mut documents = Vec::new();
+    let as_of = AsOf::newest(&*node).await?;
     let removals = Removals::new(node.former_members().await?);
     for _ in 0..MAX_LIST_CALLS {
         let page;
@@ -214,7 +216,8 @@ impl Source<'_> {
         after: String,
         max: usize,
     ) -> Result<(Vec<Document>, String), ApiError> {
-        let (limit, local) = (max as u32, ConsistencyParam::default());
+        let limit = max as u32;
+        let local = ConsistencyParam::default();
         let key = || {
             hex::decode(&after).map_err(|_| {
                 ApiError::parameter("cursor", "must be the `next` value of the previous page")

@@ -205,7 +205,8 @@ async fn ask(
     let (current, mut as_of): (Option<DocumentAnswer>, AsOf) =
         ask_contract(node, (CONTRACT, "document"), &query, consistency).await?;
     let Some(current) = current else { return Ok((None, as_of.height)) };
-    let (mut places, mut movements) = (Vec::new(), Vec::new());
+    let mut places = Vec::new();
+    let mut movements = Vec::new();
     if current.document.kind == DocumentKind::AtaCarnet {
         (places, as_of) = goods(node, digest).await?;
         movements = logs::movements(node, digest, as_of.time_ms).await?;
@@ -214,7 +215,8 @@ async fn ask(
         return Ok((Some(DocumentView { as_of: Some(as_of), ..view }), as_of.height));
     }
     // Logs only grow and each block has its own time, so `recorded_ms` excludes what was committed meanwhile.
-    let (height, recorded_ms) = (as_of.height, as_of.time_ms);
+    let height = as_of.height;
+    let recorded_ms = as_of.time_ms;
     let history = logs::read(node, "history", digest).await?;
     let removals = Removals::new(node.former_members().await?);
     let at = |effective_ms| {

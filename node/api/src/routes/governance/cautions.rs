@@ -51,7 +51,8 @@ impl Surroundings {
         proposals: &[Proposal],
         state: &GovernanceState,
     ) -> Result<Surroundings, ApiError> {
-        let (mut around, before) = (Surroundings::read(app).await?, &state.configuration);
+        let mut around = Surroundings::read(app).await?;
+        let before = &state.configuration;
         for after in proposals
             .iter()
             .filter(|it| it.is_pending())

@@ -48,7 +48,8 @@ pub(crate) async fn replacement(
     let node = after.nodes.iter_mut().find(|it| it.id == id && it.is_active());
     let unknown = || ApiError::new("unknown-node", format!("node {id} is not an active node"));
     node.ok_or_else(unknown)?.retired_ms = Some(state.time_ms);
-    let (before, around) = (&state.configuration, Surroundings::read(&app).await?);
+    let before = &state.configuration;
+    let around = Surroundings::read(&app).await?;
     let mut cautions = around.cautions(before, &after);
     for it in cautions.iter_mut().filter(|it| it.code == NO_FAULT_TOLERANCE) {
         it.message += ". This lasts until the successor has taken the node's place";

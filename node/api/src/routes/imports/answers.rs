@@ -128,7 +128,8 @@ pub(crate) struct ImportNoticeAnswer {
 impl From<Notice> for ImportNoticeAnswer {
     fn from(notice: Notice) -> ImportNoticeAnswer {
         let Notice { code, detail, cause, value, line, remedy } = notice;
-        let (cause, remedy) = (cause.map(str::to_owned), remedy.map(Into::into));
+        let cause = cause.map(str::to_owned);
+        let remedy = remedy.map(Into::into);
         ImportNoticeAnswer { code: code.into(), detail, cause, value, line, remedy }
     }
 }
@@ -405,13 +406,16 @@ impl ImportRowAnswer {
     /// Adds an error, after which the row cannot be imported.
     pub(super) fn refuse(&mut self, error: RowError) {
         self.errors.push(error.into());
-        (self.request, self.document, self.comparison) = (None, None, None);
+        self.request = None;
+        self.document = None;
+        self.comparison = None;
         self.status_change = None;
     }
 
     /// Refuses a row of a list that the ledger would not take.
     pub(super) fn conflict(&mut self, Refusal { error, cause, status }: Refusal) {
-        (self.verdict, self.status_change) = (Some("conflict"), status.map(Into::into));
+        self.verdict = Some("conflict");
+        self.status_change = status.map(Into::into);
         self.errors.push(ImportErrorAnswer { cause, ..error.into() });
     }
 
@@ -463,7 +467,8 @@ impl ImportRowAnswer {
 impl From<RowError> for ImportErrorAnswer {
     fn from(error: RowError) -> ImportErrorAnswer {
         let RowError { line, position, field, value, reason, hint, code, remedy } = error;
-        let (code, remedy) = (code.into_owned(), remedy.map(Into::into));
+        let code = code.into_owned();
+        let remedy = remedy.map(Into::into);
         ImportErrorAnswer { line, position, field, value, reason, hint, code, cause: None, remedy }
     }
 }

@@ -43,7 +43,9 @@ pub(super) fn read(
     let mut answer = survey.answer(&list.head);
     answer.total_rows = (list.rows.len() + list.bad()) as u64;
     answer.set_fields(fields, list.columns);
-    (answer.unread, answer.sender, answer.partial) = (list.unread, list.sender, list.is_partial);
+    answer.unread = list.unread;
+    answer.sender = list.sender;
+    answer.partial = list.is_partial;
     let unknown = list.unknown.into_iter();
     answer.unknown =
         unknown.map(|it| ImportColumnAnswer { heading: it.heading, samples: it.samples }).collect();

@@ -109,7 +109,8 @@ pub(super) fn receive(
     child: &mut Child,
     mut checker: Option<Checker>,
 ) -> Result<(ImportPreviewAnswer, Rows, Vec<aeo::Row>), ApiError> {
-    let (mut rows, mut listed) = (Rows::default(), Vec::new());
+    let mut rows = Rows::default();
+    let mut listed = Vec::new();
     loop {
         match child.message()? {
             Message::Refused(place, lines, errors) => {
@@ -120,7 +121,8 @@ pub(super) fn receive(
                 ..ImportRowAnswer::refused(place, lines, errors)
             })?,
             Message::Codes(Place { line, position }, codes) => {
-                let (lines, understood) = (vec![line], Some(codes));
+                let lines = vec![line];
+                let understood = Some(codes);
                 rows.push(ImportRowAnswer {
                     lines,
                     position,
@@ -138,7 +140,9 @@ pub(super) fn receive(
                 })?;
             }
             Message::Entry(Entry { line, text, parts, cells }) => {
-                let (lines, entry, understood) = (vec![line], Some(text), Some(parts));
+                let lines = vec![line];
+                let entry = Some(text);
+                let understood = Some(parts);
                 rows.push(ImportRowAnswer {
                     lines,
                     entry,

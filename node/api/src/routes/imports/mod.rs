@@ -284,7 +284,8 @@ pub(crate) async fn preview(
         table,
         defaults,
     } = form;
-    let (mapping, defaults) = (mapping.unwrap_or_default(), defaults.unwrap_or_default());
+    let mapping = mapping.unwrap_or_default();
+    let defaults = defaults.unwrap_or_default();
     if !defaults.is_empty() && !matches!(kind, Kind::Declarations) {
         return Err(ApiError::field("defaults", "applies only to declarations"));
     }

@@ -43,7 +43,8 @@ impl<'a> Names<'a> {
         caller: &Caller,
         no_amend: bool,
     ) -> Result<Names<'a>, ApiError> {
-        let (keeper, member) = (&*state.records, state.node.member());
+        let keeper = &*state.records;
+        let member = state.node.member();
         let mut names = Names {
             keeper,
             member,
@@ -84,7 +85,8 @@ impl<'a> Names<'a> {
         &self,
         rows: Vec<(&Row, &Facts, &mut ImportRowAnswer)>,
     ) -> Result<(), ApiError> {
-        let (mut open, mut submitted) = (Vec::new(), Vec::new());
+        let mut open = Vec::new();
+        let mut submitted = Vec::new();
         for (row, facts, answer) in rows {
             let Some(name) = &row.name else { continue };
             let change = |from| Change { field: "name", from, to: name.clone() };
@@ -133,8 +135,8 @@ impl<'a> Names<'a> {
                         hint: "remove the name from the row",
                     }),
                 Ok(comparison) => {
-                    (answer.comparison, answer.document) =
-                        (Some(comparison.into()), Some(document));
+                    answer.comparison = Some(comparison.into());
+                    answer.document = Some(document);
                     change.into_iter().for_each(|it| answer.add_difference(it));
                 }
                 Err(Unfiled::Invalid(faults)) => {

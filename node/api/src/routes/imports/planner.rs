@@ -77,7 +77,8 @@ pub(super) async fn plan_all(
         false => None,
     };
     for chunk in listed.chunks(CHUNK) {
-        let (mut answers, mut named) = (Vec::with_capacity(chunk.len()), Vec::new());
+        let mut answers = Vec::with_capacity(chunk.len());
+        let mut named = Vec::new();
         let (facts, plans) = planner.plan(chunk).await?;
         for ((row, facts), planned) in chunk.iter().zip(&facts).zip(plans) {
             named.push(planned.as_ref().is_ok_and(Plan::has_authorization));
@@ -105,11 +106,13 @@ fn answer(row: &Row, facts: &Facts, planned: Planned) -> ImportRowAnswer {
     match planned {
         Ok(Plan { verdict, changes, amendment, kept, partner, request, status, standing }) => {
             answer.kept = kept.into_iter().map(Into::into).collect();
-            (answer.amendment, answer.partner) = (amendment.and_then(|it| it.name()), partner);
+            answer.amendment = amendment.and_then(|it| it.name());
+            answer.partner = partner;
             changes.into_iter().for_each(|it| answer.add_difference(it));
-            (answer.verdict, answer.standing) = (Some(verdict), Some(standing.name()));
-            (answer.request, answer.status_change) =
-                (request.as_ref().map(raw), status.map(Into::into));
+            answer.verdict = Some(verdict);
+            answer.standing = Some(standing.name());
+            answer.request = request.as_ref().map(raw);
+            answer.status_change = status.map(Into::into);
         }
         Err(refusal) => {
             let taken =
@@ -173,7 +176,8 @@ impl Planner<'_> {
 
     /// Returns, for each plan, the error with which the batch route or the contract would refuse its first request.
     async fn simulate(&self, plans: &[Planned]) -> Result<Vec<Option<ApiError>>, ApiError> {
-        let (mut calls, mut results) = (Vec::new(), Vec::with_capacity(plans.len()));
+        let mut calls = Vec::new();
+        let mut results = Vec::with_capacity(plans.len());
         for planned in plans {
             results.push(match planned.as_ref().ok().and_then(Plan::first_request) {
                 Some(request) => {

@@ -150,8 +150,8 @@ pub(super) fn options(
         Some("correct") => Some(FirstDay::Correct),
         Some(_) => return Err(ApiError::field("first_day", "must be renew or correct")),
     };
-    let (statuses, suspend_missing) =
-        (reason("statuses", statuses)?, reason("suspend_missing", suspend_missing)?);
+    let statuses = reason("statuses", statuses)?;
+    let suspend_missing = reason("suspend_missing", suspend_missing)?;
     Ok(PlanOptions { statuses, restore, no_amend, first_day, suspend_missing })
 }
 

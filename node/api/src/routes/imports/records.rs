@@ -67,7 +67,8 @@ pub(super) fn read(
     let see = |record: Result<Record, Refused>| {
         output.message(&match record.and_then(|it| it.of_member(member)) {
             Ok(record) => {
-                let (document, origins) = (raw(&record.document), raw(&record.origins()));
+                let document = raw(&record.document);
+                let origins = raw(&record.origins());
                 Message::Record(Unchecked {
                     place: record.place,
                     lines: record.lines,
@@ -98,7 +99,8 @@ pub(super) struct Checker {
 
 impl Checker {
     pub(super) fn new(state: &AppState, record_type: RecordType) -> Checker {
-        let (keeper, runtime) = (state.records.clone(), Handle::current());
+        let keeper = state.records.clone();
+        let runtime = Handle::current();
         Checker { keeper, runtime, record_type, open: Vec::new(), open_bytes: 0 }
     }
 
@@ -133,14 +135,16 @@ impl Checker {
     fn check_open(&mut self, rows: &mut Rows) -> Result<(), ApiError> {
         let open = take(&mut self.open);
         self.open_bytes = 0;
-        let (now, record_type) = (now_rfc3339(), self.record_type);
+        let now = now_rfc3339();
+        let record_type = self.record_type;
         let completion = Some((now.as_str(), PSEUDONYM));
         let submitted =
             open.iter().map(|it| Submission::new(record_type, it.document.get(), completion, None));
         let checked = self.runtime.block_on(self.keeper.check(record_type, submitted.collect()))?;
         for (record, checked) in open.into_iter().zip(checked) {
-            let (lines, position, document) =
-                (record.lines, record.place.position, Some(record.document));
+            let lines = record.lines;
+            let position = record.place.position;
+            let document = Some(record.document);
             let mut row =
                 ImportRowAnswer { lines, position, document, ..ImportRowAnswer::default() };
             match checked {

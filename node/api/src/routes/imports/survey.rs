@@ -78,7 +78,8 @@ impl Survey {
     ) -> ImportPreviewAnswer {
         let mut answer = self.answer(&summary.head);
         answer.set_fields(known, summary.columns);
-        (answer.unread, answer.total_rows) = (summary.unread, summary.rows);
+        answer.unread = summary.unread;
+        answer.total_rows = summary.rows;
         answer.notices = summary.notices.into_iter().map(Into::into).collect();
         answer
     }

@@ -67,7 +67,8 @@ pub(super) fn read(
         return Err(ApiError::field("mapping", rule));
     }
     let kind = named::<TableKind>("kind", &form.kind)?;
-    let (name, label) = (bounded("name", &form.name)?, bounded("label", &form.label)?);
+    let name = bounded("name", &form.name)?;
+    let label = bounded("label", &form.label)?;
     let choices = tables::Choices {
         options: mapping.options()?,
         columns: form.columns,

@@ -130,7 +130,8 @@ async fn change(
     edit: impl FnOnce(&Value, OnBehalf) -> Result<Value, EditError> + Send + 'static,
 ) -> Result<Json<FilingAnswer>, ApiError> {
     let person = caller.acting_as_one_of(authors(ReferenceData), &state.node.channel())?;
-    let (id, limit) = (read_id(id)?, wait.limit()?);
+    let id = read_id(id)?;
+    let limit = wait.limit()?;
     let record = RecordRef { owner: state.node.member(), record_type: ReferenceData, id };
     let kept = state.records.show(record, Some(version)).await?;
     let kept = kept.filter(|it| it.document.is_some()).ok_or_else(|| unknown_record(id))?;

@@ -77,7 +77,8 @@ pub(crate) async fn show(
     ApiQuery(params): ApiQuery<OwnerParams>,
 ) -> Result<Json<ScanAnswer>, ApiError> {
     check_reader(&caller, ReferenceData)?;
-    let (id, owner) = (read_id(&id)?, params.member.unwrap_or_else(|| state.node.member()));
+    let id = read_id(&id)?;
+    let owner = params.member.unwrap_or_else(|| state.node.member());
     let mut asked = json!({ "type": ReferenceData.name(), "id": id.to_string() });
     let found =
         state.records.show(RecordRef { owner, record_type: ReferenceData, id }, None).await?;

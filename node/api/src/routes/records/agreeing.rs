@@ -57,7 +57,8 @@ pub(crate) async fn agree(
     ApiJson(form): ApiJson<AgreeForm>,
 ) -> Answer {
     let annotator = caller.acting_as(Role::Annotator, &node.channel())?;
-    let (id, member) = (read_id(&id)?, form.member);
+    let id = read_id(&id)?;
+    let member = form.member;
     let record = RecordRef { owner: member.clone(), record_type: RecordType::ReferenceData, id };
     let found = keeper.show(record, None).await?;
     let found = found.ok_or_else(|| unknown_record(id))?;

@@ -101,7 +101,8 @@ fn delivery((holder, is_certain): &(Holder, bool)) -> Vec<(String, String)> {
     };
     let mut facts = vec![(item.into(), value + &erased.unwrap_or_default())];
     for reader in readers {
-        let (reads, until) = (&reader.reads, time(reader.until_ms));
+        let reads = &reader.reads;
+        let until = time(reader.until_ms);
         let roles = Vec::from_iter(reads.roles.iter().map(|it| it.name())).join(", ");
         let by = if reads.is_training() { "model training" } else { &roles };
         let purposes = Vec::from_iter(reads.purposes.iter().map(|it| it.name())).join(", ");

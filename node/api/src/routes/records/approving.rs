@@ -202,7 +202,8 @@ pub(crate) async fn decline(
             caller.require(Role::Supervisor)?;
         }
     }
-    let (id, proposal) = (proposed.id.to_string(), proposed.commitment.to_hex());
+    let id = proposed.id.to_string();
+    let proposal = proposed.commitment.to_hex();
     // Before it is gone: nobody else may have the document.
     let asked = json!({ "type": record_type.name(), "id": id, "proposal": proposal });
     reading.record(asked, None, 1)?;

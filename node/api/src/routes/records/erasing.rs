@@ -55,7 +55,9 @@ pub(crate) async fn replaced(
     ApiJson(form): ApiJson<EraseReplacedForm>,
 ) -> Result<Json<FilingAnswer>, ApiError> {
     let supervisor = caller.acting_as(Role::Supervisor, &node.channel())?;
-    let (record_type, id, limit) = (read_type(&record_type)?, read_id(&id)?, wait.limit()?);
+    let record_type = read_type(&record_type)?;
+    let id = read_id(&id)?;
+    let limit = wait.limit()?;
     let erasure =
         async move { keeper.erase_replaced(supervisor, record_type, id, form.follows).await };
     let filed = change_record(erasure).await?;

@@ -196,7 +196,8 @@ pub(crate) async fn file(
     ApiQuery(params): ApiQuery<FileParams>,
     ApiJson(form): ApiJson<RecordsForm>,
 ) -> Result<Json<FiledAnswer>, ApiError> {
-    let (node, keeper) = (state.node.clone(), state.records.clone());
+    let node = state.node.clone();
+    let keeper = state.records.clone();
     let record_type = read_type(&record_type)?;
     let officer = caller.acting_as_one_of(authors(record_type), &node.channel())?;
     let limit = WaitParams { wait: params.wait, timeout_ms: params.timeout_ms }.limit()?;
@@ -272,7 +273,8 @@ async fn await_final(
     let views = settle_each(node, ids.into_iter().map(Ok).collect(), Some(limit)).await;
     let views: Vec<_> = views.into_iter().collect::<Result<_, _>>()?;
     let open = views.iter().filter(|it| matches!(it.status, Status::Pending | Status::Unknown));
-    let (open, all) = (open.count(), views.len());
+    let open = open.count();
+    let all = views.len();
     if open == 0 {
         return Ok(views);
     }
@@ -357,7 +359,8 @@ pub(crate) async fn withdraw(
     ApiJson(form): ApiJson<WithdrawalForm>,
 ) -> Result<Json<FilingAnswer>, ApiError> {
     let officer = caller.acting_as(Role::Supervisor, &node.channel())?;
-    let (record_type, id) = (read_type(&record_type)?, read_id(&id)?);
+    let record_type = read_type(&record_type)?;
+    let id = read_id(&id)?;
     let limit = wait.limit()?;
     let reason: WithdrawalReason =
         form.reason.parse().map_err(|error| ApiError::field("reason", error))?;

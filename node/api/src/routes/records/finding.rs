@@ -94,10 +94,12 @@ struct RecordTotal {
 async fn count<F: Future<Output = Result<(usize, Option<String>), NodeError>>>(
     page: impl Fn(Option<String>) -> F,
 ) -> Result<RecordTotal, NodeError> {
-    let (mut count, mut cursor) = (0, None);
+    let mut count = 0;
+    let mut cursor = None;
     for _ in 0..MAX_COUNTED_PAGES {
         let (size, next) = page(cursor).await?;
-        (count, cursor) = (count + size, next);
+        count = count + size;
+        cursor = next;
         if cursor.is_none() {
             break;
         }
@@ -118,7 +120,8 @@ pub(crate) async fn find(
     ApiPath(record_type): ApiPath<String>,
     ApiQuery(mut params): ApiQuery<FindParams>,
 ) -> Result<Json<FoundAnswer>, ApiError> {
-    let (node, keeper) = (state.node.clone(), &state.records);
+    let node = state.node.clone();
+    let keeper = &state.records;
     let record_type = read_type(&record_type)?;
     check_reader(&caller, record_type)?;
     if record_type == RecordType::Aeo {
@@ -183,7 +186,8 @@ pub(crate) async fn find(
         })
     };
     let found = find(question.clone()).await?;
-    let (mut total, read) = (None, Mutex::new(BTreeSet::new()));
+    let mut total = None;
+    let read = Mutex::new(BTreeSet::new());
     let note = |records: &[KeptRecord]| {
         let of = |it: &KeptRecord| RecordRef {
             owner: it.version.member.clone(),
@@ -347,7 +351,8 @@ pub(crate) async fn show(
     ApiPath((record_type, id)): ApiPath<(String, String)>,
     ApiQuery(params): ApiQuery<ShowParams>,
 ) -> Result<Response, ApiError> {
-    let (record_type, id) = (read_type(&record_type)?, read_id(&id)?);
+    let record_type = read_type(&record_type)?;
+    let id = read_id(&id)?;
     check_reader(&caller, record_type)?;
     let ShowParams { member, version, purpose, proof, fields } = params;
     let purpose = purpose.as_deref().map(|text| read("purpose", text)).transpose()?;

@@ -151,7 +151,8 @@ pub(crate) async fn versions(
     ApiPath((record_type, id)): ApiPath<(String, String)>,
     ApiQuery(params): ApiQuery<VersionsParams>,
 ) -> Result<Json<VersionsAnswer>, ApiError> {
-    let (record_type, id) = (read_type(&record_type)?, read_id(&id)?);
+    let record_type = read_type(&record_type)?;
+    let id = read_id(&id)?;
     check_reader(&caller, record_type)?;
     let owner = params.member.unwrap_or_else(|| node.member());
     let record = RecordRef { owner, record_type, id };
@@ -170,7 +171,8 @@ pub(crate) async fn versions(
     let read = found.iter().find(|it| it.document.is_some());
     let read = read.map(std::slice::from_ref).unwrap_or_default();
     note_reads(&*keeper, Reader::of(&caller), record_type, read).await?;
-    let (mut versions, mut before) = (Vec::new(), None);
+    let mut versions = Vec::new();
+    let mut before = None;
     for kept in found {
         // The vault has nothing but documents that were checked.
         let document = kept.document.as_ref().and_then(|it| serde_json::from_str(it).ok());

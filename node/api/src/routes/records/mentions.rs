@@ -189,7 +189,8 @@ pub(crate) async fn find(
     let is_excluded = |firm: &Firm| excluded.iter().any(|it| firm.has(it.0, &it.1, &tag));
     let all = firms::mentioned(&state, &caller, &operators, &query).await?;
     let (namesakes, firms): (Vec<_>, Vec<_>) = all.into_iter().partition(is_excluded);
-    let (keeper, query) = (&state.records, query.with_firms(&firms, &namesakes, Arc::new(tag)));
+    let keeper = &state.records;
+    let query = query.with_firms(&firms, &namesakes, Arc::new(tag));
     let mappings = match from {
         Hash::ZERO => mappings::mentioning(state.clone(), query.clone()).await?,
         _ => Vec::new(),

@@ -65,7 +65,8 @@ pub(crate) async fn show(
     ApiPath((record_type, id)): ApiPath<(String, String)>,
     ApiQuery(OpeningParams { version }): ApiQuery<OpeningParams>,
 ) -> Result<Json<OpeningAnswer>, ApiError> {
-    let (record_type, id) = (read_type(&record_type)?, read_id(&id)?);
+    let record_type = read_type(&record_type)?;
+    let id = read_id(&id)?;
     check_reader(&caller, record_type)?;
     let Opened { version, schema, document, secret } =
         records.opening(record_type, id, version).await?;

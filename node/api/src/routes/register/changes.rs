@@ -248,20 +248,23 @@ pub(crate) async fn list(
     let signed = state.search.agreements().await?;
     let naming = if limit == 0 { Naming::Unneeded } else { Naming::Preferred };
     let reader = Reader::new(&state, &caller, naming).await?;
-    let ((height, time_ms), own) = (reader.register.state(), state.node.member());
+    let (height, time_ms) = reader.register.state();
+    let own = state.node.member();
     let watch = state.watching.change(caller.name(), |watch| {
         watch.seen_ms.get_or_insert(time_ms.saturating_sub(FIRST_LOOK_MS));
         Ok(())
     })?;
     let operators = watch::operators(&watch);
     let is_watched = |it: &StandingAuthorization| operators.contains(&it.authorization.operator);
-    let (register, now) = (&**reader.register, reader.as_of(None).times());
+    let register = &**reader.register;
+    let now = reader.as_of(None).times();
     let view = View { register, removals: &reader.removals, party: &own, now };
-    let (open, changes_ms) = (open_changes(&view, &watch), register.next_turn_ms());
+    let open = open_changes(&view, &watch);
+    let changes_ms = register.next_turn_ms();
     let arrangements = open_arrangements(&view, &watch).into_iter().map(Into::into).collect();
     let agreements = open_agreements(&signed, &view, &watch);
-    let (total, watched) =
-        (open.len(), open.iter().filter(|it| is_watched(it.authorization)).count());
+    let total = open.len();
+    let watched = open.iter().filter(|it| is_watched(it.authorization)).count();
     let verdict = |of: &StandingAuthorization| {
         Inquiry::new(own.clone(), now).verdict(
             std::slice::from_ref(of),
@@ -321,8 +324,8 @@ pub(crate) async fn list(
     let rows = Rows { names: names.reported(&state, &caller).await, removals, as_of: now };
     let changes = open.into_iter().map(|(verdict, instead, lost, (changed_ms, past), cause)| {
         let (backdated_ms, losses) = past;
-        let (watched, (authorization, decision)) =
-            (is_watched(&verdict.authorization), rows.verdict(verdict));
+        let watched = is_watched(&verdict.authorization);
+        let (authorization, decision) = rows.verdict(verdict);
         let (cause, benefits, reason, scheduled) = describe(cause);
         let valid_instead = instead.map(|it| rows.authorization(it));
         StatusChange {

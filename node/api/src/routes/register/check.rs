@@ -185,17 +185,16 @@ pub(crate) async fn check(
         );
     }
     let scheme: Option<Scheme> = fields::optional("scheme", form.scheme.as_deref())?;
-    let (aeo_type, role) = (
-        fields::optional("type", form.aeo_type.as_deref())?,
-        fields::optional("role", form.role.as_deref())?,
-    );
+    let aeo_type = fields::optional("type", form.aeo_type.as_deref())?;
+    let role = fields::optional("role", form.role.as_deref())?;
     let requested = times::in_body(form.date.as_deref(), form.known.as_deref())?;
     let _slot = state.checks.acquire().await;
     let (reader, mut results, inquiry, height, as_of) = loop {
         let reader = Reader::new(&state, &caller, Naming::Required).await?;
         let as_of = reader.as_of(requested);
         let mut inquiry = Inquiry::new(state.node.member(), as_of.times());
-        (inquiry.aeo_type, inquiry.role) = (aeo_type, role);
+        inquiry.aeo_type = aeo_type;
+        inquiry.role = role;
         let height = reader.register.state().0;
         let check = |checker: &Checker<'_>, at: usize| checker.check(entries[at], scheme, &inquiry);
         let (reader, results) = reader.check_all(&state, 0..entries.len(), check).await?;
@@ -204,8 +203,8 @@ pub(crate) async fn check(
         }
     };
     let (reader, decisions) = spellings::apply(&state, reader, &mut results, &inquiry).await?;
-    let (asked, texts) =
-        (audited(results.iter().flat_map(shown)), entries.iter().map(|it| it.text().to_owned()));
+    let asked = audited(results.iter().flat_map(shown));
+    let texts = entries.iter().map(|it| it.text().to_owned());
     let texts: Vec<String> = texts.collect();
     if let Some(format) = params.proof {
         check_provable(&reader, &results, &inquiry)?;
@@ -224,8 +223,8 @@ pub(crate) async fn check(
         let names = Some(names.report(&state, &caller).await?).filter(|_| has_names);
         return prove(&state, format, inquiry, rows, &names.unwrap_or_default()).await;
     }
-    let (has_names, unnamed) =
-        (reader.names.is_some(), reader.register.unnamed(reader.name_index()));
+    let has_names = reader.names.is_some();
+    let unnamed = reader.register.unnamed(reader.name_index());
     let (names, removals) = reader.finish(results.iter().flat_map(shown));
     reading.record(names.audited(asked), height, results.len())?;
     let counts = match params.findings {
@@ -279,7 +278,8 @@ fn to_prove((entry, checked): (String, Checked), register: &Register) -> ToProve
         .filter(|_| checked.matched == Match::Number)
         .map(|it| it.authorization.authorization);
     let mut row = ListRow::default();
-    (row.entry, row.matched) = (entry, checked.matched.name().into());
+    row.entry = entry;
+    row.matched = checked.matched.name().into();
     row.subjects =
         checked.subjects.into_iter().map(|it| ListSubject::new(it.0, it.1.map(public))).collect();
     row.only = only.map(|it| (it.member, it.number));
@@ -297,13 +297,15 @@ async fn prove(
     mut rows: Vec<ToProve>,
     names: &Names,
 ) -> Result<Response, ApiError> {
-    let (mut list, mut size) = (ListProof::new(inquiry), ROWS_PER_PART);
+    let mut list = ListProof::new(inquiry);
+    let mut size = ROWS_PER_PART;
     while !rows.is_empty() {
         let part = &rows[..size.min(rows.len())];
         let tags: BTreeSet<Hash> =
             part.iter().flat_map(|it| &it.0.subjects).map(|it| it.tag).collect();
         let meanings = part.iter().flat_map(|it| it.1.iter().copied());
-        let (what, count) = (proof::of_list(&tags, meanings), part.len());
+        let what = proof::of_list(&tags, meanings);
+        let count = part.len();
         let deciding: Vec<_> =
             part.iter().filter_map(|it| Some((it.2.as_ref()?, &*it.0.entry))).collect();
         match proof::with_details(

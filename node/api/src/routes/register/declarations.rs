@@ -164,7 +164,8 @@ pub(crate) async fn check(
     let (names, removals) = reader.finish(all_shown());
     let refused = declared.iter().filter(|it| it.is_err()).count();
     let matched = matches.iter().flatten().flat_map(|it| &it.1).map(|it| it.finding.clone());
-    let (matched, mut asked) = (Vec::from_iter(matched), names.audited(audited(all_shown())));
+    let matched = Vec::from_iter(matched);
+    let mut asked = names.audited(audited(all_shown()));
     if params.findings {
         asked["findings"] = matched.len().into();
     }

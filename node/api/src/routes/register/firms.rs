@@ -84,7 +84,8 @@ pub(crate) async fn link(
     check_count(form.identifiers.len())?;
     let tag = |scheme: Scheme, identifier: &str| state.node.lookup_tag(scheme, identifier);
     let register = state.search.register().await?;
-    let (links, height) = (register.links(&state.node.member(), &tag), register.state().0);
+    let links = register.links(&state.node.member(), &tag);
+    let height = register.state().0;
     drop(register);
     let mut linked = Vec::new();
     for (index, it) in form.identifiers.iter().enumerate() {

@@ -170,8 +170,8 @@ pub(crate) async fn list(
     let operator = operator.transpose().map_err(Wrong::parameter)?;
     let mut filter = params.filter().map_err(Wrong::parameter)?;
     check_member(&*state.node, "member", filter.member).await?;
-    let (watched, party) =
-        (watch::operators(&state.watching.read(caller.name())?), state.node.member());
+    let watched = watch::operators(&state.watching.read(caller.name())?);
+    let party = state.node.member();
 
     let naming = if place.as_ref().is_some_and(|it| it.has_names) {
         Naming::Required
@@ -182,7 +182,8 @@ pub(crate) async fn list(
     if place.as_ref().is_some_and(|it| !it.has_names) {
         reader.names = None;
     }
-    let ((height, time_ms), register) = (reader.register.state(), &**reader.register);
+    let (height, time_ms) = reader.register.state();
+    let register = &**reader.register;
     if place.as_ref().is_some_and(|it| it.as_of.recorded_ms > time_ms) {
         let detail = "the previous pages were read at a block that this node has not reached";
         return Err(ApiError::new(codes::NODE_BEHIND, detail).retryable());
@@ -213,9 +214,11 @@ pub(crate) async fn list(
     let page = page.ok_or_else(bad_cursor)?;
     let verdict = |it| inquiry.verdict(std::slice::from_ref(it), register.mras(), &reader.removals);
     let verdicts: Vec<_> = page.authorizations.iter().filter_map(verdict).collect();
-    let (has_names, changes_ms) = (reader.names.is_some(), register.next_turn_ms());
+    let has_names = reader.names.is_some();
+    let changes_ms = register.next_turn_ms();
     let next = page.authorizations.last().filter(|_| page.more).map(|it| {
-        let (member, number) = (it.authorization.member.clone(), it.authorization.number.clone());
+        let member = it.authorization.member.clone();
+        let number = it.authorization.number.clone();
         hex::encode(cbor::encode(&Place { as_of: inquiry.as_of, member, number, has_names }))
     });
 

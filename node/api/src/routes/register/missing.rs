@@ -111,7 +111,8 @@ pub(crate) async fn missing(
     let compare =
         move || Ok((Missing::of(&numbers, reader.register.issued_by(&any.member), list), reader));
     let (Missing { authorizations, in_force, refusal }, reader) = slot.run(compare).await?;
-    let (as_of, height) = (reader.as_of(None).times(), reader.register.state().0);
+    let as_of = reader.as_of(None).times();
+    let height = reader.register.state().0;
     let named = || authorizations.iter().take(MAX_BATCH).map(|it| &it.0);
     let (names, removals) = reader.finish(named());
     reading.record(names.audited(audited(named())), height, authorizations.len())?;

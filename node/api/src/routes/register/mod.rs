@@ -114,7 +114,8 @@ impl Reader {
         items: impl IntoIterator<Item = I>,
         check: impl Fn(&Checker<'_>, I) -> T,
     ) -> Result<(Reader, Vec<T>), ApiError> {
-        let (mut results, mut began) = (Vec::new(), Instant::now());
+        let mut results = Vec::new();
+        let mut began = Instant::now();
         for item in items {
             if began.elapsed() > CHECK_SLICE {
                 let has_names = self.names.take().is_some();

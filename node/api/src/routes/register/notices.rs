@@ -49,7 +49,8 @@ pub(super) fn open_losses(view: &View<'_>, watch: &Watch, change: &Change<'_>) -
 /// Returns the changes of partners' authorizations and of watched ones: losses first, then those of watched operators,
 /// then the newest.
 pub(super) fn open_changes<'a>(view: &View<'a>, watch: &Watch) -> Vec<Change<'a>> {
-    let (watched, after_ms) = (watch::operators(watch), watch.seen_ms.unwrap_or_default());
+    let watched = watch::operators(watch);
+    let after_ms = watch.seen_ms.unwrap_or_default();
     let is_watched = |it: &Change<'_>| watched.contains(&it.authorization.authorization.operator);
     let is_open = |it: &Change<'_>| {
         (it.authorization.authorization.member != view.party || is_watched(it))

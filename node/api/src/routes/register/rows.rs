@@ -160,8 +160,10 @@ impl Rows {
 
     /// Returns the authorization of a verdict, and its decision.
     pub(crate) fn verdict(&self, verdict: Verdict) -> (AuthorizationRow, DecisionAnswer) {
-        let (eligible, reason) = (verdict.is_due(), verdict.reason());
-        let (of, party) = (&verdict.authorization, verdict.arrangements.first());
+        let eligible = verdict.is_due();
+        let reason = verdict.reason();
+        let of = &verdict.authorization;
+        let party = verdict.arrangements.first();
         let withheld = party.and_then(|it| {
             withheld::in_force(
                 &self.removals,

@@ -197,7 +197,8 @@ pub(crate) async fn list(
     let same_firm = same_firm.transpose().map_err(Wrong::parameter)?;
     check_member(&*state.node, "party", params.party.as_deref()).await?;
     let reader = Reader::new(&state, &caller, Naming::Preferred).await?;
-    let (own, now) = (state.node.member(), reader.as_of(None).times());
+    let own = state.node.member();
+    let now = reader.as_of(None).times();
     let all = reader.removals.withholdings();
     let mut logs = logs(all);
     logs.sort_by_key(|log| log[0].recorded_ms);
@@ -220,8 +221,8 @@ pub(crate) async fn list(
             && operator.is_none_or(|it| it == last.operator)
             && of_firm.as_ref().is_none_or(|it| last.party == own && is_of_firm(last.operator, it))
     };
-    let (total, rest) =
-        (logs.iter().filter(matches).count(), Vec::from_iter(logs[start..].iter().filter(matches)));
+    let total = logs.iter().filter(matches).count();
+    let rest = Vec::from_iter(logs[start..].iter().filter(matches));
     let next = (rest.len() > limit).then(|| key(&rest[limit - 1][0]));
     let cases =
         Vec::from_iter(rest.iter().take(limit).map(|it| Case::of(it, &reader.register, now)));

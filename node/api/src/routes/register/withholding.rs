@@ -108,7 +108,8 @@ async fn decide(
     let supervisor = caller.acting_as(Role::Supervisor, &node.channel())?;
     let limit = wait.limit()?;
     let number = aeo::fields::number(&form.number)?;
-    let (class, reference) = (fields::named("class", &form.class)?, reference(form.reference)?);
+    let class = fields::named("class", &form.class)?;
+    let reference = reference(form.reference)?;
     let mut effective_ms = takes_effect(form.effective.map(TimeForm::Text).as_ref())?;
     if revision(node).await? < WITHHOLDING_REVISION {
         let detail = "this channel's aeo contract cannot withhold benefits: it needs an upgrade to release 0.5";

@@ -74,7 +74,9 @@ impl Pair {
 pub async fn run(command: AliasCommand, client: &Client, json: bool) -> anyhow::Result<()> {
     let done = match command {
         AliasCommand::Declare { pair, mode, publish } => {
-            let (alias, operator, mode) = (pair.alias(), pair.operator.written(), mode.to_string());
+            let alias = pair.alias();
+            let operator = pair.operator.written();
+            let mode = mode.to_string();
             let request = AliasRequest { alias, operator, mode, publish };
             client.aeo_declare_alias(&request, Some(WAIT)).received().await?
         }
@@ -95,7 +97,8 @@ async fn list(
     linearizable: bool,
     json: bool,
 ) -> anyhow::Result<()> {
-    let (scheme, identifier) = (operator.scheme.name(), &operator.identifier);
+    let scheme = operator.scheme.name();
+    let identifier = &operator.identifier;
     let answer =
         client.aeo_aliases(scheme, identifier, consistency(linearizable)).received().await?;
     if json {

@@ -142,8 +142,8 @@ impl Amend {
         let member = client.status().await?.member;
         let mut guard = ChangeGuard::default();
         guard.overwrite = self.named_terms();
-        (guard.renew_from, guard.correct_from) =
-            (self.renew_from.clone(), self.correct_from.clone());
+        guard.renew_from = self.renew_from.clone();
+        guard.correct_from = self.correct_from.clone();
         let mut attempts = if self.follows.is_some() { 1 } else { AMEND_ATTEMPTS };
         loop {
             let read =
@@ -302,7 +302,8 @@ impl Decide {
 
 /// Shows what waits for another person of the member.
 pub async fn pending(client: &Client, json: bool) -> anyhow::Result<()> {
-    let (mut all, mut cursor) = (Received::list(), None::<String>);
+    let mut all = Received::list();
+    let mut cursor = None::<String>;
     let as_of = loop {
         let page = client.aeo_pending_with_names(cursor.as_deref(), None).received().await?;
         let page = all.gather(page, "pending", |it| &mut it.pending);

@@ -157,7 +157,8 @@ fn and_results(of_partners: usize, own: usize) -> String {
 
 /// Says what an authorization lost or gained, and why.
 fn describe(change: &StatusChange) -> String {
-    let (word, decision) = (if change.lost { "lost" } else { "gained" }, change.decision.as_ref());
+    let word = if change.lost { "lost" } else { "gained" };
+    let decision = change.decision.as_ref();
     let refusal = decision.filter(|it| !it.eligible).map(|it| it.reason.as_str());
     if let Some(it) = &change.scheduled {
         return format!("{} from {}", it.standing, output::time(it.effective_ms));
@@ -203,7 +204,8 @@ fn print_changes(open: &StatusChanges, further: &Further) {
         let described = describe(change) + &backdated.unwrap_or_default();
         let it = change.authorization.clone();
         let name = output::plain(it.name.as_deref().unwrap_or("-"));
-        let (time, watched) = (output::time(change.changed_ms), yes_or_no(change.watched));
+        let time = output::time(change.changed_ms);
+        let watched = yes_or_no(change.watched);
         table.row([time, described, it.standing, it.member, it.number, name, watched]);
     }
     if !table.is_empty() {

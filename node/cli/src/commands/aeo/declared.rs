@@ -71,7 +71,8 @@ pub(super) async fn run(
     for (at, document) in documents.iter().enumerate() {
         let warnings = Option::<Vec<Fault>>::deserialize(&checked.json[at]["warnings"])?;
         for Fault { pointer, code, hint } in warnings.unwrap_or_default() {
-            let (line, hint) = (&document.place, output::plain(&hint));
+            let line = &document.place;
+            let hint = output::plain(&hint);
             output::notice(format_args!("warning: line {line}: {pointer:?} {hint} [{code}]"));
         }
     }
@@ -84,7 +85,8 @@ pub(super) async fn run(
     super::changes::warn_of_unpermitted(&unpermitted);
     if json {
         let mut document = unpermitted;
-        (document["declarations"], document["refused"]) = (json!(checked), refused.into());
+        document["declarations"] = json!(checked);
+        document["refused"] = refused.into();
         output::json(&document);
     } else {
         print(&checked);
@@ -117,7 +119,8 @@ fn print(checked: &[CheckedDeclaration]) {
             let unchecked = || ["-", "-", "role-not-checked", "", "", "", ""].map(String::from);
             let [matched, eligible, reason, member, number, standing, name] =
                 operator.result.as_ref().map_or_else(unchecked, cells);
-            let (role, name) = (operator.role.clone(), output::plain(&name));
+            let role = operator.role.clone();
+            let name = output::plain(&name);
             table.row([
                 reference.clone(),
                 role,

@@ -201,7 +201,9 @@ impl Export {
             start + &cut_off::notice().map(|it| format!("<!-- {it} -->\n")).unwrap_or_default();
         out.write_all(start.as_bytes()).context("cannot write the export")?;
         let mut writer = wco::Writer::default();
-        let (mut written, mut without_consent, mut without_identifier) = (0_u64, 0_u64, Vec::new());
+        let mut written = 0_u64;
+        let mut without_consent = 0_u64;
+        let mut without_identifier = Vec::new();
         self.each(source, |Exported { standing, identifier, holder }| {
             let number = &standing.authorization.number;
             match identifier {
@@ -323,7 +325,8 @@ fn time(time_ms: u64) -> String {
 fn object(Exported { standing, identifier, holder }: &Exported) -> serde_json::Value {
     let authorization = &standing.authorization;
     let terms = &authorization.terms;
-    let (identifier, holder) = (identifier.as_ref(), holder.as_ref());
+    let identifier = identifier.as_ref();
+    let holder = holder.as_ref();
     let addressed = holder.filter(|it| !it.city.is_empty());
     serde_json::json!({
         "scheme": identifier.map(|it| &it.0),
@@ -362,7 +365,8 @@ mod tests {
             "since_ms": 9000, "terms_since_ms": 0,
         });
         assert_eq!(own(&json), ["suspended", ""]);
-        (json["own_standing"], json["own_since_ms"]) = ("suspended".into(), 5000.into());
+        json["own_standing"] = "suspended".into();
+        json["own_since_ms"] = 5000.into();
         assert_eq!(own(&json), ["suspended", "1970-01-01T00:00:05Z"]);
         json["standing"] = "expired".into();
         assert_eq!(own(&json), ["expired", "1970-01-01T00:00:09Z"]);

@@ -147,7 +147,8 @@ impl Eligibility {
         if let Some(member) = &self.member {
             known_member(client, member).await?;
         }
-        let (text, asked) = (self.text.join(" "), Asked::from(self.times));
+        let text = self.text.join(" ");
+        let asked = Asked::from(self.times);
         let own = client.status().await?.member;
         let mut results = Vec::new();
         // A number needs no names, so an officer at the border does not wait for them.
@@ -290,8 +291,10 @@ async fn of_one_operator(
 }
 
 fn print_eligibility(own: &str, found: &DetailedNumber, answer: &EligibilityAnswer) {
-    let (standing, details) = (&found.authorization.public, &found.authorization.details);
-    let (member, number) = (&standing.authorization.member, &standing.authorization.number);
+    let standing = &found.authorization.public;
+    let details = &found.authorization.details;
+    let member = &standing.authorization.member;
+    let number = &standing.authorization.number;
     let name = details.as_ref().map(|it| format!(" ({})", it.name)).unwrap_or_default();
     output::line(format_args!("{number} of {member}{name}: {}", standing.standing));
     if member == own {
@@ -304,7 +307,8 @@ fn print_eligibility(own: &str, found: &DetailedNumber, answer: &EligibilityAnsw
         let since =
             it.since_ms.map(|ms| format!(" since {} UTC", output::time(ms))).unwrap_or_default();
         if it.due {
-            let (types, roles) = (it.types.join("+"), it.roles.join("+"));
+            let types = it.types.join("+");
+            let roles = it.roles.join("+");
             output::line(format_args!("  Eligible under {mra}{since}: {types} as {roles}"));
         } else {
             output::line(format_args!("  Not eligible under {mra}{since} [{}]", it.reason));

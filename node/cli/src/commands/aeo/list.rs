@@ -88,16 +88,22 @@ impl List {
         };
         if self.sort.is_some() {
             let mut query = RegisterQuery::default();
-            (query.member, query.standing, query.mra) =
-                (filter.member, filter.standing, filter.mra);
-            (query.aeo_type, query.role) = (filter.aeo_type, filter.role);
-            (query.effective, query.known) = (filter.asked.effective, filter.asked.known);
-            (query.ends_within_days, query.sort, query.descending) =
-                (filter.ends_within_days, self.sort, self.descending);
+            query.member = filter.member;
+            query.standing = filter.standing;
+            query.mra = filter.mra;
+            query.aeo_type = filter.aeo_type;
+            query.role = filter.role;
+            query.effective = filter.asked.effective;
+            query.known = filter.asked.known;
+            query.ends_within_days = filter.ends_within_days;
+            query.sort = self.sort;
+            query.descending = self.descending;
             return print_register(client, query, limit, json.then(|| serde_json::json!({}))).await;
         }
-        let (mut found, mut cursor) = (Received::list(), None::<String>);
-        let (mut more, mut as_of) = (true, None);
+        let mut found = Received::list();
+        let mut cursor = None::<String>;
+        let mut more = true;
+        let mut as_of = None;
         while more && found.len() < limit {
             let size = PAGE.min(u32::try_from(limit - found.len()).unwrap_or(PAGE));
             let page = client
@@ -105,7 +111,9 @@ impl List {
                 .received()
                 .await?;
             let page = found.gather(page, "authorizations", |it| &mut it.authorizations);
-            (more, cursor, as_of) = (page.next.is_some(), page.next, Some(page.as_of));
+            more = page.next.is_some();
+            cursor = page.next;
+            as_of = Some(page.as_of);
         }
         if json {
             let list = serde_json::json!({
@@ -149,7 +157,8 @@ pub(super) async fn print_register(
         query.cursor = page.next;
     };
     found.value.truncate(limit);
-    let (total, complete) = (last.total, found.len() >= last.total);
+    let total = last.total;
+    let complete = found.len() >= last.total;
     if last.indexing {
         output::notice(format_args!(
             "The node is still indexing names: names are missing, and do not affect the order"

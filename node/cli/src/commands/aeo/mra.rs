@@ -174,7 +174,8 @@ fn party_stands(mra: &Mra, party: &str) -> String {
 }
 
 async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
-    let (mut all, mut cursor) = (Received::list(), None::<String>);
+    let mut all = Received::list();
+    let mut cursor = None::<String>;
     let as_of = loop {
         let page = client.aeo_mras(cursor.as_deref(), None).received().await?;
         let page = all.gather(page, "mras", |it| &mut it.mras);

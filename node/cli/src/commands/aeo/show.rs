@@ -140,7 +140,9 @@ impl Shown<'_> {
             }
             None => all_members(self.client).await?,
         };
-        let (mut found, mut schedules, mut as_of) = (Received::list(), Vec::new(), None);
+        let mut found = Received::list();
+        let mut schedules = Vec::new();
+        let mut as_of = None;
         for member in &members {
             match self.client.aeo_number_with_names(member, number, &self.asked).received().await {
                 Err(ClientError::Problem(it)) if it.code == "unknown-authorization" => {}
@@ -227,7 +229,9 @@ fn print_found(answer: &Received<DetailedFound>, schedules: &[Schedule]) {
     }
     for operator in &answer.operators {
         for via in &operator.via {
-            let (member, mode, tag) = (&via.member, &via.mode, short(&operator.operator));
+            let member = &via.member;
+            let mode = &via.mode;
+            let tag = short(&operator.operator);
             output::line(format_args!(
                 "Operator {tag} was found through an alias declared by {member} ({mode})"
             ));
@@ -291,7 +295,8 @@ pub fn standings<'a>(
 pub fn print_as_known(as_of: &AsKnown) {
     let now_ms = as_of.state.time_ms;
     if as_of.effective_ms != now_ms || as_of.known_ms != now_ms {
-        let (effective, known) = (output::time(as_of.effective_ms), output::time(as_of.known_ms));
+        let effective = output::time(as_of.effective_ms);
+        let known = output::time(as_of.known_ms);
         output::line(format_args!(
             "Status at {effective} UTC, according to data recorded by {known} UTC"
         ));
@@ -325,10 +330,12 @@ impl History {
         }
         let Operator { scheme, identifier } = &self.operator;
         let found = client.aeo_find(scheme.name(), identifier, Consistency::Local).await?;
-        let (mut entries, mut versions) = (Received::list(), Vec::new());
+        let mut entries = Received::list();
+        let mut versions = Vec::new();
         let only = self.number.as_deref().map(normal_number);
         for standing in found.authorizations() {
-            let (member, number) = (&standing.authorization.member, &standing.authorization.number);
+            let member = &standing.authorization.member;
+            let number = &standing.authorization.number;
             let wanted = |wanted: &Option<String>, has| wanted.as_ref().is_none_or(|it| it == has);
             if wanted(&self.member, member) && wanted(&only, number) {
                 self.add_entries(client, member, number, &mut entries).await?;
@@ -481,7 +488,8 @@ impl Benefit {
         if let Some(head_office) = company(&answer.json, json) {
             question.identifier = head_office.into();
         }
-        (question.date, question.known) = (None, None);
+        question.date = None;
+        question.known = None;
         self.proof.write_answer(client, ProofOf::Benefit(&question), &answer.as_of).await?;
         crate::cut_off::verdict(self.check, answer.due)
     }

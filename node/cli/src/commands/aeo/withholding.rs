@@ -198,7 +198,8 @@ async fn read(
     party: Option<&str>,
     lifted: bool,
 ) -> anyhow::Result<Received<Vec<WithholdingRow>>> {
-    let (mut rows, mut after) = (Received::list(), None);
+    let mut rows = Received::list();
+    let mut after = None;
     loop {
         let query = json!({ "party": party, "lifted": lifted, "limit": 1000, "after": after });
         let query: Vec<_> =
@@ -275,7 +276,8 @@ pub(crate) fn describe(it: &WithholdingAnswer) -> String {
     let reference = Some(reference).filter(|it| !it.is_empty());
     let result = it.result.as_ref().map(|id| format!("control result {id}"));
     let grounds = Vec::from_iter([class].into_iter().chain(reference).chain(result));
-    let (since, grounds) = (output::time(it.effective_ms), output::plain(&grounds.join(", ")));
+    let since = output::time(it.effective_ms);
+    let grounds = output::plain(&grounds.join(", "));
     format!("{} {verb} from {since} UTC ({grounds})", it.party)
 }
 

@@ -69,7 +69,8 @@ pub async fn run(args: LedgerArgs, target: &TargetArgs, json: bool) -> anyhow::R
         return Ok(());
     }
     let missing = "clap asks for it unless a summary is to be checked";
-    let (from, to) = (args.from.expect(missing), args.to.expect(missing));
+    let from = args.from.expect(missing);
+    let to = args.to.expect(missing);
     let genesis = read_genesis(&args.genesis.expect(missing))?;
     // Before the work of hours.
     let key = args.key.as_deref().map(keyfile::read_signing_key).transpose()?;

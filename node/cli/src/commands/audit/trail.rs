@@ -114,7 +114,8 @@ pub fn verify(files: &[PathBuf], json: bool) -> anyhow::Result<()> {
     let Some(Head { seq, hash }) = head else {
         bail!("these files contain no audit trail entries")
     };
-    let (first, hash) = (seq + 1 - lines, hash.to_string());
+    let first = seq + 1 - lines;
+    let hash = hash.to_string();
     output::result(
         json,
         &serde_json::json!({ "lines": lines, "first_seq": first, "head_seq": seq, "head_hash": hash, "gaps": gaps }),

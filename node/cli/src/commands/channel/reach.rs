@@ -34,7 +34,8 @@ pub(crate) async fn name_others(target: &Target, command: &str) -> anyhow::Resul
 
 /// Names the nodes of `member` other than the target, whose channels a change may not have reached.
 pub(crate) async fn name_other_nodes(client: &Client, member: &str) -> anyhow::Result<()> {
-    let (own, nodes) = (client.status().await?.node, client.nodes().await?.nodes);
+    let own = client.status().await?.node;
+    let nodes = client.nodes().await?.nodes;
     for it in nodes.iter().filter(|it| it.member == member && it.retired_ms.is_none()) {
         if it.id != own {
             output::notice(format_args!(

@@ -51,7 +51,8 @@ fn compare<'a>(proposed: &'a ProposalModule, directory: &Path) -> anyhow::Result
     ensure!(!contract.contains('/'), "the proposal has the invalid contract name {contract:?}");
     let (built, _) = installation::read(&directory.join(format!("{contract}.wasm")), &[])
         .with_context(|| format!("cannot compare the contract {contract}"))?;
-    let (built_hash, mut differences) = (built.code_hash.to_hex(), Vec::new());
+    let built_hash = built.code_hash.to_hex();
+    let mut differences = Vec::new();
     if built.code_hash != proposed.code_hash {
         differences.push(format!(
             "the build has hash {built_hash}, but the proposal has {}; compare the sources and the compiler version",

@@ -35,7 +35,8 @@ pub(super) async fn run(
     json: bool,
 ) -> anyhow::Result<()> {
     let client = target.client()?;
-    let (genesis, installed) = (client.genesis().await?, client.contracts().await?.contracts);
+    let genesis = client.genesis().await?;
+    let installed = client.contracts().await?.contracts;
     let modules: BTreeMap<String, Hash> =
         proposed.iter().map(|it| (it.contract.clone(), it.code_hash)).collect();
     let is_new = |name: &&String| installed.iter().all(|it| it.name != **name);

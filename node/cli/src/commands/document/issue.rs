@@ -55,7 +55,8 @@ impl Issue {
             None => None,
             Some(file) => {
                 let key = keyfile::read_signing_key(&file)?;
-                let (channel, to) = (client.status().await?.channel, key.public().to_bytes());
+                let channel = client.status().await?.channel;
+                let to = key.public().to_bytes();
                 let first = HandOver { channel, document, from: ISSUER, to, number: 0 };
                 let acceptance = hex::encode(first.sign(&key));
                 Some(NewHolder { key: hex::encode(to), acceptance })

@@ -58,7 +58,8 @@ impl List {
             from: self.from,
             until: self.until,
         };
-        let (mut found, mut cursor) = (Received::list(), None::<String>);
+        let mut found = Received::list();
+        let mut cursor = None::<String>;
         let page = loop {
             let page = client.documents(&filter, cursor.as_deref()).received().await?;
             let page = found.gather(page, "documents", |it| &mut it.documents);

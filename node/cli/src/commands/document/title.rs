@@ -189,7 +189,8 @@ pub struct Accept {
 impl Accept {
     /// Signs for the next holder.
     pub async fn run(self, client: &Client) -> anyhow::Result<Received<TransactionAnswer>> {
-        let (document, key) = (self.document.digest()?, keyfile::read_signing_key(&self.key)?);
+        let document = self.document.digest()?;
+        let key = keyfile::read_signing_key(&self.key)?;
         let to = key.public().to_bytes();
         let offer = read(&self.offer, document, &to)?;
         offer.accept(client, next(client, document, to).await?, &key).await
@@ -219,9 +220,11 @@ pub struct Surrender {
 impl Surrender {
     /// Signs for the holder.
     pub async fn run(self, client: &Client) -> anyhow::Result<Received<TransactionAnswer>> {
-        let (document, key) = (self.document.digest()?, keyfile::read_signing_key(&self.key)?);
+        let document = self.document.digest()?;
+        let key = keyfile::read_signing_key(&self.key)?;
         let hand_over = next(client, document, ISSUER).await?;
-        let (number, signature) = (hand_over.number, hex::encode(hand_over.sign(&key)));
+        let number = hand_over.number;
+        let signature = hex::encode(hand_over.sign(&key));
         let request = TransferRequest { to: None, number, signature, acceptance: None };
         Ok(client.transfer_document(document, &request, Some(WAIT)).received().await?)
     }
@@ -234,7 +237,8 @@ mod tests {
     #[test]
     fn an_offer_is_read_by_whom_it_is_for_with_the_document_it_is_about() {
         let [giver, taker] = [1, 2].map(|seed| SigningKey::from_seed(&[seed; 32]));
-        let (from, to) = (giver.public().to_bytes(), taker.public().to_bytes());
+        let from = giver.public().to_bytes();
+        let to = taker.public().to_bytes();
         let document = Hash([7; 32]);
         let hand_over = HandOver { channel: Hash([9; 32]), document, from, to, number: 3 };
         let file = tempfile::NamedTempFile::new().unwrap();

@@ -37,7 +37,8 @@ impl Verify {
     /// Answers the four questions.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let digest = self.document.digest()?;
-        let (at, consistency) = (self.date.as_deref(), consistency(self.linearizable));
+        let at = self.date.as_deref();
+        let consistency = consistency(self.linearizable);
         let found = match client.detailed_document(digest, at, consistency).received().await {
             // That nobody issued it is an answer, too, and can be proven.
             Err(error) if error.code() == Some("unknown-document") => None,
@@ -72,7 +73,8 @@ fn print_unknown(digest: Hash) {
 /// Prints a document. `dated`: whether its status is that of another time, unlike the location of its goods.
 fn print(found: &DetailedDocument, dated: bool) {
     let DetailedDocument { document, later_status, movements, .. } = found;
-    let (issued, transaction) = (output::time(document.issued_ms), document.transaction);
+    let issued = output::time(document.issued_ms);
+    let transaction = document.transaction;
     output::line(format_args!(
         "existence  on record since {issued} UTC: transaction {transaction}"
     ));

@@ -35,7 +35,8 @@ pub(super) async fn revoke(
     let client = target.client()?;
     let key_id = KeyId::of(&find(&client, own, key).await?.public_key);
     let args = cbor::encode(&Revoke { key_id, reason });
-    let (mut revoked, mut failed) = (BTreeMap::new(), Vec::new());
+    let mut revoked = BTreeMap::new();
+    let mut failed = Vec::new();
     for channel in reach::channels(target).await? {
         match revoke_in(&target.in_channel(&channel), &args, admin).await {
             Ok(Some(answer)) => drop(revoked.insert(channel, answer)),
@@ -51,7 +52,8 @@ pub(super) async fn revoke(
         output::json(&serde_json::json!({ "revoked": revoked }));
     }
     for (channel, answer) in revoked.iter().filter(|_| !json) {
-        let (id, height) = (answer.id, answer.height.unwrap_or_default());
+        let id = answer.id;
+        let height = answer.height.unwrap_or_default();
         output::line(format_args!("revoked in {channel} at height {height}: transaction {id}"));
     }
     reach::name_other_nodes(&client, own).await?;

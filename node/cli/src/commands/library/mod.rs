@@ -110,7 +110,8 @@ async fn indexed<T, F: Future<Output = Result<T, ClientError>>>(
     is_indexing: impl Fn(&T) -> bool,
 ) -> anyhow::Result<Received<T>> {
     let complete = || SCANS.when_complete(client, || request().received(), |it| is_indexing(it));
-    let (mut response, start) = (complete().await?, Instant::now());
+    let mut response = complete().await?;
+    let start = Instant::now();
     // The node reports no progress while it adds records that have just arrived.
     while is_indexing(&response) {
         if start.elapsed() > INDEXED_WITHIN {

@@ -151,8 +151,8 @@ pub(super) fn threats(threats: &[ThreatCard]) -> Table {
         Table::new(["THREAT", "FINDINGS", "IN THE TEST", "AUC", &recall, "WITH THE OVERALL SCORE"]);
     for ThreatCard { threat, findings, evaluation, .. } in threats {
         let figures = evaluation.as_ref().and_then(|it| {
-            let (own, single) =
-                (it.metrics.at(THREAT_BUDGET)?.recall, it.single.at(THREAT_BUDGET)?.recall);
+            let own = it.metrics.at(THREAT_BUDGET)?.recall;
+            let single = it.single.at(THREAT_BUDGET)?.recall;
             Some([
                 it.findings.to_string(),
                 it.metrics.auc.to_string(),

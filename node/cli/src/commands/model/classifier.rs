@@ -15,7 +15,8 @@ pub(super) struct UsableScans(BTreeMap<(String, RecordId), (u32, Hash)>);
 impl UsableScans {
     /// Lists the scans. No document is read.
     pub(super) async fn read(client: &Client, json: bool) -> anyhow::Result<UsableScans> {
-        let (mut usable, mut cursor) = (BTreeMap::new(), None::<String>);
+        let mut usable = BTreeMap::new();
+        let mut cursor = None::<String>;
         let mut progress = Progress::new("Checking", None, !json);
         loop {
             let page = client.training_scan_outlines(cursor.as_deref()).await?;

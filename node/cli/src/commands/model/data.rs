@@ -45,7 +45,8 @@ async fn each(
     mut see: impl FnMut(TrainingResult) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
     let fetch = |cursor| {
-        let (client, query) = (client.clone(), ResultsQuery { cursor, ..query.clone() });
+        let client = client.clone();
+        let query = ResultsQuery { cursor, ..query.clone() };
         tokio::spawn(cut_off::observed(async move { client.training_results(&query).await }))
     };
     let mut next = Some(fetch(None));

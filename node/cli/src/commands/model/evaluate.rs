@@ -66,7 +66,8 @@ impl Evaluate {
 
     async fn request(self, client: &Client) -> anyhow::Result<Value> {
         let mut options = EvaluationOptions::default();
-        (options.model, options.against) = (self.model, self.against);
+        options.model = self.model;
+        options.against = self.against;
         [options.from, options.until] =
             [self.from, self.until].map(|it| it.map(|day| day.to_string()));
         Ok(CONTROL_RESULTS.when_loaded(client, || client.evaluate_models(&options)).await?)

@@ -241,7 +241,8 @@ pub(super) async fn register_once(
                 && model.status != "withdrawn"
                 && model.manifest(client, json).await?.records == manifest.records
             {
-                let (name, status) = (model.card.reference(), &model.status);
+                let name = model.card.reference();
+                let status = &model.status;
                 output::result(
                     json,
                     &model,
@@ -274,7 +275,8 @@ async fn check_records(
         if newest == Some((record.version, record.commitment)) {
             continue;
         }
-        let (id, owner) = (record.id.to_string(), Some(record.owner.as_str()));
+        let id = record.id.to_string();
+        let owner = Some(record.owner.as_str());
         let refusal = |code: &'static str, cause: &str| {
             let message = format!("nothing was registered: scan {id} of {} {cause}", record.owner);
             let hint = "check `precinto agreement list` and `precinto exchange status`, then build \
@@ -327,7 +329,8 @@ mod tests {
     #[test]
     fn records_are_sorted_and_a_bad_list_is_refused_with_its_cause() {
         let line = |member: &str| {
-            let (id, commitment) = ("1".repeat(32), "2".repeat(64));
+            let id = "1".repeat(32);
+            let commitment = "2".repeat(64);
             json!({"member": member, "id": id, "version": 1, "commitment": commitment}).to_string()
         };
         let read = |lines: &[String]| read_records(lines.join("\r\n").as_bytes());

@@ -216,7 +216,8 @@ pub(super) async fn file_card<C: Serialize>(
         format!("the node refused the model card: {faults}. The node must know the schema model/3, or model/5 for an external model, and a table schema-model must publish it")
     })?;
     filing.transaction.as_ref().map_or(Ok(()), tx::check_final)?;
-    let (status, member) = (ModelStatus::Candidate.to_string(), client.status().await?.member);
+    let status = ModelStatus::Candidate.to_string();
+    let member = client.status().await?.member;
     Ok(Some(Registered { id, status, card, member }))
 }
 
@@ -235,7 +236,8 @@ pub(super) fn status(record: &KeptRecord) -> String {
 /// Returns the member's models, the newest first.
 pub(super) async fn all(client: &Client) -> anyhow::Result<Vec<Registered>> {
     check_contract(client).await?;
-    let (mut models, mut cursor) = (Vec::new(), None::<String>);
+    let mut models = Vec::new();
+    let mut cursor = None::<String>;
     loop {
         let page = client.models(cursor.as_deref()).await?;
         for record in page.records {

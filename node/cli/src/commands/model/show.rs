@@ -87,8 +87,9 @@ impl Show {
         }
         if let Some(path) = &self.proof {
             let run = model.card.federation().map_or("", |_| ",/classifier/federation");
-            let (member, id, fields) =
-                (&model.member, &model.id, &format!("/reference,/file/sha256{run}"));
+            let member = &model.member;
+            let id = &model.id;
+            let fields = &format!("/reference,/file/sha256{run}");
             let of = ProofOf::Record { record_type: MODEL, member, id, version: None, fields };
             write_file(path, &proof::fetch(client, of).await?.encode())?;
         }
@@ -137,7 +138,8 @@ fn is_role_required(error: &anyhow::Error) -> bool {
 
 impl Life {
     async fn of(client: &Client, model: &Registered, json: bool) -> anyhow::Result<Life> {
-        let (mut history, mut from) = (Vec::new(), None);
+        let mut history = Vec::new();
+        let mut from = None;
         loop {
             let page = client.model_history(&model.id, from).await?;
             history.extend(page.versions.into_iter().map(|it| StatusChange {

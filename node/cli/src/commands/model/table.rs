@@ -96,7 +96,8 @@ pub(super) async fn write(
 
     let created = DirBuilder::new().recursive(true).mode(0o700).create(directory);
     created.with_context(|| format!("cannot create {name}"))?;
-    let (table, rows) = (directory.join(TABLE), set.rows());
+    let table = directory.join(TABLE);
+    let rows = set.rows();
     if xlsx {
         // First, so that a table that exceeds a sheet leaves the directory empty.
         write_rows(&rows, &table.with_extension("xlsx"))?;

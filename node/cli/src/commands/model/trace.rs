@@ -97,7 +97,8 @@ impl Trace {
             .verify_membership()
             .context("the model's training manifest does not match its card")?;
         write_file(&self.proof, &trace.encode())?;
-        let (name, file) = (&self.model, self.proof.display());
+        let name = &self.model;
+        let file = self.proof.display();
         let version = trace.membership.leaf.map(|it| it.version);
         if json {
             output::json(&serde_json::json!({
@@ -120,7 +121,8 @@ impl Trace {
         if let Ok(id) = self.record.parse() {
             return Ok(id);
         }
-        let (member, reference) = (Some(owner.into()), Some(self.record.clone()));
+        let member = Some(owner.into());
+        let reference = Some(self.record.clone());
         let filter = RecordFilter { member, reference, ..RecordFilter::default() };
         let query = (&filter, &RecordScope::default());
         let found =

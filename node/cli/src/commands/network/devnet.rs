@@ -230,12 +230,14 @@ fn print_explorer(nodes: &[Node], dir: &Path) -> anyhow::Result<()> {
     };
     let mut members = BTreeSet::new();
     for node in nodes.iter().filter(|node| members.insert(&node.member)) {
-        let (member, url) = (node.member.clone(), Target::of_node(dir, node.id)?.url().to_owned());
+        let member = node.member.clone();
+        let url = Target::of_node(dir, node.id)?.url().to_owned();
         let login = |role: &str| {
             let found = logins.iter().find(|it| it.member == member && it.roles == [role]);
             found.map(|it| (it.name.clone(), it.password.clone())).unwrap_or_default()
         };
-        let (officer, supervisor) = (login("officer"), login("supervisor"));
+        let officer = login("officer");
+        let supervisor = login("supervisor");
         match logins.is_empty() {
             true => table.row([member, url]),
             false => table.row([member, url, officer.0, officer.1, supervisor.0, supervisor.1]),

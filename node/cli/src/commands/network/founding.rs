@@ -22,7 +22,8 @@ use crate::{
 /// Creates a draft.
 pub fn draft(config: &Path, contracts: &Path, to: &Path, json: bool) -> anyhow::Result<()> {
     let draft = Draft::create(config, contracts, to)?;
-    let (name, to) = (&draft.outline().name, to.display());
+    let name = &draft.outline().name;
+    let to = to.display();
     output::result(
         json,
         &json!({ "network": name, "draft": to.to_string(), "awaiting": draft.awaiting() }),
@@ -51,7 +52,9 @@ pub fn join(file: &Path, joining: &Joining, dir: &Path, json: bool) -> anyhow::R
     }
     let mut draft = Draft::read(file)?;
     let joined = draft.join(file, joining, dir)?;
-    let (name, terms, file) = (&draft.outline().name, terms(draft.outline()), file.display());
+    let name = &draft.outline().name;
+    let terms = terms(draft.outline());
+    let file = file.display();
     print_terms(&terms, json);
     match joined {
         Joined::Unsigned => output::result(
@@ -145,7 +148,8 @@ fn application(request: &Request) -> String {
         member.name.escape_debug()
     );
     for node in applicant.nodes.iter().map(|it| it.node()) {
-        let (addresses, key) = (node.addresses.join(", "), KeyId::of(&node.identity_key));
+        let addresses = node.addresses.join(", ");
+        let key = KeyId::of(&node.identity_key);
         text += &format!(
             "  node {}: {} at {}, with the identity key {key}\n",
             node.id,
@@ -204,14 +208,17 @@ fn print_ready(ready: &Ready, partner: &str, dir: &Path, json: bool) {
 /// Creates a request to join.
 pub fn request(asking: &Asking, dir: &Path, to: &Path, json: bool) -> anyhow::Result<()> {
     let request = Request::create(asking, dir, to)?;
-    let (channel, action) = (request.channel(), request.action());
+    let channel = request.channel();
+    let action = request.action();
     // This key signed the whole request, so its id is the only one that voters must compare.
     let (purpose, key) = match &action {
         Action::AddMember(applicant) => ("root", &applicant.member.root_key),
         other => ("identity", &other.new_nodes()[0].request.successor.identity_key),
     };
     let key_id = KeyId::of(key).to_string();
-    let (member, node, to) = (&asking.member, asking.node, to.display());
+    let member = &asking.member;
+    let node = asking.node;
+    let to = to.display();
     let mut first = String::new();
     if request.is_unsigned() {
         print_terms(&application(&request), json);
@@ -249,7 +256,8 @@ pub async fn welcome(file: &Path, to: &Path, args: &TargetArgs, json: bool) -> a
     let sponsor = channel_dir(&args.dir, args.node()?, &args.channel);
     let Ready { channel, fingerprint, nodes, .. } =
         welcome::create(&request, &sponsor, registry, to)?;
-    let (node, to) = (nodes[0], to.display());
+    let node = nodes[0];
+    let to = to.display();
     output::result(
         json,
         &json!({

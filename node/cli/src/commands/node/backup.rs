@@ -135,7 +135,8 @@ pub fn backup(args: &BackupArgs, json: bool) -> anyhow::Result<()> {
             args.keep.map(usize::from),
         ),
     };
-    let (is_encrypted, scratch) = (!recipients.is_empty(), std::env::temp_dir());
+    let is_encrypted = !recipients.is_empty();
+    let scratch = std::env::temp_dir();
     let routine = Routine {
         target,
         recipients,
@@ -153,7 +154,8 @@ pub fn backup(args: &BackupArgs, json: bool) -> anyhow::Result<()> {
         warnings.push(format!("the backup is not encrypted. {opens}: use --recipient"));
     }
     let failure = incomplete(&saved);
-    let (node, to) = (saved.node, file.display().to_string());
+    let node = saved.node;
+    let to = file.display().to_string();
     let checked = if args.check && failure.is_none() { ", and read every record back" } else { "" };
     let mut fields = fields(&saved, &to);
     fields["encrypted"] = json!(is_encrypted);
@@ -181,9 +183,11 @@ pub fn check(args: &CheckArgs, json: bool) -> anyhow::Result<()> {
     let FileArgs { file, identity } = &args.backup;
     let scratch = args.scratch.clone().unwrap_or_else(std::env::temp_dir);
     let (saved, vaults) = backup::check(file, identity.as_deref(), &args.keys.read()?, &scratch)?;
-    let (node, file) = (saved.node, file.display().to_string());
+    let node = saved.node;
+    let file = file.display().to_string();
     let time = saved.created_ms.map(|it| format!(", created {}", output::time(it)));
-    let (time, mut summary) = (time.unwrap_or_default(), summary(&saved));
+    let time = time.unwrap_or_default();
+    let mut summary = summary(&saved);
     let mut fields = fields(&saved, &file);
     for (index, (channel, vault)) in saved.channels.iter().zip(&vaults).enumerate() {
         fields["channels"][index]["records"] = json!(vault);
@@ -225,7 +229,8 @@ pub fn check(args: &CheckArgs, json: bool) -> anyhow::Result<()> {
 pub fn archive(args: &ArchiveArgs, json: bool) -> anyhow::Result<()> {
     let FileArgs { file, identity } = &args.backup;
     let saved = backup::extract_archive(file, identity.as_deref(), &args.to)?;
-    let (mut fields, to) = (fields(&saved, &file.display().to_string()), args.to.display());
+    let mut fields = fields(&saved, &file.display().to_string());
+    let to = args.to.display();
     fields["archive"] = json!(to.to_string());
     output::result(
         json,
@@ -328,8 +333,12 @@ pub fn prepare(args: &PrepareArgs, json: bool) -> anyhow::Result<()> {
 }
 
 fn print(made: &Successor, new: &NewNode, json: bool) {
-    let (node, replaces, dir) = (new.node, made.replaces, made.channels[0].1.display());
-    let (mut replace, mut promote, mut channels) = (String::new(), String::new(), Vec::new());
+    let node = new.node;
+    let replaces = made.replaces;
+    let dir = made.channels[0].1.display();
+    let mut replace = String::new();
+    let mut promote = String::new();
+    let mut channels = Vec::new();
     for (name, place) in &made.channels {
         let request = place.join(REQUEST_FILE).display().to_string();
         let option =

@@ -33,7 +33,8 @@ pub struct ExportArgs {
 pub fn run(args: ExportArgs, json: bool) -> anyhow::Result<()> {
     let ExportArgs { source, to, identity, keys, ledger_from, unverified } = args;
     let options = Options { identity, keys: &keys.read()?, ledger_from, unverified };
-    let (report, to) = (export::export(&source, &to, &options)?, to.display());
+    let report = export::export(&source, &to, &options)?;
+    let to = to.display();
     let channels: String = report.channels.iter().map(summary).collect();
     output::result(
         json,

@@ -152,7 +152,8 @@ fn print(
 }
 
 async fn list(client: &Client, status: Option<ProposalStatus>, json: bool) -> anyhow::Result<()> {
-    let (mut proposals, mut before) = (Received::list(), None);
+    let mut proposals = Received::list();
+    let mut before = None;
     let last = loop {
         let page = client.proposals(status, before, None).received().await?;
         let page = proposals.gather(page, "proposals", |it| &mut it.proposals);

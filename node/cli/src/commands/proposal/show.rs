@@ -48,7 +48,8 @@ pub(super) fn list(proposals: &[Proposal]) {
 pub(super) fn preview(preview: &ProposalPreview, cautions: &[ProposalWarning]) {
     line(format_args!("Preview: nothing was submitted"));
     changes(&preview.changes);
-    let (needed, electorate) = (preview.needed, plain(&preview.electorate.join(", ")));
+    let needed = preview.needed;
+    let electorate = plain(&preview.electorate.join(", "));
     line(format_args!("\nYes votes needed: {needed} of {electorate}"));
     if !preview.required.is_empty() {
         line(format_args!("Must vote yes: {}", plain(&preview.required.join(", "))));
@@ -132,7 +133,8 @@ fn installs(installs: &Installs) {
     let mut table = Table::new(["Node", "Member", "Status", "Problem"]);
     for it in &installs.nodes {
         let status = if it.status == "pending" { "no report" } else { it.status.as_str() };
-        let (node, problem) = (it.node.to_string(), it.problem.as_deref().unwrap_or_default());
+        let node = it.node.to_string();
+        let problem = it.problem.as_deref().unwrap_or_default();
         row(&mut table, [node.as_str(), it.member.as_str(), status, problem]);
     }
     let Installs { installed, needed, .. } = installs;

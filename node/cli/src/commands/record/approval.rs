@@ -119,7 +119,8 @@ async fn waiting(
     client: &Client,
     record_type: RecordType,
 ) -> anyhow::Result<Received<Vec<PendingRecord>>> {
-    let (mut waiting, mut cursor) = (Received::list(), None);
+    let mut waiting = Received::list();
+    let mut cursor = None;
     loop {
         let page = client.pending_records(record_type.name(), cursor.as_deref()).received().await?;
         cursor = waiting.gather(page, "pending", |it| &mut it.pending).next;

@@ -31,7 +31,9 @@ impl Delays {
     /// Tells how late the records were in their first versions: a correction is no late finding.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let query = self.filter.read();
-        let (mut delays, mut count, mut cursor) = (Vec::new(), 0, None::<String>);
+        let mut delays = Vec::new();
+        let mut count = 0;
+        let mut cursor = None::<String>;
         let mut progress = Progress::new("Reading", None, !json);
         loop {
             let page = query.clone().page(client, cursor, PAGE).await?;

@@ -68,7 +68,8 @@ pub(super) fn report(
 
 impl Replaced {
     pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let (kind, id) = (self.record_type.name(), self.id);
+        let kind = self.record_type.name();
+        let id = self.id;
         let filing =
             client.erase_replaced_versions(kind, &id, self.follows, Some(WAIT)).received().await?;
         let done = format!(

@@ -55,9 +55,11 @@ pub struct Export {
 
 impl Export {
     pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let (record_type, id) = (self.record_type.name(), self.id.as_str());
+        let record_type = self.record_type.name();
+        let id = self.id.as_str();
         let opening = client.record_opening(record_type, id, self.version).await?;
-        let (member, version) = (opening.member.as_str(), opening.version);
+        let member = opening.member.as_str();
+        let version = opening.version;
         let of = ProofOf::Record { record_type, member, id, version: Some(version), fields: "" };
         let bundle = proof::fetch(client, of).await?.encode();
         let record = Record::read(self.record_type, opening.schema.parse()?, opening.record.get())?;

@@ -132,7 +132,8 @@ fn unwrap_exported(documents: &mut Vec<documents::Document>, member: Option<&str
 }
 
 fn faults(record_type: RecordType, documents: &[documents::Document]) -> Vec<Refused> {
-    let (checker, schema) = (Checker::new(Tables::default()), Schema::newest(record_type));
+    let checker = Checker::new(Tables::default());
+    let schema = Schema::newest(record_type);
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
     let now_ms = now.map_or(0, |it| it.as_millis() as u64);
     let entered = output::time(now_ms).replace(' ', "T") + "Z";
@@ -180,7 +181,8 @@ impl File {
     /// Files the documents, once the node has checked all of them: it knows codes and schemas that this program may
     /// not.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let (began, mut documents) = (Instant::now(), documents::read(&self.file)?);
+        let began = Instant::now();
+        let mut documents = documents::read(&self.file)?;
         let count = documents.len();
         if count > 1 && self.follows > Some(0) {
             let message = format!(
@@ -197,7 +199,8 @@ impl File {
         // What fits into no request.
         let unfit: Vec<_> = documents.extract_if(.., |it| !is_fit(&it.text)).collect();
         refused.extend(faults(self.record_type, &unfit));
-        let (mut follows, mut warned) = (BTreeMap::new(), BTreeSet::new());
+        let mut follows = BTreeMap::new();
+        let mut warned = BTreeSet::new();
         self.send(
             client,
             BatchMode::Check,

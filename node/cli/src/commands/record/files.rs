@@ -34,8 +34,8 @@ pub(super) async fn attach_all(
 ) -> anyhow::Result<()> {
     let mut files = Vec::new();
     for path in paths {
-        let (digest, path) =
-            (attach(path, client, json).await?.to_hex(), path.display().to_string());
+        let digest = attach(path, client, json).await?.to_hex();
+        let path = path.display().to_string();
         if !json {
             output::line(format_args!("{digest}  {path}"));
         }
@@ -74,7 +74,8 @@ pub(crate) async fn upload(
 
 /// Returns the SHA-256 and the size of a file's content.
 pub(crate) fn digest(file: &mut impl Read) -> io::Result<(Hash, u64)> {
-    let (mut digest, mut bytes) = (Sha256::new(), 0);
+    let mut digest = Sha256::new();
+    let mut bytes = 0;
     loop {
         let chunk = next_chunk(file)?;
         if chunk.is_empty() {

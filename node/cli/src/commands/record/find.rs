@@ -196,8 +196,11 @@ impl Find {
             query.set("member", Some(client.status().await?.member));
         }
         let limit = if self.export { usize::MAX } else { self.limit };
-        let (mut found, mut is_complete) = (Received::list(), false);
-        let (mut count, mut excluded, mut resume) = (0, 0, None);
+        let mut found = Received::list();
+        let mut is_complete = false;
+        let mut count = 0;
+        let mut excluded = 0;
+        let mut resume = None;
         if self.export {
             let member = query.parameters.get("member").map(String::as_str);
             let needed = Needed { record_type: kind, purpose: self.purpose, member };
@@ -214,7 +217,8 @@ impl Find {
         query.set("changed_since", self.changed_since);
         query.set("withdrawn", self.withdrawn.then_some(true));
         let request = |cursor: Option<String>, room: usize| {
-            let (client, query) = (client.clone(), query.clone());
+            let client = client.clone();
+            let query = query.clone();
             let wanted = PAGE.min(u32::try_from(room).unwrap_or(PAGE));
             tokio::spawn(cut_off::observed(async move {
                 query.page(&client, cursor, wanted).received().await

@@ -21,7 +21,8 @@ pub(super) async fn run(
     (record_type, id, member): (RecordType, &str, Option<&str>),
     json: bool,
 ) -> anyhow::Result<()> {
-    let (mut versions, mut from) = (Received::list(), None);
+    let mut versions = Received::list();
+    let mut from = None;
     loop {
         let page = client.record_versions(record_type.name(), id, member, from).received().await?;
         from = versions.gather(page, "versions", |it| &mut it.versions).next;

@@ -41,7 +41,8 @@ pub(super) fn print(holders: &[Holder], sent: &Value) {
         ]);
         for reader in &it.readers {
             let [by, what, purposes, times] = cells(&reader.reads);
-            let (until, transaction) = (output::time(reader.until_ms), reader.transaction.clone());
+            let until = output::time(reader.until_ms);
+            let transaction = reader.transaction.clone();
             readers.row([it.member.clone(), by, what, purposes, times, until, transaction]);
         }
     }

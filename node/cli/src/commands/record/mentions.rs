@@ -69,7 +69,8 @@ impl Mentions {
         let text = Some(self.text.join(" ")).filter(|it| !it.is_empty());
         let mut found = Vec::new();
         let mut added = BTreeSet::<Vec<String>>::new();
-        let (mut mappings, mut columns) = (Vec::<Value>::new(), Vec::<String>::new());
+        let mut mappings = Vec::<Value>::new();
+        let mut columns = Vec::<String>::new();
         let mut ledger = Vec::<Value>::new();
         let mut damaged = 0;
         let mut cursor = None;
@@ -131,7 +132,8 @@ impl Mentions {
             print(&found, &rows);
             print_ledger(Vec::deserialize(Value::Array(ledger))?);
             for it in &mappings {
-                let (name, kind) = (&it["name"], &it["kind"]);
+                let name = &it["name"];
+                let kind = &it["kind"];
                 output::line(format_args!(
                     "The saved mapping {name} of the import {kind} matches too. Have an officer change or delete it on that import's page."
                 ));
@@ -163,7 +165,8 @@ fn state(it: &Mention) -> String {
 
 /// Returns the rows of the answer, each once.
 fn rows(found: &[&Value]) -> serde_json::Result<Vec<Vec<String>>> {
-    let (mut rows, mut seen) = (Vec::<Vec<String>>::new(), BTreeSet::new());
+    let mut rows = Vec::<Vec<String>>::new();
+    let mut seen = BTreeSet::new();
     for it in found {
         rows.extend(from_value::<Vec<_>>(it["answer"]["rows"].clone())?);
     }

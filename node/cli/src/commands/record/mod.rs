@@ -222,7 +222,8 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
         RecordCommand::File(args) => args.run(&client()?, json).await,
         RecordCommand::Find(find) => find.run(&client()?, json).await,
         RecordCommand::Show { record_type, id, member, version, document, fields, proof } => {
-            let (client, record_type) = (client()?, record_type.name());
+            let client = client()?;
+            let record_type = record_type.name();
             let member = member.as_deref();
             let started_ms = proof.start(&client).await?;
             let found = match version {
@@ -316,7 +317,8 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             Ok(())
         }
         RecordCommand::Withdraw { record_type, id, reason, follows } => {
-            let (client, reason) = (client()?, reason.name());
+            let client = client()?;
+            let reason = reason.name();
             let kind = record_type.name();
             let filing = match follows {
                 None => client.withdraw_record(kind, &id, reason, Some(WAIT)).received().await?,

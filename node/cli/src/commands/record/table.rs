@@ -69,8 +69,9 @@ impl RecordTable {
         }
         table.finish()?;
         self.destination.publish()?;
-        let (file, records, omitted) =
-            (self.file.display().to_string(), self.records, self.omitted);
+        let file = self.file.display().to_string();
+        let records = self.records;
+        let omitted = self.omitted;
         if omitted > 0 {
             output::notice(format_args!(
                 "Left out {omitted} records that are withdrawn or have no document at this node"

@@ -14,7 +14,8 @@ pub(super) async fn run(client: &Client, remove: &[Hash], json: bool) -> anyhow:
         client.remove_upload(file).await?;
         output::notice(format_args!("Erased {file}"));
     }
-    let (mut uploads, mut cursor) = (Received::list(), None::<String>);
+    let mut uploads = Received::list();
+    let mut cursor = None::<String>;
     loop {
         let page = client.uploads(cursor.as_deref()).received().await?;
         cursor = uploads.gather(page, "uploads", |it| &mut it.uploads).next;

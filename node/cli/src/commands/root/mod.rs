@@ -192,7 +192,8 @@ async fn dispatch(command: RootCommand, target: &TargetArgs, json: bool) -> anyh
                 voters: voter.into_iter().collect(),
                 learners: learner.into_iter().collect(),
             };
-            let (dir, scratch) = (channel_dir(node_dir, target), to.with_file_name("."));
+            let dir = channel_dir(node_dir, target);
+            let scratch = to.with_file_name(".");
             let (statement, audit) = root::recover(&dir, survivors, &successor, &scratch)?;
             for dir in successor.iter().filter_map(|request| request.parent()) {
                 warn_of_newer_backup(dir, &statement);

@@ -102,8 +102,9 @@ pub(super) fn call(request: &RootRequest, files: &[String], json: bool) {
         }
         _ => ("unknown", false, "Make an unknown change to the keys"),
     };
-    let (member, channel, key_id) =
-        (&request.member, request.channel.to_hex(), KeyId::of(&request.key).0.to_hex());
+    let member = &request.member;
+    let channel = request.channel.to_hex();
+    let key_id = KeyId::of(&request.key).0.to_hex();
     if json {
         return output::json(&json!({
             "action": action,

@@ -92,14 +92,16 @@ pub(super) async fn submit(file: &Path, target: &TargetArgs, json: bool) -> anyh
 
 /// Submits a call and, in `main`, those of the other channels. One that fails does not stop the rest.
 async fn calls(file: &Path, first: &RootCall, target: &Target, json: bool) -> anyhow::Result<()> {
-    let (client, request) = (target.client()?, &first.request);
+    let client = target.client()?;
+    let request = &first.request;
     let is_main = target.channel() == MAIN_CHANNEL;
     let others = if is_main { root::calls_beside(file, request)? } else { Vec::new() };
     let mut done = Submitted::new(match others.is_empty() {
         true => Some(client.submit_root_call(first).await?),
         false => unless_in_effect(&client, first).await?,
     });
-    let (served, mut failed) = (reach::channels(target).await?, Vec::new());
+    let served = reach::channels(target).await?;
+    let mut failed = Vec::new();
     for (name, call) in others {
         let result = if served.contains(&name) {
             unless_in_effect(&target.in_channel(&name).client()?, &call).await

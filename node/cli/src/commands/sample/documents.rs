@@ -23,7 +23,8 @@ use crate::{
 /// Writes a member's documents to `samples/documents`, issues them, and revokes the first one. With `details`,
 /// also files their records and uploads their files.
 pub(super) async fn issue(member: &Member, network: &Path, details: bool) -> anyhow::Result<()> {
-    let (officer, folder) = (&member.staff.officer, network.join("samples/documents"));
+    let officer = &member.staff.officer;
+    let folder = network.join("samples/documents");
     fs::create_dir_all(&folder)?;
     let documents = member.sample.documents();
     let path = |it: &TradeDocument| folder.join(format!("{}-{}.txt", member.id, it.number));
@@ -51,7 +52,8 @@ async fn issue_one(member: &Member, document: &TradeDocument, path: &Path) -> an
     if document.kind == DocumentKind::BillOfLading {
         let key = SigningKey::from_seed(&keyfile::random());
         keyfile::create(&path.with_extension("key"), &key.seed())?;
-        let (channel, to) = (officer.status().await?.channel, key.public().to_bytes());
+        let channel = officer.status().await?.channel;
+        let to = key.public().to_bytes();
         let first = HandOver { channel, document: digest, from: ISSUER, to, number: 0 };
         holder =
             Some(NewHolder { key: hex::encode(to), acceptance: hex::encode(first.sign(&key)) });

@@ -114,14 +114,16 @@ pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Resu
     }
     try_join_all(members.iter().map(|it| it.staff.log_out())).await?;
     same_height(clients).await?;
-    let (samples, seconds) = (dir.join("samples"), began.elapsed().as_secs_f64());
+    let samples = dir.join("samples");
+    let seconds = began.elapsed().as_secs_f64();
     output::line(format_args!("Loaded the sample data of {} in {seconds:.1} s", samples.display()));
     Ok(())
 }
 
 /// Writes the sample files of a node's member, and creates its accounts.
 async fn prepare(dir: &Path, node: &Node) -> anyhow::Result<Member> {
-    let (id, today) = (node.member.clone(), today());
+    let id = node.member.clone();
+    let today = today();
     let options = Options {
         seed: 1,
         member: id.clone(),

@@ -59,7 +59,8 @@ impl Staff {
     /// Creates one account for each role at a node.
     pub(super) async fn create(dir: &Path, node: &Node) -> anyhow::Result<Staff> {
         let target = Target::of_account(dir, node.id, "admin")?;
-        let (admin, url) = (target.client()?, target.url());
+        let admin = target.client()?;
+        let url = target.url();
         let login = |(name, role): (&str, &str)| Login {
             member: node.member.clone(),
             url: url.into(),
@@ -98,7 +99,8 @@ impl Staff {
 /// Generates a pronounceable password of 54 random bits, such as `bakemo-tisila-renopi`.
 fn password() -> String {
     let syllable = |byte: &u8| {
-        let (consonant, vowel) = (usize::from(byte % 16), usize::from(byte / 64));
+        let consonant = usize::from(byte % 16);
+        let vowel = usize::from(byte / 64);
         [b"bcdfgjklmnprstvz"[consonant], b"aeio"[vowel]].map(char::from)
     };
     let word = |bytes: &[u8]| bytes.iter().flat_map(syllable).collect::<String>();

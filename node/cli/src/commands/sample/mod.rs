@@ -128,8 +128,10 @@ mod tests {
     #[test]
     fn a_sample_has_a_good_list_of_operators() {
         let folder = tempfile::tempdir().unwrap();
-        let [from, until] = [Date(20_000), Date(20_365)];
-        let (seed, member) = (1, "cl-sna".into());
+        let from = Date(20_000);
+        let until = Date(20_365);
+        let seed = 1;
+        let member = "cl-sna".into();
         let options =
             Options { seed, member, from, until, declarations: 0, control_results: 0, images: 0 };
         let operators = write(options, folder.path()).unwrap().operators;

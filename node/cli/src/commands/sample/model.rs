@@ -13,8 +13,9 @@ pub(super) async fn train(member: &Member) -> anyhow::Result<()> {
     let analyst = &member.staff.analyst;
     let mut options = TrainingOptions::default();
     // Few trees with large steps keep the start short.
-    (options.name, options.trees, options.learning_rate) =
-        (Some("demo".into()), Some(20), Some(0.25));
+    options.name = Some("demo".into());
+    options.trees = Some(20);
+    options.learning_rate = Some(0.25);
     analyst.start_training(&options).await?;
     poll("the training of the sample model", async || {
         let job = analyst.training_job().await?.context("the node has restarted")?;

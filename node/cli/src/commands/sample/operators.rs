@@ -82,7 +82,8 @@ const ALIASED: [usize; 2] = [53, 60];
 
 /// Loads a member's authorizations, and with `details` their `aeo` records.
 pub(super) async fn load(member: &Member, details: bool) -> anyhow::Result<()> {
-    let (list, options) = (member.folder.join(OPERATORS), import::Options::default());
+    let list = member.folder.join(OPERATORS);
+    let options = import::Options::default();
     let imported = import::import(&member.target, &list, &options, false).await?.done;
     ensure!(imported == LISTED, "imported {imported} of {LISTED} rows of {}", list.display());
     let companies = member.sample.companies(ADDITIONAL.len());

@@ -27,7 +27,8 @@ pub(super) async fn file(
     documents: impl Iterator<Item = &str>,
 ) -> anyhow::Result<Vec<String>> {
     let documents = documents.map(|it| RawValue::from_string(it.into()));
-    let (what, mut ids) = (format!("filing {record_type} records"), Vec::new());
+    let what = format!("filing {record_type} records");
+    let mut ids = Vec::new();
     for batch in documents.collect::<Result<Vec<_>, _>>()?.chunks(BATCH) {
         let filed = poll(&what, async || {
             let mode = BatchMode::SkipBad;
@@ -68,7 +69,8 @@ pub(super) async fn file_images(member: &Member) -> anyhow::Result<()> {
 /// Files a member's control results, their corrections, and a duplicate of one result under another reference.
 /// Returns the id of the duplicate, whose withdrawal leaves the training data as the sample has it.
 pub(super) async fn file_controls(member: &Member) -> anyhow::Result<String> {
-    let (inspector, results) = (&member.staff.inspector, read(member, "control-results.jsonl")?);
+    let inspector = &member.staff.inspector;
+    let results = read(member, "control-results.jsonl")?;
     file(inspector, ControlResult, results.lines()).await?;
     file(inspector, ControlResult, read(member, "corrections.jsonl")?.lines()).await?;
     file(inspector, ControlResult, read(member, "confirmations.jsonl")?.lines()).await?;
@@ -80,7 +82,8 @@ pub(super) async fn file_controls(member: &Member) -> anyhow::Result<String> {
 
 /// Withdraws a duplicate control result.
 pub(super) async fn withdraw(member: &Member, id: &str) -> anyhow::Result<()> {
-    let (supervisor, name) = (&member.staff.supervisor, ControlResult.name());
+    let supervisor = &member.staff.supervisor;
+    let name = ControlResult.name();
     let filing = supervisor.withdraw_record(name, id, "duplicate", Some(WAIT)).await?;
     tx::committed(&filing.transaction.context("the withdrawal was not submitted")?)
 }

@@ -45,7 +45,8 @@ struct Known {
 
 /// Returns the valid declarations, and the outcomes of the others.
 fn validate<'a>(documents: &'a [Document], member: &str) -> (Vec<Declared<'a>>, Vec<Outcome>) {
-    let (mut valid, mut invalid) = (Vec::new(), Vec::new());
+    let mut valid = Vec::new();
+    let mut invalid = Vec::new();
     for document in documents {
         match read_declaration(document.text.as_bytes()) {
             Ok(declaration) => valid.push(Declared {
@@ -92,7 +93,8 @@ impl ScoreArgs {
         drop(progress);
         let mut observed = Observed::default();
         scores.iter().for_each(|it| observed.add(&model, it));
-        let (mut warnings, mut notices) = (observed.warnings(&model), Vec::new());
+        let mut warnings = observed.warnings(&model);
+        let mut notices = Vec::new();
         if self.backtest && !cases.is_empty() {
             let days = cases.iter().map(|it| it.day());
             let period = Period { from: days.clone().min(), until: days.max() };
@@ -173,10 +175,8 @@ pub(super) async fn print_features(
     let cases: Vec<_> = declared.iter().map(|it| &it.consignment).collect();
     let (inputs, references) = data::usable(client, &cases, false).await?;
     let history = data::history(&inputs, references);
-    let (scorer, features) = (
-        history.features(version, None, &member),
-        Feature::of_version(version).unwrap_or_default(),
-    );
+    let scorer = history.features(version, None, &member);
+    let features = Feature::of_version(version).unwrap_or_default();
     let xlsx = file.is_some_and(is_xlsx);
     let (destination, out) = Destination::open(file, xlsx)?;
     let columns = [("reference", false), ("line", true)].into_iter();

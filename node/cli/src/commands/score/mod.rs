@@ -199,9 +199,10 @@ impl ScoreArgs {
         json: bool,
     ) -> anyhow::Result<Scored> {
         // Begins with the first response: until then the node may be loading, which has its own bar.
-        let (mut progress, start) =
-            (None, || Progress::new("Scoring", Some(documents.len()), !json));
-        let (mut batches, mut all) = (batches(documents).into_iter(), Scored::default());
+        let mut progress = None;
+        let start = || Progress::new("Scoring", Some(documents.len()), !json);
+        let mut batches = batches(documents).into_iter();
+        let mut all = Scored::default();
         let mut options = ScoreOptions {
             model: self.model.clone(),
             reasons: Some(reasons),
@@ -265,7 +266,8 @@ async fn send(
         scored
             .outcomes
             .extend(scores.map(|(it, score)| Outcome::new(it, Some(answer.model.clone()), score)));
-        (scored.warnings, scored.standing) = (answer.warnings, answer.since_training);
+        scored.warnings = answer.warnings;
+        scored.standing = answer.since_training;
     }
     Ok(scored)
 }

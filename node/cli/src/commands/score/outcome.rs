@@ -88,7 +88,8 @@ impl Outcome {
     }
 
     pub(super) fn print(&self) {
-        let (Outcome { model, score, .. }, place) = (self, self.place());
+        let Outcome { model, score, .. } = self;
+        let place = self.place();
         for Fault { pointer, code, hint } in &score.faults {
             output::notice(format_args!("line {place}: {pointer:?} {hint} [{code}]"));
         }
@@ -209,8 +210,8 @@ pub(super) fn write_table(
     for outcome @ Outcome { input_line, model, score, reference, .. } in outcomes {
         let number = |score: Option<f64>| score.map(|it| format!("{it:.6}"));
         let faults = score.faults.iter().map(|it| format!("{} {}", it.pointer, it.hint));
-        let (money, of_threats) =
-            (score.at_stake.as_ref(), threats.iter().map(|it| outcome.threat(it)));
+        let money = score.at_stake.as_ref();
+        let of_threats = threats.iter().map(|it| outcome.threat(it));
         let cells = [
             reference.clone(),
             Some(input_line.to_string()),

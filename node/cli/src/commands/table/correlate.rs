@@ -36,7 +36,8 @@ pub struct Correlate {
 impl Correlate {
     /// Says what became of the codes.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let (older, newer) = (self.from.min(self.to), self.from.max(self.to));
+        let older = self.from.min(self.to);
+        let newer = self.from.max(self.to);
         let table = self.table.unwrap_or_else(|| ("common".into(), format!("hs-{older}-{newer}")));
         let found = published::in_force(client, (&table.0, &table.1), None, None).await;
         let (version, file) = found.map_err(|error| explained(error, &table))?;

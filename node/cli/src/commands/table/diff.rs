@@ -90,7 +90,8 @@ struct Changed {
 impl Diff {
     /// Compares the versions that were in force.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let ((owner, name), known) = (&self.table, self.known.as_deref());
+        let (owner, name) = &self.table;
+        let known = self.known.as_deref();
         let started_ms = self.proof.start(client).await?;
         let (was, mut old) = read(client, (owner, name), Some(&self.old), known).await?;
         let (is, mut new) = read(client, (owner, name), self.new.as_deref(), known).await?;
@@ -155,7 +156,8 @@ fn compare(mut old: Rows, new: &Rows, mut key: Vec<String>) -> anyhow::Result<Di
     respell(&mut key, &new.columns);
     let old = &old;
     let key = if key.is_empty() { default_key(old, new)? } else { key };
-    let (before, after) = (old.by(&key)?, new.by(&key)?);
+    let before = old.by(&key)?;
+    let after = new.by(&key)?;
     let only = |one: &Rows, other: &Rows| {
         one.columns.iter().filter(|it| !other.columns.contains(it)).cloned().collect()
     };
@@ -170,7 +172,8 @@ fn compare(mut old: Rows, new: &Rows, mut key: Vec<String>) -> anyhow::Result<Di
             (Some(row), None) => difference.removed.push(old.fields(row)),
             (None, Some(row)) => difference.added.push(new.fields(row)),
             (Some(was), Some(is)) => {
-                let (was, mut is) = (old.fields(was), new.fields(is));
+                let was = old.fields(was);
+                let mut is = new.fields(is);
                 let fields = was.into_iter().filter_map(|(column, was)| {
                     let is = is.remove(&column)?;
                     (was != is).then_some((column, [was, is]))
@@ -215,7 +218,8 @@ fn default_key(old: &Rows, new: &Rows) -> anyhow::Result<Vec<String>> {
 impl Rows {
     /// Removes the remarks and the rows whose code is empty, and returns their number.
     fn drop_uncoded(&mut self) -> usize {
-        let (remarks, mut positions) = (std::mem::take(&mut self.remarks), 0..);
+        let remarks = std::mem::take(&mut self.remarks);
+        let mut positions = 0..;
         let is_uncoded = |row: &mut Vec<String>| {
             positions.next().is_some_and(|at| remarks.binary_search(&at).is_ok())
                 || self.code.is_some_and(|at| row[at].is_empty())
@@ -234,7 +238,8 @@ impl Rows {
         for row in &self.rows {
             let fields: Vec<&str> = places.iter().map(|at| row[*at].as_str()).collect();
             if rows.insert(fields.clone(), row.as_slice()).is_some_and(|other| other != row) {
-                let (key, fields) = (key.join(","), fields.join(","));
+                let key = key.join(",");
+                let fields = fields.join(",");
                 bail!("more than one row has {key} = {fields}: specify more columns with --key");
             }
         }
@@ -266,7 +271,9 @@ fn print(difference: &Difference) {
         let fields: Vec<String> = fields.collect();
         output::line(format_args!("~ {} | {}", key.join(" | "), fields.join(", ")));
     }
-    let (added, removed, changed) = (added.len(), removed.len(), changed.len());
+    let added = added.len();
+    let removed = removed.len();
+    let changed = changed.len();
     output::line(format_args!("{added} added, {removed} removed, {changed} changed"));
 }
 
@@ -277,7 +284,8 @@ mod tests {
     fn difference(old: &str, new: &str, key: &[&str]) -> anyhow::Result<Difference> {
         let key: Vec<_> = key.iter().map(|it| (*it).to_owned()).collect();
         let read = |text: &str| Contents::read(text.as_bytes(), "duties", "").map(Rows::from);
-        let (mut old, mut new) = (read(old)?, read(new)?);
+        let mut old = read(old)?;
+        let mut new = read(new)?;
         drop_subtitles([&mut old, &mut new], &key);
         compare(old, &new, key)
     }

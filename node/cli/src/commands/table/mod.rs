@@ -98,7 +98,9 @@ pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::
         TableCommand::Publish(publish) => publish.run(target, json).await,
         TableCommand::List => list(&client()?, json).await,
         TableCommand::Show { table: (owner, name), day, known, proof } => {
-            let (client, day, known) = (client()?, day.as_deref(), known.as_deref());
+            let client = client()?;
+            let day = day.as_deref();
+            let known = known.as_deref();
             let started_ms = proof.start(&client).await?;
             let version = client.table_in_force(&owner, &name, day, known).received().await?;
             if json {
@@ -142,7 +144,8 @@ pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::
 }
 
 async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
-    let (mut all, mut cursor) = (Received::list(), None::<String>);
+    let mut all = Received::list();
+    let mut cursor = None::<String>;
     loop {
         let page = client.tables(cursor.as_deref()).received().await?;
         cursor = all.gather(page, "tables", |it| &mut it.tables).next;
@@ -163,7 +166,8 @@ async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
 }
 
 async fn versions(client: &Client, owner: &str, name: &str, json: bool) -> anyhow::Result<()> {
-    let (mut all, mut cursor) = (Received::list(), None::<String>);
+    let mut all = Received::list();
+    let mut cursor = None::<String>;
     loop {
         let page = client.table_versions(owner, name, cursor.as_deref()).received().await?;
         cursor = all.gather(page, "versions", |it| &mut it.versions).next;

@@ -46,7 +46,8 @@ pub(crate) struct Signed {
 
 impl Signed {
     pub(crate) fn new(signer: &Signer, checkpoint: &Checkpoint) -> Signed {
-        let (size, root) = (checkpoint.size, checkpoint.root.to_hex());
+        let size = checkpoint.size;
+        let root = checkpoint.root.to_hex();
         Signed { node: signer.node, member: signer.member.clone(), size, root }
     }
 }
@@ -137,7 +138,8 @@ fn check(
     file: &TransparentStatement,
     signers: &[Signer],
 ) -> Result<(Vec<Signed>, usize), ReceiptError> {
-    let (leaf, mut signed) = (file.statement.encode(), Vec::new());
+    let leaf = file.statement.encode();
+    let mut signed = Vec::new();
     for receipt in &file.receipts {
         let mut keys =
             signers.iter().filter_map(|it| Some((it, PublicKey::from_bytes(&it.key).ok()?)));
@@ -158,6 +160,7 @@ fn print(collected: &Collected<'_>, json: bool) {
         table.row([member.clone(), node.to_string(), size.to_string(), root.clone()]);
     }
     output::table(&table);
-    let (file, count) = (collected.file.display(), collected.receipts.len());
+    let file = collected.file.display();
+    let count = collected.receipts.len();
     output::line(format_args!("Wrote {file}: the statement with {count} receipts"));
 }

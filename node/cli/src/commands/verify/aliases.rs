@@ -57,7 +57,8 @@ pub(super) fn print(aliases: &ShownAliases, names: &Names) {
         output::line(format_args!("  none"));
     }
     for ShownDeclaration { member, operator, mode, from_ms, until_ms } in &aliases.declarations {
-        let (operator, from) = (names.of(operator), output::time(*from_ms));
+        let operator = names.of(operator);
+        let from = output::time(*from_ms);
         let until = until_ms.map(|until| format!(" to {} UTC", output::time(until)));
         let until = until.unwrap_or_default();
         output::line(format_args!("  {member} ({mode}): {operator}, from {from} UTC{until}"));

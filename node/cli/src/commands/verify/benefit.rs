@@ -106,7 +106,8 @@ impl BenefitArgs {
         for (part, option) in [(party, &self.party), (issuer, &self.issuer), (mra, &self.mra)] {
             option.iter().for_each(|it| part.clone_from(it));
         }
-        (*aeo_type, *role) = (self.aeo_type.unwrap_or(*aeo_type), self.role.unwrap_or(*role));
+        *aeo_type = self.aeo_type.unwrap_or(*aeo_type);
+        *role = self.role.unwrap_or(*role);
     }
 
     /// Fails if an option is specified. Call this for a file without a matching arrangement.
@@ -137,8 +138,10 @@ impl BenefitArgs {
             }
             for tag in tags {
                 let mut question = Question::new(*tag, as_of);
-                (question.party, question.issuer) = (self.party.clone(), self.issuer.clone());
-                (question.role, question.aeo_type) = (self.role, self.aeo_type);
+                question.party = self.party.clone();
+                question.issuer = self.issuer.clone();
+                question.role = self.role;
+                question.aeo_type = self.aeo_type;
                 let decision = proven.decide(it.mra.as_ref(), &question);
                 it.eligibility.push(ShownDecision {
                     tag: tag.to_hex(),

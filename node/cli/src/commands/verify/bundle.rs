@@ -76,10 +76,8 @@ impl<'a> Opened<'a> {
         if self.proven.tie.is_some() && asked.is_some_and(|it| it.identifier == *identifier) {
             return self.proven.authorization.as_ref().map(|it| it.authorization.operator);
         }
-        let (time_ms, text) = (
-            self.file.bundle.head.block.time_ms,
-            format!("{} {}", identifier.scheme, identifier.value),
-        );
+        let time_ms = self.file.bundle.head.block.time_ms;
+        let text = format!("{} {}", identifier.scheme, identifier.value);
         self.shown(AsOf { effective_ms: time_ms, recorded_ms: time_ms }).iter().find_map(|it| {
             match it {
                 Shown::Authorizations(all)
@@ -107,7 +105,8 @@ impl<'a> Opened<'a> {
 
     /// Adds the eligibility under each arrangement to `shown`, and returns whether anything that counts is in force.
     fn decide(&self, shown: &mut [Shown], asked: &Asked<'_>, as_of: AsOf) -> anyhow::Result<bool> {
-        let (subject, operators) = (asked.subject, &self.operators);
+        let subject = asked.subject;
+        let operators = &self.operators;
         let counts = |shown: &Shown| subject.is_none_or(|subject| subject.has(shown));
         let in_force = shown.iter().any(|shown| counts(shown) && shown.in_force());
         let tags = match (subject, asked.tag) {
@@ -147,10 +146,12 @@ impl Verify {
         exported: Option<&ExportedRecord>,
         with: &Verifying<'_>,
     ) -> anyhow::Result<Description> {
-        let (bundle, trusted) = (&file.bundle, with.trusted);
+        let bundle = &file.bundle;
+        let trusted = with.trusted;
         let opened =
             Opened::new(file, with.verifier.bundle(bundle).map_err(refused_with_key)?, with)?;
-        let (proven, proven_ms) = (&opened.proven.proven, bundle.head.block.time_ms);
+        let proven = &opened.proven.proven;
+        let proven_ms = bundle.head.block.time_ms;
         let subject =
             self.subject(with.target, proven.checkpoint.genesis, |it| opened.tag_of(it))?;
         let subject = subject.as_ref();
@@ -248,7 +249,8 @@ impl Verify {
             .as_ref()
             .map_or_else(|| claims::finding(&rows), |it| it.finding(proven_ms, has_key));
         if stored.is_none() && shown.iter().any(Shown::depends_on_time) {
-            let (on, cut_off) = (output::time(as_of.effective_ms), cut_off(as_of, proven_ms));
+            let on = output::time(as_of.effective_ms);
+            let cut_off = cut_off(as_of, proven_ms);
             finding.question = format!("none; the result is for {on} UTC{cut_off}");
         }
         if let Some(listing) = listing.filter(|_| stored.is_none()) {
@@ -267,11 +269,13 @@ impl Verify {
             .extend(forecast.into_iter().chain(since));
         it.warnings.extend(warnings);
         let mut report = super::report(&with.verifier, (bundle, proven), as_of, &shown);
-        (report.about, report.stored, report.asked) =
-            (subject.map(Subject::key), stored.as_ref(), other.as_ref());
+        report.about = subject.map(Subject::key);
+        report.stored = stored.as_ref();
+        report.asked = other.as_ref();
         it.json = serde_json::to_value(report)?;
         it.limits = "later changes; that the data recorded by members is true";
-        (it.passes, it.altered) = (passes, unaltered.err().map(Into::into));
+        it.passes = passes;
+        it.altered = unaltered.err().map(Into::into);
 
         let versions = rows.into_iter().filter_map(|it| it.version).map(About::Version);
         let abouts = match &file.question {
@@ -286,7 +290,8 @@ impl Verify {
         let asks =
             abouts.into_iter().map(|about| Ask { about, as_of, prefixes: prefixes() }).collect();
         it.parts = vec![Part { bundle: bundle.clone(), proven: proven.clone(), asks }];
-        let (names, has_fields) = (Names::new(&shown, subject), bundle.disclosure.is_some());
+        let names = Names::new(&shown, subject);
+        let has_fields = bundle.disclosure.is_some();
         it.details = Some(Box::new(move || print_claims(&shown, &names, has_fields)));
         Ok(it)
     }

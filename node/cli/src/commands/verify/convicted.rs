@@ -136,9 +136,11 @@ fn remove_later_cosigners(misconduct: &mut Misconduct, genesis: &Genesis) -> usi
 fn shows(misconduct: &Misconduct) -> String {
     match misconduct {
         Misconduct::TwoHistories { first, second, .. } => {
-            let (first, second) = (first.checkpoint, second.checkpoint);
+            let first = first.checkpoint;
+            let second = second.checkpoint;
             if first.size == second.size {
-                let (one, other) = (first.root.to_hex(), second.root.to_hex());
+                let one = first.root.to_hex();
+                let other = second.root.to_hex();
                 return format!(
                     "signed two histories of {} entries, with the roots {one} and {other}",
                     first.size

@@ -64,8 +64,9 @@ impl TrustArgs {
             trust::write(&trusted, file)?;
         }
         let fingerprint = verifier.fingerprint(&trusted.contracts).to_hex();
-        let (name, channel, version) =
-            (file.display().to_string(), &trusted.channel, newest.version);
+        let name = file.display().to_string();
+        let channel = &trusted.channel;
+        let version = newest.version;
         let since_ms = verifier.seals.last().map(|it| it.time_ms);
         let since = since_ms.map_or("the genesis".into(), |it| output::time(it) + " UTC");
         let required =
@@ -122,7 +123,8 @@ pub(crate) async fn verifier(client: &Client) -> anyhow::Result<Verifier> {
 
 /// Adds the node's seals and contracts to an existing trust file, none of whose content may change.
 pub(super) fn extend(old: TrustFile, new: TrustFile) -> anyhow::Result<TrustFile> {
-    let (known, served) = (trust::parse(&old)?, trust::parse(&new)?);
+    let known = trust::parse(&old)?;
+    let served = trust::parse(&new)?;
     let mut sets = served.seals.iter().map(|it| &it.seal.next).chain([&served.trust.signers]);
     let has_set = |pin: Pin| sets.any(|it| (it.version, it.digest()) == (pin.version, pin.signers));
     let problem = if known.trust.channel != served.trust.channel

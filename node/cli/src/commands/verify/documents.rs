@@ -103,7 +103,8 @@ pub(super) fn shown(listing: &Listing, removals: &Removals, as_of: AsOf) -> Opti
 }
 
 fn movements(listing: &Listing, digest: &[u8], as_of: AsOf) -> Option<ShownMovements> {
-    let (mut log, mut notes) = (&[][..], &[][..]);
+    let mut log = &[][..];
+    let mut notes = &[][..];
     for record in listing.records() {
         let RecordValue::Log(entries) = &record.value else { return None };
         match record.key.components().skip(2).collect::<Vec<_>>().as_slice() {

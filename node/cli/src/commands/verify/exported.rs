@@ -160,7 +160,8 @@ impl ShownRecord {
     /// Fails if any field is altered.
     pub(super) fn check(&self) -> Result<(), Failure> {
         let Some(first) = self.altered.first() else { return Ok(()) };
-        let (count, first) = (self.altered.len(), &first.pointer);
+        let count = self.altered.len();
+        let first = &first.pointer;
         let message = format!(
             "ALTERED: the document differs from the notarized record (fields: {count}, first {first:?})"
         );

@@ -75,12 +75,15 @@ impl Verify {
             }
             error => refused(&error),
         })?;
-        let (verifier, trusted, key) = (&with.verifier, with.trusted, with.key()?);
+        let verifier = &with.verifier;
+        let trusted = with.trusted;
+        let key = with.key()?;
         let contract = trust::contract_id(&trusted.contracts, aeo::CONTRACT)?;
         let details = trusted.contracts.get(details::CONTRACT).copied();
         let results =
             list.verify_with_details(verifier, contract, details, key).map_err(refused_with_key)?;
-        let (bundle, proven) = (&list.parts[results.earliest].bundle, &results.proven);
+        let bundle = &list.parts[results.earliest].bundle;
+        let proven = &results.proven;
         let shown = ShownList {
             kind: "list",
             party: &list.party,
@@ -101,7 +104,8 @@ impl Verify {
                      recorded by members is true";
         it.passes = results.rows.iter().all(ProvenRow::is_due);
         let mut inquiry = Inquiry::new(list.party, list.as_of);
-        (inquiry.aeo_type, inquiry.role) = (list.aeo_type, list.role);
+        inquiry.aeo_type = list.aeo_type;
+        inquiry.role = list.role;
         let part = |ListPart { rows, bundle, .. }| {
             let asks = rows.into_iter().map(|row| ask(&inquiry, row, contract)).collect();
             Part { bundle, proven: proven.clone(), asks }
@@ -192,8 +196,10 @@ impl<'a> ShownRow<'a> {
 
 impl ShownList<'_> {
     fn finding(&self, as_of: AsOf, proven_ms: u64) -> Finding {
-        let (aeo_type, role) = (self.aeo_type.unwrap_or("any"), self.role.unwrap_or("any"));
-        let (on, cut_off) = (output::time(as_of.effective_ms), cut_off(as_of, proven_ms));
+        let aeo_type = self.aeo_type.unwrap_or("any");
+        let role = self.role.unwrap_or("any");
+        let on = output::time(as_of.effective_ms);
+        let cut_off = cut_off(as_of, proven_ms);
         let party = output::plain(self.party);
         Finding {
             kind: "list",

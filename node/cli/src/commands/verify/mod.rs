@@ -331,7 +331,8 @@ impl Verify {
         in_file: impl Fn(&PublicIdentifier) -> Option<Hash>,
     ) -> anyhow::Result<Option<Subject>> {
         if let Some(file) = &self.document {
-            let (digest, file) = (digest(file)?.to_hex(), file.display().to_string());
+            let digest = digest(file)?.to_hex();
+            let file = file.display().to_string();
             return Ok(Some(Subject::Document { digest, file }));
         }
         let Some([scheme, identifier]) = self.operator.as_deref() else { return Ok(None) };
@@ -384,9 +385,11 @@ impl Verify {
                 )
             })
         };
-        let (effective, known) = (time(&self.effective)?, time(&self.known)?);
+        let effective = time(&self.effective)?;
+        let known = time(&self.known)?;
         if let Some(known) = known.filter(|known| *known > proven_ms) {
-            let (known, proven) = (output::time(known), output::time(proven_ms));
+            let known = output::time(known);
+            let proven = output::time(proven_ms);
             let message = format!(
                 "the proof ends at {proven} UTC: it does not cover data recorded up to {known}"
             );

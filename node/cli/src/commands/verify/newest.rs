@@ -116,7 +116,8 @@ impl Newest {
     }
 
     fn insert(&mut self, file: &str, Part { bundle, proven, .. }: &Part) {
-        let (file, own) = (Rc::from(file), rank(&bundle.head));
+        let file = Rc::from(file);
+        let own = rank(&bundle.head);
         for listing in bundle.listings() {
             self.removals.extend(Removals::read_listing(listing).map(|_| listing.prefix.clone()));
             if self.listings.get(&listing.prefix).is_none_or(|it| it.rank < own) {
@@ -180,7 +181,8 @@ impl Newest {
         let targets = ask.prefixes.iter().flat_map(|it| self.targets(it));
         let prefixes: BTreeSet<_> =
             ask.prefixes.iter().chain(&self.removals).cloned().chain(targets).collect();
-        let (mut claims, mut inputs) = (Vec::new(), Vec::new());
+        let mut claims = Vec::new();
+        let mut inputs = Vec::new();
         for prefix in prefixes {
             let Some((records, file)) = self.records(&prefix) else { continue };
             if !records.is_empty() {

@@ -77,8 +77,8 @@ fn parts(Question { as_of, subject, .. }: &Question) -> Value {
         parts["tag"] = tag.to_hex().into();
         parts["identifier"] = json!({ "scheme": identifier.scheme, "value": identifier.value });
     }
-    (parts["effective_ms"], parts["known_ms"]) =
-        (as_of.effective_ms.into(), as_of.recorded_ms.into());
+    parts["effective_ms"] = as_of.effective_ms.into();
+    parts["known_ms"] = as_of.recorded_ms.into();
     parts
 }
 

@@ -23,7 +23,8 @@ pub(super) fn verify(file: &SealedStatement, verifier: &Verifier) -> Result<Desc
 
 /// Describes a statement that is in the log, for people and for machines.
 pub(super) fn committed(statement: &Statement) -> (Finding, Value) {
-    let (id, call) = (statement.id().to_string(), statement.call());
+    let id = statement.id().to_string();
+    let call = statement.call();
     let mut value = json!({ "kind": "transaction", "id": id, "contract": call.contract, "method": call.method, "status": "committed" });
     let mut subject = format!("transaction {id}");
     if let Some(about) = About::of(call) {

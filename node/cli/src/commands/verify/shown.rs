@@ -485,7 +485,8 @@ fn print_authorizations(all: &ShownAuthorizations, operator: &str) {
         output::table(&table);
     }
     for it in &all.withholdings {
-        let (words, recorded) = (withholding::describe(it), output::time(it.recorded_ms));
+        let words = withholding::describe(it);
+        let recorded = output::time(it.recorded_ms);
         output::line(format_args!("At its own border, {words}; recorded {recorded} UTC"));
     }
 }
@@ -504,7 +505,8 @@ mod tests {
     fn that_one_member_granted_nothing_says_nothing_of_the_others() {
         let covered = |by: Option<&str>, number: Option<&str>| {
             let [by, number] = [by, number].map(|it| it.map(str::to_owned));
-            let (operator, authorizations) = (String::new(), Vec::new());
+            let operator = String::new();
+            let authorizations = Vec::new();
             covered(&ShownAuthorizations {
                 operator,
                 by,

@@ -56,7 +56,8 @@ fn describe(
         ));
     }
     finding.notes.extend(replaced.map(|it| it.words(signers)));
-    let (count, all) = (members.len(), signers.members());
+    let count = members.len();
+    let all = signers.members();
     let signed = Some(format!("Proven by {count} of {all} members ({})", members.join(", ")));
     Description {
         finding: Finding { signers: members, ..finding },
@@ -134,7 +135,8 @@ pub(super) fn proven(
     bundle: &ProofBundle,
     proven: &Proven,
 ) -> Description {
-    let (then, mut warnings) = (&proven.signers, Vec::new());
+    let then = &proven.signers;
+    let mut warnings = Vec::new();
     for member in bundle.named_members() {
         let signs = |set: &SignerSet| set.signers.iter().any(|it| it.member == member);
         let later = verifier

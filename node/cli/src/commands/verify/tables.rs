@@ -90,7 +90,8 @@ impl ShownTable {
 
 /// Prints it for people.
 pub(super) fn print(table: &ShownTable) {
-    let (ShownTable { owner, name, day, versions, .. }, (_, counted)) = (table, table.answer());
+    let ShownTable { owner, name, day, versions, .. } = table;
+    let (_, counted) = table.answer();
     output::line(format_args!("Table {owner}/{name}: {counted} was in force on {day}"));
     for ShownVersion { label, effective, digest, published_ms, withdrawn, .. } in versions {
         let published = output::time(*published_ms);

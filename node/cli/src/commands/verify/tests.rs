@@ -74,8 +74,8 @@ fn a_check_fails_for_an_issuer_that_left_or_is_unproven() {
     let former = &vectors["former"];
     let trusted: TrustFile = serde_json::from_value(former["trust"].clone()).unwrap();
     for proof in former["proofs"].as_array().unwrap() {
-        let (mut bundle, now) =
-            (ProofBundle::decode(&bytes(&proof["bundle"])).unwrap(), &proof["questions"][0]);
+        let mut bundle = ProofBundle::decode(&bytes(&proof["bundle"])).unwrap();
+        let now = &proof["questions"][0];
         let passes = |bundle: &ProofBundle, more: &[&str]| {
             let result = verify(&bundle.encode(), &trusted, &[&["--check"], more].concat());
             result.inspect_err(|it| assert!(it.is::<Negative>(), "{it}")).is_ok()
@@ -183,7 +183,8 @@ fn the_time_in_a_file_does_not_pass_the_question_of_the_options() {
     file.question.as_mut().unwrap().as_of.effective_ms = before;
     let passes =
         |more: &[&str]| verify(&file.encode(), &trusted, &[&["--check"], more].concat()).is_ok();
-    let (role, before) = (["--role", "exporter"], before.to_string());
+    let role = ["--role", "exporter"];
+    let before = before.to_string();
     assert_eq!(
         [passes(&[]), passes(&role), passes(&[role, ["--effective", &before]].concat())],
         [true, false, true]
@@ -200,7 +201,8 @@ fn the_cut_off_in_a_file_does_not_pass_the_question_of_the_options() {
     file.question.as_mut().unwrap().as_of.recorded_ms = before;
     let passes =
         |more: &[&str]| verify(&file.encode(), &trusted, &[&["--check"], more].concat()).is_ok();
-    let (effective, before) = (["--effective", &now], before.to_string());
+    let effective = ["--effective", &now];
+    let before = before.to_string();
     assert_eq!(
         [passes(&[]), passes(&effective), passes(&[effective, ["--known", &before]].concat())],
         [true, false, true]
@@ -209,7 +211,8 @@ fn the_cut_off_in_a_file_does_not_pass_the_question_of_the_options() {
 
 #[test]
 fn a_report_sorts_its_files_and_keeps_their_text_as_text() {
-    let ((vectors, trusted), directory) = (questions(), tempfile::tempdir().unwrap());
+    let (vectors, trusted) = questions();
+    let directory = tempfile::tempdir().unwrap();
     let at = |name: &str| directory.path().join(name);
     let good = file_named(&vectors, "a status with the issuer's details");
     let mut other = ProofFile::decode(&good).unwrap();
@@ -295,12 +298,13 @@ fn report_on(directory: &std::path::Path, trust: &std::path::Path) -> anyhow::Re
 
 #[test]
 fn a_report_marks_exactly_the_answers_that_newer_data_changes() {
-    let (vectors, root) =
-        (serde_json::from_str::<Value>(REPORTS).unwrap(), tempfile::tempdir().unwrap());
+    let vectors = serde_json::from_str::<Value>(REPORTS).unwrap();
+    let root = tempfile::tempdir().unwrap();
     let trust = root.path().join("trust.json");
     std::fs::write(&trust, vectors["trust"].to_string()).unwrap();
     for (at, set) in vectors["sets"].as_array().unwrap().iter().enumerate() {
-        let (directory, files) = (root.path().join(at.to_string()), set.as_array().unwrap());
+        let directory = root.path().join(at.to_string());
+        let files = set.as_array().unwrap();
         std::fs::create_dir(&directory).unwrap();
         for it in files {
             std::fs::write(directory.join(it["name"].as_str().unwrap()), bytes(&it["file"]))
@@ -324,11 +328,12 @@ fn a_report_marks_exactly_the_answers_that_newer_data_changes() {
 
 #[test]
 fn the_fingerprint_covers_the_keys_and_a_genesis_exposes_other_keys() {
-    let (vectors, root) =
-        (serde_json::from_str::<Value>(GOVERNANCE).unwrap(), tempfile::tempdir().unwrap());
+    let vectors = serde_json::from_str::<Value>(GOVERNANCE).unwrap();
+    let root = tempfile::tempdir().unwrap();
     let genesis = bytes(&vectors["genesis"]);
     let mut trusted = TrustFile::from(&cbor::decode::<Genesis>(&genesis).unwrap());
-    let (directory, trust) = (root.path().join("files"), root.path().join("trust.json"));
+    let directory = root.path().join("files");
+    let trust = root.path().join("trust.json");
     std::fs::create_dir(&directory).unwrap();
     std::fs::write(directory.join("a.precinto"), bytes(&vectors["accepted"][0]["bundle"])).unwrap();
     let fingerprint =

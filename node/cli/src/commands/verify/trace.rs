@@ -62,7 +62,8 @@ pub(super) fn verify(
         if Some(&model_versions[0].commitment) != disclosed.as_ref() {
             return Err(ProofError::Mismatch("the disclosed card is not the registered one"));
         }
-        let (membership, id) = (&trace.membership, trace.membership.id.to_string());
+        let membership = &trace.membership;
+        let id = trace.membership.id.to_string();
         let record_versions =
             versions(&trace.record, trusted, data.contract, (&membership.owner, &id))?;
         if let Some(leaf) = &membership.leaf {
@@ -96,7 +97,8 @@ pub(super) fn verify(
 
 /// Returns the kind of the traced record, from the contract in which its bundle proves it.
 fn data_kind(trace: &Trace, trusted: &TrustFile) -> Result<DataKind, Failure> {
-    let (kinds, id) = ([RESULTS, SCANS], trace.membership.id.to_string());
+    let kinds = [RESULTS, SCANS];
+    let id = trace.membership.id.to_string();
     let record = (trace.membership.owner.as_str(), id.as_str());
     let is_proven = |it: &DataKind| versions(&trace.record, trusted, it.contract, record).is_ok();
     kinds.into_iter().find(is_proven).ok_or_else(|| {
@@ -134,7 +136,8 @@ fn versions(
 
 impl Traced {
     pub(super) fn finding(&self, trace: &Trace) -> Finding {
-        let (record, trainer) = (&trace.membership, &self.model_versions[0].member);
+        let record = &trace.membership;
+        let trainer = &self.model_versions[0].member;
         Finding {
             kind: "training set",
             subject: format!("{} {} of {}", self.data.noun, record.id, record.owner),

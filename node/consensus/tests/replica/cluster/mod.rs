@@ -207,8 +207,10 @@ impl Cluster {
             self.deliver(0);
             for id in self.alive() {
                 let node = self.node(id);
-                let (write, run) = (!node.hold_disk, !node.hold_apply);
-                let (write, run) = (write && node.has_write(), run && node.has_entry());
+                let write = !node.hold_disk;
+                let run = !node.hold_apply;
+                let write = write && node.has_write();
+                let run = run && node.has_entry();
                 let own = !node.hold_owner && !node.inbox.is_empty();
                 quiet &= !write && !run && !own;
                 if own {

@@ -48,10 +48,12 @@ pub(crate) const NOTHING: Applied =
 
 /// The position after executing `entry`.
 pub(crate) fn advance(mut applied: Applied, entry: &Committed) -> Applied {
-    (applied.index, applied.term) = (entry.index, entry.term);
+    applied.index = entry.index;
+    applied.term = entry.term;
     if !entry.block.is_empty() {
         let block = Block::decode(&entry.block).expect("a committed block decodes");
-        (applied.content, applied.time_ms) = (block.header.content, block.time_ms());
+        applied.content = block.header.content;
+        applied.time_ms = block.time_ms();
     }
     applied
 }
@@ -167,7 +169,8 @@ impl Node {
         self.reload();
         self.to_apply.clear();
         self.inbox.clear();
-        (self.hold_disk, self.hold_apply) = (false, false);
+        self.hold_disk = false;
+        self.hold_apply = false;
     }
 
     pub(crate) fn is_alive(&self) -> bool {
@@ -242,7 +245,8 @@ impl Node {
         assert_eq!(entry.index, self.applied.index + 1, "entries come in order, each once");
         self.applied = advance(self.applied, &entry);
         self.group.execute(&entry);
-        let (applied, membership) = (self.applied(), self.group.membership.clone());
+        let applied = self.applied();
+        let membership = self.group.membership.clone();
         let told = match entry.change {
             Some(_) => Input::Changed { applied, membership },
             None => Input::Applied(applied),

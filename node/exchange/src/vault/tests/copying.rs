@@ -3,8 +3,10 @@ use super::*;
 #[test]
 fn a_copy_keeps_its_moment_and_an_interrupted_upload_starts_again() {
     let (directory, vault) = new_vault();
-    let (whole, partial) = (vec![1; 100], vec![2; CHUNK_BYTES + 1]);
-    let (stored, uploading) = (sha256(&[&whole]), sha256(&[&partial]));
+    let whole = vec![1; 100];
+    let partial = vec![2; CHUNK_BYTES + 1];
+    let stored = sha256(&[&whole]);
+    let uploading = sha256(&[&partial]);
     let size = partial.len() as u64;
     vault.add_chunk(&stored, 100, 0, &whole).unwrap();
     vault.add_chunk(&uploading, size, 0, &partial[..CHUNK_BYTES]).unwrap();

@@ -54,8 +54,11 @@ fn a_lost_table_or_entry_point_is_not_recreated() {
 
 #[test]
 fn an_undecodable_row_is_an_error_for_its_readers_and_a_defect() {
-    let (owner, id, kind) = ("br".to_owned(), RecordId([1; 16]), RecordType::ControlResult);
-    let (record, hash) = ([&[kind as u8][..], &id.0].concat(), Hash([1; 32]));
+    let owner = "br".to_owned();
+    let id = RecordId([1; 16]);
+    let kind = RecordType::ControlResult;
+    let record = [&[kind as u8][..], &id.0].concat();
+    let hash = Hash([1; 32]);
     let owners = BTreeSet::from([owner.clone()]);
     let number = 1_u64.to_be_bytes().to_vec();
     let release = trail::release_key(kind, &id, (&owner, 1));
@@ -91,7 +94,8 @@ fn an_undecodable_row_is_an_error_for_its_readers_and_a_defect() {
 #[test]
 fn the_check_finds_what_is_wrong_with_a_record() {
     let (directory, vault) = new_vault();
-    let (record, name) = (genuine(1), genuine(1).commitment.0.to_vec());
+    let record = genuine(1);
+    let name = genuine(1).commitment.0.to_vec();
     let token = vault.index_keys(&record).next().unwrap();
     for (table, key, expected) in [
         (TERMS, token, (DefectKind::Unindexed, RECORDS)),

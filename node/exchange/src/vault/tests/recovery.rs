@@ -39,7 +39,8 @@ fn a_record_stays_lost_over_a_restart_until_it_arrives() {
 #[test]
 fn a_file_came_from_an_owner_only_if_all_its_chunks_did() {
     let content = vec![3; CHUNK_BYTES + 1];
-    let (digest, bytes) = (sha256(&[&content]), content.len() as u64);
+    let digest = sha256(&[&content]);
+    let bytes = content.len() as u64;
     for (senders, expected) in [(["uy", "uy"], [true, false]), (["uy", "pe"], [false, false])] {
         let (_directory, vault) = new_vault();
         vault.put(&[Entry { files: vec![digest], ..entry(1, 5, &[]) }]).unwrap();

@@ -309,8 +309,8 @@ impl Reader<'_> {
             Some(&index) => {
                 let first = &mut self.drafts[index];
                 for (at, new) in cells.into_iter().enumerate().skip(ROLES_AT) {
-                    let (own, is_detail) =
-                        (&mut first.cells[at], DETAIL_COLUMNS.contains(&HEADINGS[at]));
+                    let own = &mut first.cells[at];
+                    let is_detail = DETAIL_COLUMNS.contains(&HEADINGS[at]);
                     if *own == new || (new.is_empty() && (is_detail || at == ROLES_AT)) {
                         continue;
                     }
@@ -362,7 +362,8 @@ impl Reader<'_> {
             shares_lines: drafts.windows(2).any(|it| it[0].line == it[1].line),
             ..Head::default()
         };
-        let (mut rows, mut errors) = (Vec::new(), Vec::new());
+        let mut rows = Vec::new();
+        let mut errors = Vec::new();
         for (position, Draft { line, mut cells, errors: found }) in (1_u32..).zip(drafts) {
             let place = Place { line, position: head.shares_lines.then_some(position) };
             if found.is_empty() {
@@ -375,12 +376,14 @@ impl Reader<'_> {
         }
         let mut mapping = mapping.clone();
         mapping.fields.retain(|key, source| {
-            let (rule, name) = (&mut source.0, field(key));
+            let rule = &mut source.0;
+            let name = field(key);
             let is_coded = matches!(name.as_deref(), Some("roles" | "types" | "status"));
             let had_codes = is_coded && !take(&mut rule.codes).is_empty();
             !had_codes || rule.column.is_some() || rule.value.is_some()
         });
-        let (mut elements, mut unstated) = (Examples::default(), Examples::default());
+        let mut elements = Examples::default();
+        let mut unstated = Examples::default();
         ignored.iter().for_each(|it| elements.add(it));
         for name in ["consent", "publish"] {
             if mapping.fields.keys().all(|key| field(key).as_deref() != Some(name)) {

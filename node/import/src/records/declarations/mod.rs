@@ -55,7 +55,8 @@ pub fn read(
     mapping: &Mapping,
     defaults: &Defaults,
 ) -> Result<(Vec<Result<Declaration, Refused>>, Summary), Error> {
-    let (mut all, mut plan) = (Vec::new(), None);
+    let mut all = Vec::new();
+    let mut plan = None;
     let mut summary = read_rows::<Error>(
         Table { input, mapping, field: &field, parsed: None },
         |head| plan.insert(Plan::new(head, mapping, defaults)?).layout(head),
@@ -72,7 +73,8 @@ pub fn read(
                 let hint = "sort the table by reference: only adjacent rows are one declaration";
                 let errors =
                     vec![RowError::of_row(it.place, reason, hint).coded("repeated-reference")];
-                let (reference, lines) = (it.reference.take(), it.lines.clone());
+                let reference = it.reference.take();
+                let lines = it.lines.clone();
                 *outcome = Err(Refused { reference, place: it.place, lines, errors });
             }
             Ok(_) => {}
@@ -92,7 +94,8 @@ pub fn read(
 fn checked(mut record: Record) -> Result<Declaration, Refused> {
     list_operators(&mut record.tree);
     let document = record.tree.value();
-    let (place, text) = (record.place, document.to_string());
+    let place = record.place;
+    let text = document.to_string();
     let reference = record.document["reference"].as_str().map(String::from);
     let Err(faults) = read_declaration(text.as_bytes()) else {
         return Ok(Declaration { reference, place, lines: record.lines, text });

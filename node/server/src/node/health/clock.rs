@@ -116,7 +116,8 @@ impl Clocks {
     }
 
     async fn ask(&self, peer: NodeId) -> Option<i64> {
-        let (started, now_ms) = (Instant::now(), wall_clock_ms());
+        let started = Instant::now();
+        let now_ms = wall_clock_ms();
         let body = cbor::encode(&PeerRequest::Clock);
         let answer = self.network.request(peer, RequestLane::Request, body, ANSWER_WITHIN);
         let answer = timeout(MAX_ROUND_TRIP, answer).await.ok()?;

@@ -260,8 +260,8 @@ mod tests {
             };
             Transaction::new(Statement::sign(call, &SigningKey::from_seed(&[1; 32]))).encode()
         };
-        let (replace, promote) =
-            (call("governance", "replace-node"), call("governance", "promote-node"));
+        let replace = call("governance", "replace-node");
+        let promote = call("governance", "promote-node");
         let others = [call("governance", "enrol"), call("aeo", "replace-node"), Vec::new()];
         let dir = tempfile::tempdir().unwrap();
         let halt = Halt::open(dir.path()).unwrap();

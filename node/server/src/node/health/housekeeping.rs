@@ -198,7 +198,8 @@ impl House {
         let mut timer = interval(IDENTITIES_EVERY);
         loop {
             timer.tick().await;
-            let (ledger, member) = (self.ledger.clone(), self.member.clone());
+            let ledger = self.ledger.clone();
+            let member = self.member.clone();
             let read = owner::blocking(move || identities_of(&ledger, &member)).await;
             match read {
                 Ok(identities) => self.metrics.identities(&identities, wall_clock_ms()),
@@ -276,7 +277,9 @@ fn identities_of(
 ) -> Result<Vec<Identity>, precinto_execution::ViewError> {
     let state = StatePort(ledger.view());
     let registry = Registry::new(&state);
-    let (mut found, mut after, mut seen) = (Vec::new(), None, 0);
+    let mut found = Vec::new();
+    let mut after = None;
+    let mut seen = 0;
     while seen < MAX_IDENTITIES {
         let page = registry.identities(after.as_ref(), IDENTITIES_PAGE)?;
         seen += page.len();

@@ -101,8 +101,8 @@ impl Link {
         // A clock that is set back must not make the outage shorter.
         let steady_ms =
             state.anchor_ms + state.confirmed.unwrap_or(self.started).elapsed().as_millis() as u64;
-        let (since_ms, now_ms) =
-            (state.current_ms, state.now_ms().max(steady_ms).max(state.current_ms));
+        let since_ms = state.current_ms;
+        let now_ms = state.now_ms().max(steady_ms).max(state.current_ms);
         let stale = Duration::from_millis(now_ms - since_ms) >= self.max_age;
         Some(CutOff { since_ms, now_ms, stale })
     }
@@ -133,16 +133,17 @@ impl Link {
     /// Describes this node's clock, if it is wrong.
     pub(in crate::node) fn wrong_clock(&self) -> Option<String> {
         let ahead_ms = self.state().clock_ahead_ms?;
-        let (seconds, side) =
-            (ahead_ms.unsigned_abs() / 1000, if ahead_ms > 0 { "ahead of" } else { "behind" });
+        let seconds = ahead_ms.unsigned_abs() / 1000;
+        let side = if ahead_ms > 0 { "ahead of" } else { "behind" };
         Some(format!("this node's clock is {seconds} s {side} the clocks of the other voters"))
     }
 
     fn confirm(&self, asked: Instant) {
         let mut state = self.state();
         let current_ms = state.now_ms().saturating_sub(asked.elapsed().as_millis() as u64);
-        (state.confirmed, state.current_ms, state.anchor_ms) =
-            (Some(asked), current_ms, current_ms);
+        state.confirmed = Some(asked);
+        state.current_ms = current_ms;
+        state.anchor_ms = current_ms;
     }
 
     /// Calls `read_barrier` with a timeout in a loop, and records each confirmation. Never returns.
@@ -185,7 +186,8 @@ impl LinkWatch {
     async fn look(&self) {
         let mut was_lost = false;
         loop {
-            let (obstacle, head) = (self.obstacle(), self.ledger.get().head());
+            let obstacle = self.obstacle();
+            let head = self.ledger.get().head();
             {
                 let mut state = self.link.state();
                 state.obstacle = obstacle;
@@ -203,7 +205,8 @@ impl LinkWatch {
     }
 
     fn obstacle(&self) -> Option<String> {
-        let (status, peers) = (self.raft.status(), self.network.peers());
+        let status = self.raft.status();
+        let peers = self.network.peers();
         let is_reached =
             |id: NodeId| id == self.node || peers.iter().any(|it| it.node == id && it.connected);
         let voters = &status.membership.voters;

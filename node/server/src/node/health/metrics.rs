@@ -250,7 +250,8 @@ impl Metrics {
             let owed = ("owed", total.owed, total.owed_since_ms);
             let lacking = ("lacking", total.lacking, total.lacking_since_ms);
             for (state, records, since_ms) in [owed, lacking] {
-                let (labels, since) = ([member.as_str(), state], since_ms.unwrap_or(0) / 1000);
+                let labels = [member.as_str(), state];
+                let since = since_ms.unwrap_or(0) / 1000;
                 self.outstanding.with_label_values(&labels).set(records as i64);
                 self.outstanding_since.with_label_values(&labels).set(since as i64);
             }

@@ -92,7 +92,8 @@ mod tests {
 
     #[test]
     fn a_delay_counts_from_the_first_report_of_a_condition() {
-        let (problems, minute) = (Problems::default(), Duration::from_secs(60));
+        let problems = Problems::default();
+        let minute = Duration::from_secs(60);
         problems.set_after(Code::PeerOffline, Some("first".into()), minute);
         let due = Instant::now() + minute;
         problems.set_after(Code::PeerOffline, Some("second".into()), minute * 9);

@@ -140,8 +140,8 @@ impl Task {
             }
             let attested = or_end(self.steps.attested());
             self.around.metrics.attested_size.set(attested as i64);
-            let (before, by_majority) =
-                (*self.around.signed.borrow(), or_end(self.steps.signed_by_majority()));
+            let before = *self.around.signed.borrow();
+            let by_majority = or_end(self.steps.signed_by_majority());
             let advanced = (by_majority > before.by_majority)
                 .then(std::time::Instant::now)
                 .or(before.advanced);
@@ -225,7 +225,8 @@ impl Task {
                     // hold the other half of the evidence.
                     self.tell(&signed);
                     let SignedCheckpoint { node, checkpoint, .. } = signed;
-                    let (size, root) = (checkpoint.size, checkpoint.root);
+                    let size = checkpoint.size;
+                    let root = checkpoint.root;
                     self.tell_block();
                     if let Some(block) = or_end(self.steps.block_around(size)) {
                         self.gossip(&Gossip::Block(block));

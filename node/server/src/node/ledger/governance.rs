@@ -65,7 +65,8 @@ impl Governance {
         &self,
         read: impl FnOnce(&StatePort, Hash) -> anyhow::Result<T> + Send + 'static,
     ) -> Result<T, NodeError> {
-        let (ledger, channel) = (self.ledger.clone(), self.channel);
+        let ledger = self.ledger.clone();
+        let channel = self.channel;
         let result = owner::blocking(move || read(&StatePort(ledger.view()), channel)).await;
         result.map_err(|error| internal(&error))
     }
@@ -107,7 +108,8 @@ impl Governance {
         let now =
             self.read(move |state, channel| verify(state, (channel, node), &signed)).await??;
         if let Some(installation) = action.module() {
-            let (hash, modules) = (installation.code_hash, self.modules.clone());
+            let hash = installation.code_hash;
+            let modules = self.modules.clone();
             let Some(module) = owner::blocking(move || modules.read(&hash)).await else {
                 let hint = "Submit the statement to the node at which it was drafted.".into();
                 let missing = NodeError::new(
@@ -201,7 +203,8 @@ fn governance_state(state: &StatePort, genesis: Hash) -> anyhow::Result<Governan
 fn page(state: &StatePort, channel: Hash, query: ProposalQuery) -> anyhow::Result<ProposalPage> {
     let registry = Registry::new(state);
     let end = registry.proposal_count()?.saturating_add(1).min(query.before.unwrap_or(u64::MAX));
-    let (mut proposals, mut next) = (Vec::new(), None);
+    let mut proposals = Vec::new();
+    let mut next = None;
     for id in (1..end).rev().take(MAX_EXAMINED) {
         let proposal = registry.proposal(id)?;
         proposals.extend(proposal.filter(|it| query.status.is_none_or(|only| it.status == only)));
@@ -214,7 +217,8 @@ fn page(state: &StatePort, channel: Hash, query: ProposalQuery) -> anyhow::Resul
 }
 
 fn applied_statements(state: &StatePort) -> anyhow::Result<Vec<AppliedStatement>> {
-    let (key, mut statements) = (RegistryKey::root_statements(), Vec::new());
+    let key = RegistryKey::root_statements();
+    let mut statements = Vec::new();
     while let Some(bytes) = state.record_log_entry(&key, statements.len() as u64)? {
         let entry: RecordLogEntry = cbor::decode(&bytes)?;
         let signed = cbor::decode(&entry.payload)?;

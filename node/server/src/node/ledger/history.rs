@@ -135,9 +135,11 @@ impl History {
     }
 
     async fn ask(&self, node: NodeId) -> Result<(), RequestError> {
-        let (request, sent) = (cbor::encode(&PeerRequest::History), Instant::now());
+        let request = cbor::encode(&PeerRequest::History);
+        let sent = Instant::now();
         let reply = self.network.request(node, RequestLane::Request, request, REPLY_WITHIN).await?;
-        let (mut reports, took) = (self.reports(), sent.elapsed());
+        let mut reports = self.reports();
+        let took = sent.elapsed();
         let round_trip = reports.get(&node).map_or(took, |it| it.round_trip.min(took));
         reports
             .insert(node, Report { history_from: cbor::decode(&reply).ok().flatten(), round_trip });
@@ -173,7 +175,8 @@ pub(in crate::node) struct Fetcher {
 impl Fetcher {
     /// Starts the polls and the thread. Both end with the channel's runtime.
     pub(in crate::node) fn start(self) {
-        let ((running, stopped), history) = (mpsc::channel::<()>(), self.history.clone());
+        let (running, stopped) = mpsc::channel::<()>();
+        let history = self.history.clone();
         owner::spawn_task("history polls", async move {
             let _running = running;
             history.poll().await;
@@ -185,8 +188,11 @@ impl Fetcher {
 
     /// The thread's main loop. `rest` sleeps, and returns whether the channel is still running.
     fn run(mut self, rest: &dyn Fn(Duration) -> bool) {
-        let (mut pause, mut backoff, mut sizes) = (Duration::ZERO, PAUSE, BTreeMap::new());
-        let (mut position, mut moved) = ((0, 0), Instant::now());
+        let mut pause = Duration::ZERO;
+        let mut backoff = PAUSE;
+        let mut sizes = BTreeMap::new();
+        let mut position = (0, 0);
+        let mut moved = Instant::now();
         while rest(pause) {
             let started = Instant::now();
             let step = self.work(&mut sizes, rest);
@@ -201,7 +207,8 @@ impl Fetcher {
             }
             let reached = (missing, self.backfill.replayed());
             if missing == 0 || reached != position {
-                (position, moved) = (reached, Instant::now());
+                position = reached;
+                moved = Instant::now();
             }
             self.metrics.ledger.history(position.0, position.1);
             let is_stalled = moved.elapsed() >= STALLED_AFTER;
@@ -231,8 +238,9 @@ impl Fetcher {
         sizes: &mut BTreeMap<NodeId, u32>,
         rest: &dyn Fn(Duration) -> bool,
     ) -> anyhow::Result<Step> {
-        let (started, ledger, raft) =
-            (Instant::now(), self.history.ledger.get(), self.raft.status());
+        let started = Instant::now();
+        let ledger = self.history.ledger.get();
+        let raft = self.raft.status();
         if self.halt.reason().is_some() {
             return Ok(Step::Waiting("the node has halted"));
         }
@@ -268,7 +276,8 @@ impl Fetcher {
     /// Requests `size` bytes of blocks, and adapts `size` to the link.
     fn fetch(&self, peer: NodeId, from: u64, size: &mut u32) -> Option<Vec<ExecutedBlock>> {
         let request = cbor::encode(&SnapshotRequest::Blocks { from, max_bytes: *size });
-        let (network, (sender, replied)) = (self.history.network.clone(), mpsc::channel());
+        let network = self.history.network.clone();
+        let (sender, replied) = mpsc::channel();
         let sent = Instant::now();
         self.runtime.spawn(async move {
             sender.send(network.request(peer, RequestLane::Snapshot, request, REPLY_WITHIN).await)

@@ -44,7 +44,9 @@ impl Introducer {
     /// Runs until the network stops.
     pub(in crate::node) async fn run(self) {
         let (sender, mut received) = mpsc::channel(1);
-        let (mut own, mut built_for, mut led_at) = (Bytes::new(), None, Instant::now());
+        let mut own = Bytes::new();
+        let mut built_for = None;
+        let mut led_at = Instant::now();
         let mut timer = interval(UPDATE_EVERY);
         timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
@@ -89,7 +91,8 @@ impl Introducer {
     }
 
     async fn verify(&self, bytes: Bytes) {
-        let (origin, view) = (self.origin, self.ledger.view());
+        let origin = self.origin;
+        let view = self.ledger.view();
         match owner::blocking(move || introduction::verify(&bytes, origin, &view)).await {
             Ok(nodes) => {
                 tracing::info!("an unknown peer proved a newer list of the channel's nodes");

@@ -108,7 +108,8 @@ impl Modules {
         hash: Hash,
         runtime: &Handle,
     ) -> Option<Result<(), ModuleError>> {
-        let (this, (sender, installed)) = (self.clone(), mpsc::channel());
+        let this = self.clone();
+        let (sender, installed) = mpsc::channel();
         runtime.spawn(async move { sender.send(this.install(hash).await) });
         installed.recv().ok()
     }

@@ -82,7 +82,8 @@ impl Outlet for NodeOutlet {
             self.returned(returned);
         }
         if let Some(leadership) = output.leadership {
-            let (term, leader) = (leadership.term, leadership.leader);
+            let term = leadership.term;
+            let leader = leadership.leader;
             self.metrics.raft.leadership(&leadership);
             tracing::info!(role = ?leadership.role, term, ?leader, "leadership");
         }
@@ -114,7 +115,8 @@ impl NodeOutlet {
 
     /// Stores two blocks with the same Raft index as evidence, if one leader signed both.
     fn accuse(&self, blocks: [SignedHeader; 2]) {
-        let (ledger, nodes) = (self.ledger.get(), self.nodes.borrow().clone());
+        let ledger = self.ledger.get();
+        let nodes = self.nodes.borrow().clone();
         self.runtime.spawn_blocking(move || {
             if let Err(error) = evidence::keep_two_blocks(&ledger, blocks, &nodes) {
                 tracing::error!(%error, "failed to store evidence");

@@ -114,8 +114,8 @@ impl Installer {
                 let problem = self.install(proposal).await.err();
                 tried.insert(proposal.id, Instant::now());
                 if reported != Some(&problem) {
-                    let (calls, report) =
-                        (self.calls.clone(), Installed { proposal: proposal.id, problem });
+                    let calls = self.calls.clone();
+                    let report = Installed { proposal: proposal.id, problem };
                     owner::blocking(move || {
                         calls.submit(CONTRACT, "installed", cbor::encode(&report))
                     })
@@ -159,7 +159,9 @@ pub(in crate::node) async fn export_configuration(
     let mut exported = Vec::new();
     loop {
         timer.tick().await;
-        let (state, member, dir) = (StatePort(ledger.view()), member.clone(), dir.clone());
+        let state = StatePort(ledger.view());
+        let member = member.clone();
+        let dir = dir.clone();
         let export = move || -> Result<_, ViewError> {
             let current = vec![
                 (CONFIGURATION_FILE, cbor::encode(&Registry::new(&state).configuration()?)),
@@ -183,7 +185,8 @@ pub(in crate::node) async fn export_configuration(
 /// Reads a member's admin identities through its index, which maps key ids to roles.
 fn admins(state: &dyn StateView, member: &str) -> Result<Vec<Identity>, ViewError> {
     const PAGE: usize = 256;
-    let (mut found, mut after) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut after = None;
     let Ok(index) = RegistryKey::member_identities(member) else { return Ok(found) };
     loop {
         let mut page = state.scan(&index, after.as_ref(), PAGE)?;

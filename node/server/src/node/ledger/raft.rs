@@ -101,7 +101,8 @@ impl RaftHandle {
         future: F,
     ) -> Option<F::Output> {
         let mut future = std::pin::pin!(future);
-        let (give_up, mut wait) = (Instant::now() + limit + SLOW_LINK_EXTENSION, limit);
+        let give_up = Instant::now() + limit + SLOW_LINK_EXTENSION;
+        let mut wait = limit;
         loop {
             match timeout(wait, &mut future).await {
                 Ok(output) => return Some(output),

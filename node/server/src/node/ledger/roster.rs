@@ -69,7 +69,8 @@ impl Contacts {
             if let Some(known) =
                 self.0.get_mut(&node.id).filter(|it| it.network_key == node.network_key)
             {
-                (known.role, known.addresses) = (node.role, node.addresses);
+                known.role = node.role;
+                known.addresses = node.addresses;
             }
         }
     }

@@ -50,7 +50,8 @@ impl Duty for Sealer {
 /// stops.
 pub(in crate::node) async fn start_signing(member: MemberId, calls: OwnCalls) {
     loop {
-        let (member, calls) = (member.clone(), calls.clone());
+        let member = member.clone();
+        let calls = calls.clone();
         let look = move || match Registry::new(&StatePort(calls.ledger.view())).awaited_members() {
             Ok(awaited) if awaited.contains(&member) => {
                 calls.submit(CONTRACT, START_SIGNING, cbor::encode(&()));

@@ -105,7 +105,8 @@ impl Snapshots {
 
     /// Builds a snapshot on this thread, and returns whether that succeeded.
     fn build_now(self: &Arc<Self>) -> bool {
-        let (parent, view) = (self.directory.snapshots(), self.ledger.view());
+        let parent = self.directory.snapshots();
+        let view = self.ledger.view();
         let has_room = |bytes| self.disk.has_room_for(bytes);
         match self.state.serving.build(&parent, &view, has_room) {
             Ok(source) => {
@@ -212,7 +213,8 @@ impl Snapshots {
     /// it raises an alarm and logs the peer for the operator. Any other failure is temporary.
     fn failed(&self, offer: &SnapshotOffer, error: &anyhow::Error) {
         self.state.staging.failed();
-        let (index, from) = (offer.mark.index, offer.from);
+        let index = offer.mark.index;
+        let from = offer.from;
         let text = format!("{error:#}");
         if matches!(error.downcast_ref(), Some(StorageError::BadSnapshot(_))) {
             self.state.refused.note(from);
@@ -233,7 +235,8 @@ impl Snapshots {
         let bytes = manifest.chunks.len() as u64 * SNAPSHOT_CHUNK_BYTES as u64;
         ensure!(self.disk.has_room_for(bytes), "not enough free disk space for {bytes} bytes");
         let SnapshotMark { index, term } = offer.mark;
-        let (content, time_ms) = (manifest.block.content, manifest.block.time_ms);
+        let content = manifest.block.content;
+        let time_ms = manifest.block.time_ms;
         let this = self.clone();
         let mut install = spawn_blocking(move || {
             let identity = *this.raft_log.identity();
@@ -247,8 +250,10 @@ impl Snapshots {
             let put = spawn_blocking(move || install.loader().put_chunk(&bytes).map(|()| install));
             install = put.await??;
         }
-        let (genesis, tools) = (self.genesis.clone(), self.tools.clone());
-        let (modules, runtime) = (self.modules.clone(), tokio::runtime::Handle::current());
+        let genesis = self.genesis.clone();
+        let tools = self.tools.clone();
+        let modules = self.modules.clone();
+        let runtime = tokio::runtime::Handle::current();
         // A failed fetch is ignored here: the verification reports any module that is missing.
         let fetch = move |hash: &Hash| drop(modules.install_blocking(*hash, &runtime));
         let verified =

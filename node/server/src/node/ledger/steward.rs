@@ -66,14 +66,17 @@ impl Steward {
     pub(in crate::node) async fn run(self: Arc<Self>, duty: impl Duty) {
         let duty = Arc::new(duty);
         let mut timer = interval(LOOK_EVERY);
-        let (mut due_for, mut asked) = (0, None);
+        let mut due_for = 0;
+        let mut asked = None;
         loop {
             timer.tick().await;
-            let (looking, view) = (duty.clone(), self.ledger.view());
+            let looking = duty.clone();
+            let view = self.ledger.view();
             let due = owner::blocking(move || looking.due(&view)).await;
             match due {
                 Ok(Due::Nothing) => {
-                    (due_for, asked) = (0, None);
+                    due_for = 0;
+                    asked = None;
                     continue;
                 }
                 Ok(Due::NotYet) => {}

@@ -175,7 +175,8 @@ async fn forward(parts: &SubmitterParts, leader: NodeId, request: Batch) {
     let answer = parts.network.request(leader, RequestLane::Request, body, FORWARD_WITHIN).await;
     let answer = match answer.map(|bytes| cbor::decode::<ForwardAnswer>(&bytes)) {
         Ok(Ok(answer)) => {
-            let (taken, put_off) = (answer.taken, answer.put_off.len());
+            let taken = answer.taken;
+            let put_off = answer.put_off.len();
             tracing::trace!(leader, count, taken, put_off, "forwarded");
             Some(answer)
         }

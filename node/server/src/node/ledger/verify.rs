@@ -105,7 +105,8 @@ mod tests {
 
     #[test]
     fn every_item_is_checked_in_the_order_of_the_block() {
-        let (key, keys) = (SigningKey::from_seed(&[1; 32]), KeyCache::new());
+        let key = SigningKey::from_seed(&[1; 32]);
+        let keys = KeyCache::new();
         let item = |nonce: u8| -> ByteVec {
             let call = Call {
                 channel: Hash::ZERO,

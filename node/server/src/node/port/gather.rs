@@ -44,7 +44,8 @@ struct State<R> {
 
 impl<R> Default for Gatherer<R> {
     fn default() -> Self {
-        let (requests, since) = (Vec::new(), Instant::now());
+        let requests = Vec::new();
+        let since = Instant::now();
         let state = State { requests, room: 0, waiting: None, peaks: [0; 2], since };
         Gatherer(Arc::new(Mutex::new(state)))
     }
@@ -62,11 +63,13 @@ impl<R: Send + 'static> Gatherer<R> {
         let age = now.saturating_duration_since(state.since);
         if age >= REMEMBERED {
             let previous = if age < 2 * REMEMBERED { state.peaks[1] } else { 0 };
-            (state.peaks, state.since) = ([previous, 0], now);
+            state.peaks = [previous, 0];
+            state.since = now;
         }
         state.peaks[1] = state.peaks[1].max(load);
         let peak = state.peaks[0].max(state.peaks[1]);
-        let (linger, transactions) = (MAX_LINGER.min(interval / 2), MAX_GROUP.min(peak / 2));
+        let linger = MAX_LINGER.min(interval / 2);
+        let transactions = MAX_GROUP.min(peak / 2);
         (peak >= LOADED_FROM).then_some(Limits { linger, transactions })
     }
 
@@ -82,8 +85,10 @@ impl<R: Send + 'static> Gatherer<R> {
     ) {
         let mut state = self.state();
         if state.requests.is_empty() {
-            let ((waiting, full), gatherer) = (oneshot::channel(), Gatherer(self.0.clone()));
-            (state.room, state.waiting) = (limits.transactions, Some(waiting));
+            let (waiting, full) = oneshot::channel();
+            let gatherer = Gatherer(self.0.clone());
+            state.room = limits.transactions;
+            state.waiting = Some(waiting);
             tokio::spawn(async move {
                 // The group closes whether it is full or has timed out.
                 let _ = timeout(limits.linger, full).await.is_ok();
@@ -111,7 +116,8 @@ mod tests {
 
     #[test]
     fn only_a_loaded_node_gathers_and_it_stops_soon_after_the_load() {
-        let (gatherer, start) = (Gatherer::<()>::default(), Instant::now());
+        let gatherer = Gatherer::<()>::default();
+        let start = Instant::now();
         let at = |ms, load, interval_ms| {
             let [after, interval] = [ms, interval_ms].map(Duration::from_millis);
             let limits = gatherer.limits(start + after, load, interval)?;
@@ -127,7 +133,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_group_ends_when_it_is_full_or_its_time_is_up() {
-        let (gatherer, (sender, mut groups)) = (Gatherer::default(), mpsc::channel(1));
+        let gatherer = Gatherer::default();
+        let (sender, mut groups) = mpsc::channel(1);
         let add = |request: u8, count, linger| {
             let sender = sender.clone();
             let process = move |group: Vec<u8>| async move { sender.send(group).await.unwrap() };

@@ -57,7 +57,8 @@ impl KeyIndex {
         if self.base.is_none_or(|it| it.0 != base) {
             let base_ms = view.summary(base)?.filter(|_| base > 0).map_or(0, |it| it.time_ms);
             let before = last_height(view, base + 1, head.time_ms.saturating_sub(RETENTION_MS))?;
-            let (base, reached) = (Some((base, base_ms)), (before, head.time_ms));
+            let base = Some((base, base_ms));
+            let reached = (before, head.time_ms);
             *self = KeyIndex { base, reached, ..KeyIndex::default() };
         }
         let mut examined = 0;
@@ -117,8 +118,8 @@ impl KeyIndex {
     pub(super) fn find(&self, key: [u8; KEY_BYTES]) -> KeyedCalls {
         let first: Nonce = std::array::from_fn(|at| key.get(at).copied().unwrap_or(0));
         let calls = self.calls.range(first..).take_while(|it| it.0.starts_with(&key));
-        let (start_ms, base_ms) =
-            (self.reached.1.saturating_sub(RETENTION_MS), self.base.map_or(0, |it| it.1));
+        let start_ms = self.reached.1.saturating_sub(RETENTION_MS);
+        let base_ms = self.base.map_or(0, |it| it.1);
         KeyedCalls {
             calls: calls.map(|(nonce, call)| (*nonce, call.0)).collect(),
             since_ms: start_ms.max(base_ms).max(self.dropped_ms),

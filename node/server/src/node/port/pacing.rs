@@ -37,7 +37,8 @@ impl SharedPort {
         if keeps_up(&self.0.signed.borrow()) {
             return;
         }
-        let (mut signed, limit) = (self.0.signed.clone(), DELAY_EACH * count as u32);
+        let mut signed = self.0.signed.clone();
+        let limit = DELAY_EACH * count as u32;
         // The request continues in any case.
         let _ = timeout(limit.min(MAX_DELAY), signed.wait_for(keeps_up)).await.is_ok();
     }

@@ -26,7 +26,8 @@ impl Port {
         // The target is fixed here, so records that change in every block are still proven.
         let requested = self.provable.newest().ok_or_else(not_attested)?;
         let questions = questions(&requested, what)?;
-        let (mut signed, deadline) = (self.signed.clone(), Instant::now() + SIGNED_WITHIN);
+        let mut signed = self.signed.clone();
+        let deadline = Instant::now() + SIGNED_WITHIN;
         loop {
             signed.mark_unchanged();
             let result = self.provable.proven().ok_or_else(not_attested).and_then(|proven| {

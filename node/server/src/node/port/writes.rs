@@ -78,7 +78,8 @@ impl Port {
         let collects = |write: &Write| write.endorsements == Endorsements::Collected;
         let examined = writes.iter().filter(|it| collects(it)).flat_map(|it| &it.transactions);
         let mut lack = self.collector.lacking(examined).into_iter();
-        let (mut complete, mut lacking) = (Batch::new(), Batch::new());
+        let mut complete = Batch::new();
+        let mut lacking = Batch::new();
         for write in writes {
             let count = if collects(&write) { write.transactions.len() } else { 0 };
             let lacks: Vec<bool> = lack.by_ref().take(count).collect();
@@ -132,9 +133,10 @@ impl SharedPort {
         let load = submissions.load(pending);
         let _preparing = submissions.submit(count);
         self.pace(count).await;
-        let ((transactions, places), (answers, answered)) =
-            (good(signed.await), oneshot::channel());
-        let (write, port) = (Write { transactions, endorsements, answers }, self.clone());
+        let (transactions, places) = good(signed.await);
+        let (answers, answered) = oneshot::channel();
+        let write = Write { transactions, endorsements, answers };
+        let port = self.clone();
         // A node in a dispute refuses a whole batch, except one that only replaces nodes.
         if count < BATCH_FROM
             && halt.writes_stopped().is_none()
@@ -151,7 +153,8 @@ impl SharedPort {
     }
 
     async fn write_all(self, writes: Vec<Write>, is_bulk: bool) {
-        let (port, count) = (self.0.clone(), writes.iter().map(|it| it.transactions.len()).sum());
+        let port = self.0.clone();
+        let count = writes.iter().map(|it| it.transactions.len()).sum();
         let Batch { items, clients } = for_each_of(count, move || port.take_complete(writes)).await;
         if clients.is_empty() {
             return;
@@ -177,7 +180,8 @@ impl SharedPort {
         officer: Option<OnBehalf>,
         calls: Vec<(Nonce, OfficerCall)>,
     ) -> Vec<Result<Vec<u8>, NodeError>> {
-        let (port, count) = (self.0.clone(), calls.len());
+        let port = self.0.clone();
+        let count = calls.len();
         let sign = move || {
             let state = StatePort(port.ledger.view());
             calls.into_iter().map(|it| port.signer.sign_with(officer, it, &state)).collect()

@@ -145,7 +145,8 @@ impl Shared {
             network: self.network.clone(),
             witnessed: watch::Sender::new(Witnessed::recall(config, self.origin.epoch)),
         });
-        let (witnessed, outbound) = (self.metrics.witnessed.clone(), self.host.outbound.clone());
+        let witnessed = self.metrics.witnessed.clone();
+        let outbound = self.host.outbound.clone();
         let missing = self.metrics.witnesses_missing.clone();
         let rounds = Rounds::new(&tlog, config, witnessed, missing, outbound)?;
         if !config.witnesses.is_empty() {

@@ -114,8 +114,10 @@ async fn serve_copies(
 ) {
     let mut is_failing = false;
     loop {
-        let (vault, ledger, directory, disk) =
-            (vault.clone(), ledger.get(), directory.clone(), disk.clone());
+        let vault = vault.clone();
+        let ledger = ledger.get();
+        let directory = directory.clone();
+        let disk = disk.clone();
         let served = owner::blocking(move || {
             vault_copy::serve(&vault)
                 .and(vault_copy::serve_ledger(&directory, &ledger, || disk.has_room_for(0)))

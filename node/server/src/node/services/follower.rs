@@ -136,8 +136,8 @@ impl<T: Tracker> Live<T> {
         }
         drop(follower);
         loop {
-            let (mut follower, exchange) =
-                (self.follower.clone().write_owned().await, self.exchange.clone());
+            let mut follower = self.follower.clone().write_owned().await;
+            let exchange = self.exchange.clone();
             let (is_done, follower) =
                 owner::blocking(move || (follower.step(&exchange), follower)).await;
             if is_done? {
@@ -246,7 +246,8 @@ impl<T: Tracker> Follower<T> {
     fn continue_pass(&mut self, exchange: &Exchange, agreed: &Agreed) -> Result<(), NodeError> {
         let mut room = STEP;
         while let Some(pass) = self.pass.clone().filter(|_| room > 0) {
-            let (record_type, mut versions) = (T::TYPES[pass.record_type], Vec::new());
+            let record_type = T::TYPES[pass.record_type];
+            let mut versions = Vec::new();
             agreed.ledger.each_after(record_type, None, pass.after.as_ref(), |version| {
                 versions.push(version);
                 Ok(versions.len() < room)
@@ -254,10 +255,8 @@ impl<T: Tracker> Follower<T> {
             self.reconsider(exchange, agreed, record_type, &versions)?;
             room -= versions.len();
             let after = versions.last().filter(|_| room == 0).map(RecordKey::of);
-            let (next, seen) = (
-                pass.record_type + usize::from(after.is_none()),
-                pass.seen + versions.len() as u64,
-            );
+            let next = pass.record_type + usize::from(after.is_none());
+            let seen = pass.seen + versions.len() as u64;
             self.pass = (next < T::TYPES.len()).then_some(Pass { record_type: next, after, seen });
         }
         Ok(())
@@ -323,7 +322,8 @@ impl<T: Tracker> Follower<T> {
             .summary(self.next_event.height.saturating_sub(1))
             .map_err(|error| internal(&error.into()))?;
         if self.day.is_none() || block.is_none() {
-            (self.pass, self.next_event) = (Some(Pass::default()), end);
+            self.pass = Some(Pass::default());
+            self.next_event = end;
         }
         let Some(news) = exchange.events.read(view, self.next_event, &self.details)? else {
             self.next_event = end;

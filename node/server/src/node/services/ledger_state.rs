@@ -194,7 +194,8 @@ impl Notarized {
 
     /// Returns the member that published a version of a table.
     pub(in crate::node) fn publisher(&self, version: &TableVersion) -> Result<MemberId, NodeError> {
-        let (owner, name) = (version.owner.as_bytes(), version.name.as_bytes());
+        let owner = version.owner.as_bytes();
+        let name = version.name.as_bytes();
         let log = key(self.contract(tables::CONTRACT)?, &[tables::HISTORY, owner, name]);
         let bytes = read(self.state.record_log_entry(&log, version.number))?.unwrap_or_default();
         Ok(read(cbor::decode::<RecordLogEntry>(&bytes))?.member)
@@ -319,7 +320,8 @@ impl Notarized {
             return Ok(last.clone());
         }
         let Some(contract) = self.contract_id(aeo::CONTRACT)? else { return Ok(None) };
-        let (member, number) = (member.as_bytes(), number.as_bytes());
+        let member = member.as_bytes();
+        let number = number.as_bytes();
         let Some(operator) = self.value::<Hash>(&key(contract, &[NUMBER, member, number]))? else {
             return Ok(None);
         };
@@ -457,7 +459,8 @@ mod tests {
     /// agreements.
     fn notarized(agreements: &[Agreement]) -> Notarized {
         let contract = |(id, name): (u32, &str)| {
-            let (name, policies) = (name.to_owned(), Vec::new());
+            let name = name.to_owned();
+            let policies = Vec::new();
             let key = RegistryKey::contract(&name).unwrap();
             let entry = ContractEntry { id, name, version: 1, code_hash: Hash::ZERO, policies };
             (key.into_bytes(), Some(cbor::encode(&entry)))
@@ -512,7 +515,8 @@ mod tests {
     fn nobody_has_a_record_of_a_member_whose_name_is_too_long() {
         let ledger = notarized(&[]);
         for length in [3, 128, 1000] {
-            let (record_type, id) = (RecordType::ControlResult, RecordId([1; 16]));
+            let record_type = RecordType::ControlResult;
+            let id = RecordId([1; 16]);
             let record = RecordRef { owner: "u".repeat(length), record_type, id };
             assert_eq!(ledger.version(&record).unwrap(), None);
             assert!(ledger.record(&record).unwrap().is_none());

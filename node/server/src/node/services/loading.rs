@@ -71,7 +71,8 @@ mod tests {
 
     #[tokio::test]
     async fn other_work_waits_for_an_index_only_while_it_advances_and_up_to_a_limit() {
-        let (loading, pause) = (Loading::default(), Duration::from_millis(1));
+        let loading = Loading::default();
+        let pause = Duration::from_millis(1);
         let far = Instant::now() + Duration::from_secs(3_600);
         assert!(loading.give_way(pause, far).now_or_never().is_some(), "nothing is loading");
         let mut waiting = std::pin::pin!(loading.give_way(pause, far));

@@ -57,7 +57,8 @@ impl OfflineLedger {
         record: &RecordRef,
         commitment: &Hash,
     ) -> anyhow::Result<Option<(Version<()>, CopyState)>> {
-        let (ledger, record_type) = (&self.0.ledger, record.record_type);
+        let ledger = &self.0.ledger;
+        let record_type = record.record_type;
         let Some(newest) = &ledger.version(record)? else { return Ok(None) };
         let Some(version) = &ledger.version_with((record_type, newest), commitment)? else {
             return Ok(None);

@@ -52,7 +52,8 @@ fn whole() -> OnDisk {
 
 /// The same blocks, of which the last came by snapshot, and so many more.
 fn by_snapshot(after: u64) -> OnDisk {
-    let (source, place) = (whole(), OnDisk::default());
+    let source = whole();
+    let place = OnDisk::default();
     let (_, full) = source.channel().open(NODE, &genesis_hash()).unwrap();
     let mut chunks = Vec::new();
     let manifest = build(&full.view(), |chunk| {
@@ -261,7 +262,8 @@ fn a_ledger_beside_its_replay_differs_where_it_was_changed() {
 fn a_replay_may_word_the_messages_of_outcomes_otherwise() {
     let whole = whole();
     let differing = |change: fn(&mut OutcomeRecord)| {
-        let (copy, key) = (Copy::of(&whole), keys::page(&n(2), 0));
+        let copy = Copy::of(&whole);
+        let key = keys::page(&n(2), 0);
         let page = copy.get(Table::Outcomes, &key);
         let mut outcomes = pages::decode(Table::Outcomes, &key, &page).unwrap();
         for outcome in &mut outcomes {

@@ -125,8 +125,8 @@ fn damage_of_blocks_and_summaries_is_named() {
         (
             "two blocks swapped, with checksums that are right",
             |copy| {
-                let (second, third) =
-                    (copy.get(Table::Blocks, &n(2)), copy.get(Table::Blocks, &n(3)));
+                let second = copy.get(Table::Blocks, &n(2));
+                let third = copy.get(Table::Blocks, &n(3));
                 copy.put(Table::Blocks, &n(2), &third);
                 copy.put(Table::Blocks, &n(3), &second);
             },
@@ -248,8 +248,11 @@ fn page_of(items: &[&[u8]]) -> Vec<u8> {
 #[test]
 fn damage_of_outcomes_events_and_the_index_is_named() {
     let id = |height, index| Hash::to_hex(&transaction(height, index));
-    let (first, second) = (id(2, 0), id(2, 1));
-    let (first, second, surplus) = (&first[..], &second[..], &Hash([9; 32]).to_hex()[..]);
+    let first = id(2, 0);
+    let second = id(2, 1);
+    let first = &first[..];
+    let second = &second[..];
+    let surplus = &Hash([9; 32]).to_hex()[..];
     assert_named(&[
         (
             "a transaction's entry dropped",
@@ -259,9 +262,11 @@ fn damage_of_outcomes_events_and_the_index_is_named() {
         (
             "two entries swapped",
             |copy| {
-                let (a, b) = (transaction(2, 0), transaction(2, 1));
+                let a = transaction(2, 0);
+                let b = transaction(2, 1);
                 let at = |id: &Hash| copy.get(Table::Transactions, id.as_bytes());
-                let (of_a, of_b) = (at(&a), at(&b));
+                let of_a = at(&a);
+                let of_b = at(&b);
                 copy.put(Table::Transactions, a.as_bytes(), &of_b);
                 copy.put(Table::Transactions, b.as_bytes(), &of_a);
             },

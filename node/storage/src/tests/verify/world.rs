@@ -98,7 +98,8 @@ impl World {
 
     pub(super) fn checkpoint(&self, height: u64) -> StoredCheckpoint {
         let summary = &self.summaries[height as usize];
-        let (size, root) = (summary.log_size, summary.log_root);
+        let size = summary.log_size;
+        let root = summary.log_root;
         let checkpoint = Checkpoint { genesis: genesis_hash(), epoch: 0, size, root };
         let signed = SignedCheckpoint::sign(checkpoint, NODE, 9, &attester());
         StoredCheckpoint { node: NODE, size, root, bytes: cbor::encode(&signed) }
@@ -107,7 +108,9 @@ impl World {
     fn next(&mut self, height: u64) -> BlockBatch {
         let (state_writes, record_logs) = self.write(height);
         let previous = self.summaries.last().map_or(Hash::ZERO, |summary| summary.content);
-        let (raft_index, term, time_ms) = (height * 2, 1 + height / 3, 1_000 + height);
+        let raft_index = height * 2;
+        let term = 1 + height / 3;
+        let time_ms = 1_000 + height;
         let mut summary = BlockSummary {
             height,
             raft_index,
@@ -131,10 +134,12 @@ impl World {
             self.order(raft_index, term, block.encode());
             self.outcomes(&summary, &mut batch);
             self.leaf(&mut batch, cbor::encode(&block_leaf(&summary, &block)));
-            (summary.outcomes, summary.events) = (2, 1);
+            summary.outcomes = 2;
+            summary.events = 1;
             block.encode()
         };
-        (summary.log_size, summary.log_root) = (self.log.size(), self.log.root());
+        summary.log_size = self.log.size();
+        summary.log_root = self.log.root();
         self.summaries.push(summary.clone());
         BlockBatch {
             events: vec![b"event".to_vec(); summary.events as usize],

@@ -40,11 +40,15 @@ struct Sheet {
 pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
     let mut reader = Reader::from_reader(content);
     reader.config_mut().expand_empty_elements = true;
-    let (mut buffer, mut sheet) = (Vec::new(), Sheet::default());
+    let mut buffer = Vec::new();
+    let mut sheet = Sheet::default();
     // Cells of earlier sheets, cells that calamine stores before it trims the sheets, and bytes of text.
-    let (mut earlier, mut stored, mut text) = (0, 0, 0_u64);
+    let mut earlier = 0;
+    let mut stored = 0;
+    let mut text = 0_u64;
     // Depths of tables and cells: a drawing in a cell can contain a table.
-    let (mut tables, mut cells) = (0_u64, 0_u64);
+    let mut tables = 0_u64;
+    let mut cells = 0_u64;
     loop {
         buffer.clear();
         let mut bytes = 0;
@@ -55,7 +59,8 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
                 "table:table-row" if cells == 0 => {
                     sheet.row_repeats = repeats(&tag, "table:number-rows-repeated")?;
                     sheet.rows += sheet.row_repeats;
-                    (sheet.columns, sheet.cell_repeats) = (0, 0);
+                    sheet.columns = 0;
+                    sheet.cell_repeats = 0;
                 }
                 "table:table-cell" | "table:covered-table-cell" => {
                     cells += 1;
@@ -99,7 +104,8 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
             if sheet.rows > MAX_ROWS {
                 return Err(Error::too_large(format!("a sheet has more than {MAX_ROWS} rows")));
             }
-            (sheet.height, sheet.width) = (sheet.rows, sheet.width.max(sheet.columns));
+            sheet.height = sheet.rows;
+            sheet.width = sheet.width.max(sheet.columns);
             text =
                 text.saturating_add(bytes.saturating_mul(sheet.row_repeats * sheet.cell_repeats));
         }

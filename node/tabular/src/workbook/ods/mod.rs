@@ -21,7 +21,8 @@ pub(super) fn look(input: impl Read + Seek, name: &str) -> Result<Look, Error> {
     let zip = &mut ZipArchive::new(input).map_err(damaged)?;
     let mut sheet = Sheet::default();
     walk(zip, "styles.xml", |node| sheet.styles.see(&node))?;
-    let (mut setting, mut is_manual) = (String::new(), false);
+    let mut setting = String::new();
+    let mut is_manual = false;
     walk(zip, "settings.xml", |node| {
         match node {
             Node::Open(_, tag) => setting = tag.text("name"),
@@ -31,7 +32,8 @@ pub(super) fn look(input: impl Read + Seek, name: &str) -> Result<Look, Error> {
         Ok(())
     })?;
     // A drawing or a comment in a cell has text of its own, and can contain a table.
-    let (mut depth, mut is_chosen) = (0_u32, false);
+    let mut depth = 0_u32;
+    let mut is_chosen = false;
     let mut in_comment = false;
     walk(zip, "content.xml", |node| {
         match node {
@@ -58,7 +60,8 @@ pub(super) fn look(input: impl Read + Seek, name: &str) -> Result<Look, Error> {
         Ok(())
     })?;
     // LibreOffice calculates the formulas of other programs when it opens their files.
-    let (mut in_generator, mut is_office) = (false, false);
+    let mut in_generator = false;
+    let mut is_office = false;
     walk(zip, "meta.xml", |node| {
         match node {
             Node::Open(name, _) => in_generator = name == "generator",
@@ -171,8 +174,8 @@ impl Sheet {
             has_struck_text: false,
         };
         self.cell = has_value.then_some(cell);
-        let (below, right) =
-            (end(0, tag, "number-rows-spanned") - 1, end(left, tag, "number-columns-spanned") - 1);
+        let below = end(0, tag, "number-rows-spanned") - 1;
+        let right = end(left, tag, "number-columns-spanned") - 1;
         if below > 0 || right > left {
             // A merged cell can repeat only in the direction in which it does not extend.
             let rows = self.rows.clone().take(if below == 0 && has_value { usize::MAX } else { 1 });

@@ -60,7 +60,8 @@ impl Styles {
             Node::Open("style", tag)
                 if matches!(&*tag.text("family"), "table-cell" | "text" | "paragraph") =>
             {
-                let (name, parent) = (tag.text("name"), tag.text("parent-style-name"));
+                let name = tag.text("name");
+                let parent = tag.text("parent-style-name");
                 let number = tag.get("data-style-name").map(String::from);
                 self.bytes += name.len() + parent.len() + number.as_ref().map_or(0, String::len);
                 self.open_named = Some((name, Named { parent, number, struck: None }));

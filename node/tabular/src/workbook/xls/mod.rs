@@ -70,7 +70,8 @@ impl Xls {
             };
             return Err(unsupported(what, SAVE));
         };
-        let (mut book, mut stream) = (Xls::default(), Vec::new());
+        let mut book = Xls::default();
+        let mut stream = Vec::new();
         file.open_stream(name)
             .and_then(|it| it.take(MAX_XLS_BYTES).read_to_end(&mut stream))
             .map_err(damaged)?;
@@ -92,8 +93,10 @@ impl Xls {
             XF if self.styles.len() <= u16::MAX.into() => self.styles.push(record.fields()?),
             // One sheet beyond the limit refuses the workbook.
             BOUND_SHEET if self.sheets.len() <= MAX_SHEETS => {
-                let (offset, state, kind, length) =
-                    (record.u32()?, record.u8()?, record.u8()?, record.u8()?);
+                let offset = record.u32()?;
+                let state = record.u8()?;
+                let kind = record.u8()?;
+                let length = record.u8()?;
                 let visible =
                     if state & 3 == 0 { SheetVisible::Visible } else { SheetVisible::Hidden };
                 let sheet = Sheet {

@@ -41,9 +41,11 @@ pub fn spells(entry: &str, identifier: &PublicIdentifier) -> bool {
     let national = Scheme::ALL.iter().filter(|_| scheme == Scheme::Tin).find_map(in_tin);
     let (scheme, value) = national.unwrap_or((scheme, identifier.value.as_str()));
 
-    let (text, is_national) = (text_of(entry), country(scheme).is_some());
+    let text = text_of(entry);
+    let is_national = country(scheme).is_some();
     let zeros: &[char] = if is_national { &['0'] } else { &[] };
-    let (value, compact) = (value.trim_start_matches(zeros), text.replace([' ', '-', '.'], ""));
+    let value = value.trim_start_matches(zeros);
+    let compact = text.replace([' ', '-', '.'], "");
     let Some(prefix) = compact.strip_suffix(value) else { return false };
     if value.is_empty() || (is_national && may_be_damaged(&text)) {
         return false;

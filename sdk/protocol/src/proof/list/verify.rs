@@ -138,7 +138,8 @@ impl ListProof {
         let mut rows = Vec::new();
         let mut heads = Vec::new();
         for (index, part) in self.parts.iter().enumerate() {
-            let (proven, time_ms) = (verify(&part.bundle)?, part.bundle.head.block.time_ms);
+            let proven = verify(&part.bundle)?;
+            let time_ms = part.bundle.head.block.time_ms;
             let as_of = AsOf { recorded_ms: self.as_of.recorded_ms.min(time_ms), ..self.as_of };
             let removals = Removals::proven(&part.bundle, &proven.signers);
             let inputs = Inputs {
@@ -202,7 +203,8 @@ struct Inputs {
 
 impl Inputs {
     fn decide(&self, row: &ListRow) -> ProvenRow {
-        let (Inquiry { party, as_of, .. }, removals) = (&self.inquiry, self.operators.removals());
+        let Inquiry { party, as_of, .. } = &self.inquiry;
+        let removals = self.operators.removals();
         if row.subjects.is_empty() {
             return ProvenRow::without_verdict(NOT_IDENTIFIED);
         }
@@ -231,13 +233,15 @@ impl Inputs {
         let asked = Vec::from_iter(row.subjects.iter().map(|it| it.tag));
         if let Some(verdict) = self.inquiry.verdict_for(&asked, &reached, mras, removals) {
             let deciding = &verdict.authorization.authorization;
-            (result.reason, result.tie) = (verdict.reason(), self.tie(row, deciding));
+            result.reason = verdict.reason();
+            result.tie = self.tie(row, deciding);
             if result.tie == Some(Tie::Published) {
                 result.identifiers = deciding.terms.identifier.iter().cloned().collect();
             }
             let listed = self.details.listing(deciding, &row.entry).filter(|_| row.only.is_none());
             if let Some(listed) = listed.filter(|_| result.tie.is_none()) {
-                (result.tie, result.identifiers) = (Some(Tie::IssuerRecord), [listed].into());
+                result.tie = Some(Tie::IssuerRecord);
+                result.identifiers = [listed].into();
             }
             let holder = self.details.holder(&deciding.member, &deciding.number);
             result.name = holder.and_then(|it| it.name.clone());

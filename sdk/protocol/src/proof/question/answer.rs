@@ -172,8 +172,10 @@ impl ProofFile {
                         None => None,
                     };
                 let mut question = eligibility::Question::new(operator.tag, as_of);
-                (question.party, question.issuer) = (Some(party.clone()), Some(issuer.clone()));
-                (question.aeo_type, question.role) = (Some(*aeo_type), Some(*role));
+                question.party = Some(party.clone());
+                question.issuer = Some(issuer.clone());
+                question.aeo_type = Some(*aeo_type);
+                question.role = Some(*role);
                 let decision = operators.decide(mra.as_ref(), &question);
                 let deciding = decision.closest().and_then(|it| it.authorization.clone());
                 (decision.complete || decision.reason == BenefitReason::Due)

@@ -167,7 +167,8 @@ def request_bodies(declarations: Iterable[Declaration], batch_size: int = MAX_BA
         encoded = _encode(declaration, number)
         if len(batch) == batch_size or size + len(encoded) > MAX_BODY_BYTES:
             yield _ENVELOPE % b",".join(batch)
-            batch, size = [], len(_ENVELOPE)
+            batch = []
+            size = len(_ENVELOPE)
         batch.append(encoded)
         size += len(encoded) + 1
     if batch:

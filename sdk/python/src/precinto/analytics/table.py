@@ -62,7 +62,8 @@ class FeatureTable:
             FeatureTableError: a file is missing, malformed or altered.
 
         """
-        description, csv = Path(directory, "table.json"), Path(directory, "features.csv")
+        description = Path(directory, "table.json")
+        csv = Path(directory, "features.csv")
         try:
             stated = json.loads(description.read_bytes())
             test_from_ms = stated.get("test_from_ms")

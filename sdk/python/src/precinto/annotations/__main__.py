@@ -192,7 +192,8 @@ def _exported(asked: Namespace) -> tuple[AnnotationSet, list[str] | None]:
 def _oriented(images: tuple[Image, ...], folder: Path) -> tuple[Image, ...]:
     """Returns the images with the orientations of their files, found by name or by digest."""
     digests = read_digests(folder)
-    names, by_digest = list(digests), {digest: name for name, digest in digests.items()}
+    names = list(digests)
+    by_digest = {digest: name for name, digest in digests.items()}
     index = NameIndex(names)
     oriented = []
     for it in images:

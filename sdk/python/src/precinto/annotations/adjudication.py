@@ -40,7 +40,8 @@ def adjudicate(
     `holds` has the ids of annotations to accept, and `nothing` those that mark no real object. Unanimous
     objects stay accepted. `AnnotationError` lists each undecided object with its annotation ids.
     """
-    root, drawn = read_json(record), from_json(record)
+    root = read_json(record)
+    drawn = from_json(record)
     findings = objects_of(root, drawn, least)
     contested = [it for it in findings if not it.is_unanimous]
     problems = [*_unknown(drawn, {*holds, *nothing}), *_own(contested, adjudicator.pseudonym)]
@@ -85,7 +86,8 @@ def standing(text: str | bytes) -> AnnotationSet:
     be background.
     `AnnotationError` lists all problems.
     """
-    root, drawn = read_json(text), from_json(text)
+    root = read_json(text)
+    drawn = from_json(text)
     consensus = root["consensus"].value
     stated = {str(it) for it in consensus} if isinstance(consensus, list) else None
     is_record = any(it["sha256"].value for it in root["images"].items())
@@ -104,7 +106,8 @@ def standing(text: str | bytes) -> AnnotationSet:
         kept.update(it.id for it in holding or [])
         if holding or not said:
             continue
-        image, listed = drawn.images[said[0].image].name, ", ".join(f"{it.id} ({it.label})" for it in said)
+        image = drawn.images[said[0].image].name
+        listed = ", ".join(f"{it.id} ({it.label})" for it in said)
         if holding is None:
             contested += 1
             unsettled.add(said[0].image)

@@ -113,7 +113,8 @@ def aligned(sets: Sequence[AnnotationSet]) -> list[AnnotationSet]:
     known: list[str] = []
     result = []
     for drawn in sets:
-        theirs, ours = NameIndex(known), NameIndex(it.name for it in drawn.images)
+        theirs = NameIndex(known)
+        ours = NameIndex(it.name for it in drawn.images)
         images = []
         for place, it in enumerate(drawn.images):
             match = theirs.find(it.name)

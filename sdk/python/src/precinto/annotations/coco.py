@@ -105,19 +105,22 @@ def from_coco(
     if isinstance(root.value, list):
         raise AnnotationError(["is a list, not a COCO data set with images, categories and annotations"])
     importer = Importer(root.problems, images, tool, skip_invalid=skip_invalid)
-    image_sources, categories = root["images"].items(), root["categories"].items()
+    image_sources = root["images"].items()
+    categories = root["categories"].items()
     importer.keep_problems()
     read: list[Image | None] = []
     for it in image_sources:
         image = importer.image(it, it["file_name"])
         read.append(image if importer.accept(f"{it.place} and its annotations") else None)
     labels = [it["name"].text() for it in categories]
-    image_ids, label_ids = _index(image_sources), _index(categories)
+    image_ids = _index(image_sources)
+    label_ids = _index(categories)
     sources = root["annotations"].items()
     importer.keep_problems()
     annotations = []
     for source, own in zip(sources, _annotation_ids(sources), strict=True):
-        place, category = _find(source["image_id"], image_ids), _find(source["category_id"], label_ids)
+        place = _find(source["image_id"], image_ids)
+        category = _find(source["category_id"], label_ids)
         label = None if category is None else labels[category]
         image = None if place is None else read[place]
         shape = None if image is None else _read_shape(source, image, boxes=boxes, clip=clip)
@@ -167,7 +170,8 @@ def _find(source: Value, places: dict[str, int]) -> int | None:
 
 
 def _read_shape(source: Value, image: Image, *, boxes: bool, clip: bool) -> Shape | None:
-    outline, has_box = source["segmentation"], source["bbox"].value not in (None, [], [0, 0, 0, 0])
+    outline = source["segmentation"]
+    has_box = source["bbox"].value not in (None, [], [0, 0, 0, 0])
     if outline.value in (None, "None", "", [], [[]], {}):
         return _read_bbox(source, image, clip=clip)
     if _is_rotated_rectangle(source):
@@ -185,7 +189,8 @@ def _read_shape(source: Value, image: Image, *, boxes: bool, clip: bool) -> Shap
         if corners is not None and (shape := read_polygon(parts[0], image, corners, clip=clip)):
             was_box = source["record"]["shape"].value == "box" and shape.points == shape.bounds.points
             return shape.bounds if was_box else shape
-        reason, corners = trial.problems[0], None
+        reason = trial.problems[0]
+        corners = None
     else:
         reason = f"{outline.place}: has {len(parts)} polygons" if parts else trial.problems[0]
         every = None if has_box else numbers(it for part in parts for it in part.items())
@@ -209,7 +214,8 @@ def _extent(outline: Value, coordinates: list[Decimal]) -> list[Decimal] | None:
     if not coordinates or len(coordinates) % 2:
         outline.refuse("expected x and y of each point")
         return None
-    across, down = coordinates[::2], coordinates[1::2]
+    across = coordinates[::2]
+    down = coordinates[1::2]
     return [min(across), min(down), max(across), max(down)]
 
 

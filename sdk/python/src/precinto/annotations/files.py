@@ -30,12 +30,15 @@ _NOT_IMAGES = (
     ".ini",
 )
 _FORMATS = "PNG, JPEG, JPEG 2000, TIFF, BMP, PGM or WebP"
-_PNG, _JPEG = b"\x89PNG\r\n\x1a\n", b"\xff\xd8"
+_PNG = b"\x89PNG\r\n\x1a\n"
+_JPEG = b"\xff\xd8"
 _FRAMES = {0xC0, 0xC1, 0xC2, 0xC3, 0xC5, 0xC6, 0xC7, 0xC9, 0xCA, 0xCB, 0xCD, 0xCE, 0xCF}
 """JPEG segments that begin a frame and tell its size (ITU T.81, table B.1)."""
 _HEAD_BYTES = 1 << 20
 """Previews and colour profiles can stand before a JPEG's frame."""
-_WIDTH, _HEIGHT, _ORIENTATION = 256, 257, 274
+_WIDTH = 256
+_HEIGHT = 257
+_ORIENTATION = 274
 """TIFF and EXIF tags."""
 _UNREADABLE = (OSError, SyntaxError, ValueError, EOFError, struct.error)
 
@@ -45,7 +48,8 @@ def measure_images(folder: Path, *, skip_invalid: bool = False) -> tuple[Image, 
 
     Files that are passed over are logged. A damaged PNG or JPEG file is an error, unless `skip_invalid`.
     """
-    images, problems = [], []
+    images = []
+    problems = []
     for path in sorted(folder.iterdir()):
         suffix = path.suffix.lower()
         if suffix in _NOT_IMAGES:
@@ -137,7 +141,8 @@ def _by_frame(path: Path) -> tuple[int, int, int] | None:
     elif head.startswith(_JPEG):
         at = len(_JPEG)
         while head[at + 1 : at + 2] and head[at + 1] not in _FRAMES:
-            start, at = at + 4, at + 2 + int.from_bytes(head[at + 2 : at + 4])
+            start = at + 4
+            at = at + 2 + int.from_bytes(head[at + 2 : at + 4])
             if head.startswith(b"Exif\0\0", start):
                 with suppress(*_UNREADABLE):
                     exif.load(head[start:at])

@@ -34,7 +34,8 @@ def iou(first: Shape, second: Shape) -> Fraction:
     edges = [*_edges(first, 0), *_edges(second, 1)]
     levels = {level for it in edges for level in (it.top, it.bottom)}
     strips = pairwise(sorted(levels.union(_crossings(edges))))
-    common, covered = Fraction(0), Fraction(0)
+    common = Fraction(0)
+    covered = Fraction(0)
     for top, bottom in strips:
         both, either = _widths(edges, top, bottom)
         common += both * (bottom - top)
@@ -43,7 +44,8 @@ def iou(first: Shape, second: Shape) -> Fraction:
 
 
 def _bounds_meet(first: Shape, second: Shape) -> bool:
-    a, b = first.bounds, second.bounds
+    a = first.bounds
+    b = second.bounds
     across = a.x < b.x + b.width and b.x < a.x + a.width
     return across and a.y < b.y + b.height and b.y < a.y + a.height
 
@@ -59,7 +61,8 @@ def _edges(shape: Shape, number: int) -> Iterator[_Edge]:
 def _crossings(edges: list[_Edge]) -> Iterator[Fraction]:
     """The levels at which two sides cross."""
     for a, b in combinations(edges, 2):
-        top, bottom = max(a.top, b.top), min(a.bottom, b.bottom)
+        top = max(a.top, b.top)
+        bottom = min(a.bottom, b.bottom)
         if top >= bottom:
             continue
         falls = a.bottom - a.top, b.bottom - b.top
@@ -80,7 +83,8 @@ def _widths(edges: list[_Edge], top: int | Fraction, bottom: int | Fraction) -> 
         if it.top <= top and bottom <= it.bottom
     )
     inside = [False, False]
-    both, either = Fraction(0), Fraction(0)
+    both = Fraction(0)
+    either = Fraction(0)
     for (x, shape), (following, _) in pairwise(sides):
         inside[shape] = not inside[shape]
         both += (following - x) * all(inside)

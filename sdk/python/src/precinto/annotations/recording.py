@@ -70,7 +70,8 @@ def _place(
     """Returns the annotations that are on the record's images, mapped to those images."""
     by_digest = {PureWindowsPath(it.name).stem: it for it in images}
     found: dict[Image, int] = {}
-    files, file_digests = NameIndex(digests), list(digests.values())
+    files = NameIndex(digests)
+    file_digests = list(digests.values())
     left_out = []
     for place, (it, own) in enumerate(zip(annotations.images, annotations.by_image(), strict=True)):
         file = files.find(it.name)

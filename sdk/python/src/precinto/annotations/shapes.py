@@ -46,7 +46,8 @@ class Box:
     @property
     def points(self) -> tuple[Point, ...]:
         """The corners, clockwise from the top left."""
-        right, bottom = self.x + self.width, self.y + self.height
+        right = self.x + self.width
+        bottom = self.y + self.height
         return Point(self.x, self.y), Point(right, self.y), Point(right, bottom), Point(self.x, bottom)
 
     @property
@@ -64,8 +65,10 @@ class Polygon:
     @property
     def bounds(self) -> Box:
         """The polygon's bounding box."""
-        across, down = [it.x for it in self.points], [it.y for it in self.points]
-        left, top = min(across), min(down)
+        across = [it.x for it in self.points]
+        down = [it.y for it in self.points]
+        left = min(across)
+        top = min(down)
         return Box(left, top, max(across) - left, max(down) - top)
 
 
@@ -151,7 +154,8 @@ def read_rotated(
         return read_box(source, image, corners, clip=clip)
     angle = math.radians(degrees)
     cos, sin = (Decimal(f"{it:.15f}") for it in (math.cos(angle), math.sin(angle)))
-    x, y = (left + right) / 2, (top + bottom) / 2
+    x = (left + right) / 2
+    y = (top + bottom) / 2
     coordinates: list[Decimal] = []
     for it in Box(left - x, top - y, right - left, bottom - top).points:
         coordinates += (x + it.x * cos - it.y * sin, y + it.x * sin + it.y * cos)

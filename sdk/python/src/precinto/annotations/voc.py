@@ -52,7 +52,8 @@ def _image_xml(image: Image, annotations: list[Annotation], *, edges: bool) -> s
         element = ET.SubElement(root, "object")
         ET.SubElement(element, "name").text = it.label
         corners = ET.SubElement(element, "bndbox")
-        box, first = it.shape.bounds, 0 if edges else 1
+        box = it.shape.bounds
+        first = 0 if edges else 1
         sides = (box.x + first, box.y + first, box.x + box.width, box.y + box.height)
         for name, number in zip(_SIDES, sides, strict=True):
             ET.SubElement(corners, name).text = plain(number)
@@ -86,7 +87,8 @@ def from_voc(
             importer.accept(name)
             continue
         called = Value(_fields(root), name, problems)["filename"]
-        stem, written = PureWindowsPath(name).stem, PureWindowsPath(called.value or "")
+        stem = PureWindowsPath(name).stem
+        written = PureWindowsPath(called.value or "")
         if folded(stem) not in (folded(written.stem), folded(written.name)):
             if xml_names:
                 called.value = stem + written.suffix
@@ -185,7 +187,8 @@ def _read_shape(
                 box.refuse(reason)
                 return None
             LOG.warning("%s: %s", box.place, reason)
-        left, top = left - Decimal(1), top - Decimal(1)
+        left = left - Decimal(1)
+        top = top - Decimal(1)
     return read_rotated(box, image, (left, top, right, bottom), degrees, clip=clip)
 
 

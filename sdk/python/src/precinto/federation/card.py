@@ -37,7 +37,8 @@ def baselines(
 ) -> dict[str, Floats]:
     """Scores the validation images with models of own images. Other labels count as guessing."""
     truth = truth_of(images.split()[0], labels)
-    local, histogram = learnable(truth), np.zeros((len(unseen), len(labels)), np.float32)
+    local = learnable(truth)
+    histogram = np.zeros((len(unseen), len(labels)), np.float32)
     if not (local.any() and len(unseen)):
         return {"histogram": histogram}
     histogram[:, local] = images.baseline(list(compress(labels, local)))
@@ -46,8 +47,11 @@ def baselines(
 
 def card_of_run(plan: Plan, own: OwnData, outcome: Outcome) -> dict[str, Any]:
     """Evaluates the model, and returns the card."""
-    (training, validation), member = own.images.split(), own.found.member
-    labels, counts, learnt = outcome.model.labels, outcome.totals.counts, outcome.totals.learnt(plan.labels)
+    (training, validation) = own.images.split()
+    member = own.found.member
+    labels = outcome.model.labels
+    counts = outcome.totals.counts
+    learnt = outcome.totals.learnt(plan.labels)
     columns = [plan.labels.index(it) for it in labels]
     scores = {"pooled": outcome.model.head.logits(own.unseen)}
     scores |= {method: it[:, columns] for method, it in own.baselines.items()}

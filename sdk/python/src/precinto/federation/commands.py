@@ -60,7 +60,8 @@ def plan(asked: Namespace) -> None:
 
 def review(asked: Namespace) -> None:
     """Shows a plan to a supervisor."""
-    run, own = Plan.read(asked.plan), Participant.read(asked.public_key)
+    run = Plan.read(asked.plan)
+    own = Participant.read(asked.public_key)
     with _client(asked) as client:
         _check_member(client, run, own)
         agreement = ledger.agreement_of(client, run)
@@ -78,7 +79,8 @@ def review(asked: Namespace) -> None:
 
 def coordinate(asked: Namespace) -> None:
     """Leads a run."""
-    run, own = Plan.read(asked.plan), Key.read(asked.key)
+    run = Plan.read(asked.plan)
+    own = Key.read(asked.key)
     if own.public.member != run.coordinator:
         raise TrainingError(
             f"the coordinator of the run is {run.coordinator}, but the key is of {own.public.member}"
@@ -100,7 +102,8 @@ def coordinate(asked: Namespace) -> None:
 
 def join(asked: Namespace) -> None:
     """Takes part in a run."""
-    run, own = Plan.read(asked.plan), Key.read(asked.key)
+    run = Plan.read(asked.plan)
+    own = Key.read(asked.key)
     with _client(asked) as client:
         _check_member(client, run, own.public)
         from precinto.federation import participant  # noqa: PLC0415 - takes seconds

@@ -42,11 +42,13 @@ class Connection:
     """Receives the coordinator's messages, and sends the replies."""
 
     def __init__(self, client: FleetHttpClient, node: Node) -> None:
-        self._client, self._node = client, node
+        self._client = client
+        self._node = node
 
     def receive(self, seconds: float) -> Message:
         """Waits for the next message."""
-        client, node = self._client, self._node
+        client = self._client
+        node = self._node
         for _ in _attempts(seconds):
             if (found := client.PullMessages(fleet_pb2.PullMessagesRequest(node=node))).messages_list:
                 metadata = found.messages_list[0].metadata
@@ -121,7 +123,8 @@ def _activate(client: FleetHttpClient, plan: Plan, key: Key, seconds: float) -> 
         public_key=public_key_to_bytes(key.private.public_key()),
         heartbeat_interval=HEARTBEAT_DEFAULT_INTERVAL,
     )
-    coordinator, cause = f"the coordinator at {plan.address}", ""
+    coordinator = f"the coordinator at {plan.address}"
+    cause = ""
     for _ in _attempts(seconds):
         try:
             return int(client.ActivateNode(request).node_id)
@@ -145,7 +148,8 @@ def _activate(client: FleetHttpClient, plan: Plan, key: Key, seconds: float) -> 
 
 def _attempts(seconds: float) -> Iterator[None]:
     """Yields at least once, and then with growing pauses until the time is over."""
-    until, pause = time.monotonic() + seconds, 0.1
+    until = time.monotonic() + seconds
+    pause = 0.1
     yield
     while time.monotonic() < until:
         time.sleep(pause)

@@ -19,7 +19,8 @@ from cryptography.hazmat.primitives.serialization import Encoding, PrivateFormat
 from precinto.federation.documents import decode, encode, read_file
 from precinto.training import TrainingError
 
-_PRIVATE, _PUBLIC = "private.pem", "public.json"
+_PRIVATE = "private.pem"
+_PUBLIC = "public.json"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -101,7 +101,8 @@ class Registration:
 
 def registrations(client: Client, plan: Plan, proofs: Sequence[Path]) -> dict[str, Registration]:
     """Verifies proofs of `precinto model show --proof`, and returns their models by member."""
-    trust, found = Trust.from_json(client.trust_file()), {}
+    trust = Trust.from_json(client.trust_file())
+    found = {}
     for path in proofs:
         try:
             disclosed = verify(read_file(path, MAX_BYTES), trust).disclosed

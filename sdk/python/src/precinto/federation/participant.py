@@ -63,7 +63,8 @@ def join(
         raise TrainingError(f"{out}: is not writable")
     named = [(contents[it.sha256], it) for it in (*training, *validation)]
     features = stored_features(key.directory / "features.npz", named, backbone, plan.pixels)
-    known, unseen = features[: len(training)], features[len(training) :]
+    known = features[: len(training)]
+    unseen = features[len(training) :]
     sums = Sums.of(known[[it.sha256 in files for it in training]], truth_of(contributed, plan.labels))
     say("Fitting the local classifier and the baseline")
     own = OwnData(found, images, contributed, unseen, baselines(images, plan.labels, known, unseen))

@@ -83,7 +83,8 @@ class Fleet:
 
     def await_all(self, seconds: float) -> None:
         """Waits until every participant is connected."""
-        until, reported = time.monotonic() + seconds, ""
+        until = time.monotonic() + seconds
+        reported = ""
         while absent := self._names(self.members.keys() - self.online()):
             if time.monotonic() > until:
                 raise TrainingError(f"{absent} did not join within {seconds:g} seconds")
@@ -97,7 +98,8 @@ class Fleet:
         """Returns a reply to every message, or raises an error that names the participant that failed."""
         timeout = timeout or STEP_SECONDS
         waiting = {self._push(it): it.metadata.dst_node_id for it in messages}
-        until, replies = time.monotonic() + timeout, []
+        until = time.monotonic() + timeout
+        replies = []
         announced: dict[str, Message] = {}
         while waiting:
             time.sleep(_POLL_SECONDS)
@@ -136,7 +138,9 @@ class Fleet:
 
     def _inflate(self, reply: Message, node: int) -> Message | None:
         """Returns the reply with its content, once all of that has arrived."""
-        store, name, member = self._state.object_store, reply.metadata.message_id, self.members[node]
+        store = self._state.object_store
+        name = reply.metadata.message_id
+        member = self.members[node]
         if reply.has_error():
             raise TrainingError(f"Flower failed to deliver the reply of {member}")
         try:
@@ -163,7 +167,8 @@ def serve(plan: Plan, key: Key, listen: str) -> Iterator[Fleet]:
         Middleware(NodeAuthMiddleware),
     ]
     app = FastAPI(openapi_url=None, middleware=middleware)
-    app.state.linkstate_factory, app.state.enable_supernode_auth = fleet.factory, True
+    app.state.linkstate_factory = fleet.factory
+    app.state.enable_supernode_auth = True
     app.include_router(router)
     with tempfile.TemporaryDirectory() as directory:
         (certificate := Path(directory, "certificate.pem")).write_text(plan.certificate)

@@ -26,7 +26,8 @@ _SHRINKAGE = 1.0
 """Added to the variance of each standardized feature."""
 _MAX_MARGIN = 8.0
 """Largest distance of the two classes' mean logits, so that scores do not round to 0 or 1."""
-_DIGIT, _PLACES = 2.0**24, 2.0 ** np.array([[22], [-2], [-26]])
+_DIGIT = 2.0**24
+_PLACES = 2.0 ** np.array([[22], [-2], [-26]])
 """A sum is sent as three digits, so its scale depends on nothing that the coordinator says."""
 _STEP = 2.0**-29
 """The smallest value that secure aggregation adds exactly. The digits of 16 members stay below 1."""
@@ -130,7 +131,8 @@ def fit(total: Vector, totals: Totals, width: int) -> Head:
 
     prevalence = totals.sizes[1:] / totals.sizes[0]
     learnt = (prevalence > 0) & (prevalence < 1)
-    prevalence, positive = prevalence[learnt], means[1:][learnt]
+    prevalence = prevalence[learnt]
+    positive = means[1:][learnt]
     difference = (positive - means[0]) / (1 - prevalence)[:, None]
     weight = difference / (variance + _SHRINKAGE * with_floor(np.sqrt(variance)) ** 2)
     weight /= np.maximum(1, (weight * difference).sum(axis=1) / _MAX_MARGIN)[:, None]

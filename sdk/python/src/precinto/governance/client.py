@@ -94,7 +94,8 @@ class Governance:
 
     def upload_module(self, module: bytes) -> Module:
         """Stores a WebAssembly module of at most 1 MiB at the node, for `InstallContract`."""
-        path, body = ("v1", "governance", "modules"), ("application/octet-stream", module)
+        path = ("v1", "governance", "modules")
+        body = ("application/octet-stream", module)
         return read(Module, self._transport.request("POST", path, body=body, repeatable=True))
 
     def submit_root_statement(self, statement: bytes) -> RootResult:

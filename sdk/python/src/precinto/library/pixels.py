@@ -10,14 +10,17 @@ from pathlib import Path
 from PIL import Image, TiffImagePlugin, UnidentifiedImageError
 
 MAX_PIXELS = 64_000_000
-BYTE_BITS, WORD_BITS = 8, 16
+BYTE_BITS = 8
+WORD_BITS = 16
 USUAL_DEPTHS = (8, 10, 12, 14, 16)
 """The bit depths that scanners store in 16-bit files."""
 OUTLIERS = 0.01
 """Share of the pixels that may exceed a bit depth, such as those of defective detector cells."""
 
 _TOO_LARGE = f"has more than {MAX_PIXELS // 1_000_000} megapixels, which is the limit"
-_PNG_DEPTH_OFFSET, _DARK, _SATURATED = 24, 64, 65535
+_PNG_DEPTH_OFFSET = 24
+_DARK = 64
+_SATURATED = 65535
 
 
 class ImageError(Exception):
@@ -109,7 +112,8 @@ def open_picture(path: Path, *, decode: bool = True) -> Picture:
     if image.mode in ("I", "F") or set(tags.get(TiffImagePlugin.SAMPLEFORMAT, ())) - {1}:
         raise ImageError("has signed, 32-bit or floating-point samples, which are not supported")
     if tags:
-        kind, bits = "tiff", max(tags.get(TiffImagePlugin.BITSPERSAMPLE, (1,)))
+        kind = "tiff"
+        bits = max(tags.get(TiffImagePlugin.BITSPERSAMPLE, (1,)))
     else:
         kind, bits = ("png", head[_PNG_DEPTH_OFFSET]) if image.format == "PNG" else ("jpeg", BYTE_BITS)
     return Picture(

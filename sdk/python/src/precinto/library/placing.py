@@ -39,7 +39,8 @@ def place(
     owners: dict[str, Entry] = {}
     ordered = sorted(entries, key=lambda it: (it.recorded, it.member, it.id))
     for entry in shown("checked records", ordered, len(ordered)):
-        views, entry.views = entry.views, []
+        views = entry.views
+        entry.views = []
         earlier = (owners[it.sha256] for it in views if it.sha256 in owners)
         # The other views of a copy show the same cargo, so they must not be in the other split either.
         across = next((it for it in earlier if it.split != entry.split), None)

@@ -41,7 +41,8 @@ class Selection:
 
     def entry(self, scan: Scan) -> Entry:
         """Returns a record with each of its images either as a view or as an omission."""
-        record, document = scan.record, scan.record.document or {}
+        record = scan.record
+        document = scan.record.document or {}
         entry = Entry(
             member=record.member,
             id=record.id,

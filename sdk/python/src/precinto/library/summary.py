@@ -152,7 +152,8 @@ class Summary:
         yield f"{self.directory}: {self.images} images of {self.records} records ({splits})"
         if self.images:
             yield "Members: " + ", ".join(f"{member} {n}" for member, n in self.members.items())
-        classes, kept = len(self.table.classes), self.images - self.downloaded
+        classes = len(self.table.classes)
+        kept = self.images - self.downloaded
         yield f"Classes: {classes} from {self.table}; images without objects: {self.negatives}"
         yield f"Files: {self.downloaded} downloaded, {kept} kept, {self.removed} removed"
         if self.converted:

@@ -116,7 +116,8 @@ class Records(Generic[R]):
 
         def count_missing() -> dict[str, int]:
             nonlocal lost
-            coverage, member = self.coverage(purpose=question.get("purpose")), question.get("member")
+            coverage = self.coverage(purpose=question.get("purpose"))
+            member = question.get("member")
             lost = {owner: n for owner, n in coverage.lost.items() if member in (None, owner)}
             return coverage.missing(member)
 
@@ -128,7 +129,8 @@ class Records(Generic[R]):
 
         missing = await_records()
         found: dict[tuple[str, str], R] = {}
-        pages, excluded = 0, 0
+        pages = 0
+        excluded = 0
         # Sent only where it has an effect: earlier nodes refuse it, and so does a search by purpose.
         of_findings = any(question.get(it) for it in _OF_FINDINGS)
         include = withdrawn and of_findings and not incremental and not question.get("purpose")
@@ -421,7 +423,9 @@ def _batches(
         text = json.dumps(document, ensure_ascii=False, allow_nan=False).encode(errors="backslashreplace")
         if batch and (len(batch) == MAX_BATCH or size + len(text) > MAX_BATCH_BYTES):
             yield b",".join(batch), versions
-            batch, versions, size = [], [], 0
+            batch = []
+            versions = []
+            size = 0
         batch.append(text)
         versions.append(follows)
         size += len(text) + 1

@@ -302,7 +302,8 @@ def rows(result: ControlResult, *, lines: bool, cell: Cell | None = None) -> Ite
         # An allow-list, so that no present or future column can show a withdrawn label.
         document = {"reference": document.get("reference")}
     whole = _Source(result, document)
-    first, details = values(_RESULT, whole), values(_RESULT_DETAILS, whole)
+    first = values(_RESULT, whole)
+    details = values(_RESULT_DETAILS, whole)
     if not lines:
         yield (*first, *details)
         return

@@ -91,7 +91,8 @@ def compare(table: Path, trust: Trust) -> Compared:
 
     """
     folder = folder_of(table)
-    manifest, files = read_manifest(folder), sorted(folder.glob("*.precinto"))
+    manifest = read_manifest(folder)
+    files = sorted(folder.glob("*.precinto"))
     if not files and not manifest:
         raise TableError(f"{folder}: no proofs found; `export --proofs` writes them")
     if _CONTRACT not in trust.contracts:
@@ -105,7 +106,8 @@ def compare(table: Path, trust: Trust) -> Compared:
         if name not in names:
             raise TableError(f"{table}: the column {name} is missing, and verification needs it")
     by_record: dict[_Key, list[tuple[int, Sequence[object]]]] = defaultdict(list)
-    member, own = names.index("member"), names.index("id")
+    member = names.index("member")
+    own = names.index("id")
     for number, cells in rows:
         by_record[str(cells[member]), str(cells[own])].append((number, cells))
     history = _history(proofs)
@@ -206,7 +208,8 @@ class _Check:
         self, key: _Key, history: Mapping[int, ControlResult], rows: Sequence[tuple[int, _Cells]]
     ) -> None:
         """Compares the rows of one record, and reports the rows that are missing or repeated."""
-        name, exported = f"result {_text(key[1])} of {_text(key[0])}", self.exported.get(key)
+        name = f"result {_text(key[1])} of {_text(key[0])}"
+        exported = self.exported.get(key)
         if not rows:
             self.missing.append(f"{name}: the table has no row for this result")
             return

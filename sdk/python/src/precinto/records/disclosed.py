@@ -44,7 +44,8 @@ class _Object(dict[str, Any]):
 
     def __init__(self, reads: _Reads, pointer: str, members: dict[str, Any]) -> None:
         super().__init__(members)
-        self._reads, self._pointer = reads, pointer
+        self._reads = reads
+        self._pointer = pointer
 
     def get(self, name: str, default: Any = None) -> Any:
         pointer = f"{self._pointer}/{name}"
@@ -59,7 +60,8 @@ class _List(list[Any]):
 
     def __init__(self, reads: _Reads, pointer: str, entries: list[Any]) -> None:
         super().__init__(entries)
-        self._reads, self._pointer = reads, pointer
+        self._reads = reads
+        self._pointer = pointer
 
     def __iter__(self) -> Iterator[Any]:
         for index, entry in enumerate(super().__iter__()):
@@ -90,7 +92,8 @@ def disclosed_rows(result: ControlResult, shown: Disclosure, *, lines: bool) -> 
         ProofError: no export has such a disclosure.
 
     """
-    reads, gaps = _Reads(), _Gaps(shown)
+    reads = _Reads()
+    gaps = _Gaps(shown)
 
     def check_outside_cells() -> None:
         if hidden := next(filter(gaps.may_hide, reads.absent), None):

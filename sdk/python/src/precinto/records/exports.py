@@ -35,7 +35,8 @@ def write_export(frame: pd.DataFrame, path: str | Path) -> None:
         if is_workbook(path):
             write_workbook(frame, temporary, _amounts(frame))
             return
-        cells, line_end = frame.copy(), None
+        cells = frame.copy()
+        line_end = None
         for name, column in frame.items():
             if column.dtype.kind == "O":
                 cells[name] = column.astype(object).map(harmless)
@@ -100,7 +101,8 @@ def typed(cell: object, kind: columns.Kind) -> object:
     if kind in ("bool", "boolean"):
         return _one_of(text.lower(), ("true", "false")) == "true"
     if kind in (columns.TIME, columns.DATE):
-        time, zoned = datetime.fromisoformat(text), kind == columns.TIME
+        time = datetime.fromisoformat(text)
+        zoned = kind == columns.TIME
         if zoned != (time.tzinfo is not None):
             raise ValueError(f"{text!r}: expected {'a time with its zone' if zoned else 'a date'}")
         return time

@@ -65,7 +65,8 @@ def load_state(path: Path, scope: dict[str, str]) -> PullState | None:
     except (ValueError, PrecintoError):
         raise TableError(f"{path}: not a state file of `export --state`") from None
     for name in sorted({*scope, *state.scope}):
-        before, now = state.scope.get(name, "(none)"), scope.get(name, "(none)")
+        before = state.scope.get(name, "(none)")
+        now = scope.get(name, "(none)")
         if before != now:
             raise TableError(
                 f"{path}: the earlier pulls had {name} {before}, this one has {now}."
@@ -106,7 +107,9 @@ def pull(
     allow_incomplete: bool,
 ) -> Pull:
     """Returns the rows that turn the results of the pulls up to `before` into those of a full export."""
-    results, member, purpose = client.control_results, question.get("member"), question.get("purpose")
+    results = client.control_results
+    member = question.get("member")
+    purpose = question.get("purpose")
     seconds = wait if wait is not None else 0.0 if allow_incomplete else ARRIVAL_WAIT
     missing = wait_for_arrival(lambda: results.coverage(purpose=purpose).missing(member), seconds)
     if missing and not allow_incomplete:
@@ -187,7 +190,8 @@ def _documents(
     client: Client, question: dict[str, Any], keys: Collection[str], held: dict[str, _Held]
 ) -> Iterable[ControlResult]:
     """Reads the matching results with these keys, except those that the node no longer shows."""
-    results, purpose = client.control_results, question.get("purpose")
+    results = client.control_results
+    purpose = question.get("purpose")
     if purpose and any(held[key].digest is None for key in keys if key in held):
         # A node without the feed applies a purpose only to a search.
         return [it for it in results.find(**question) if _key(it) in keys]

@@ -53,7 +53,8 @@ def write_workbook(frame: pd.DataFrame, path: Path, amounts: Collection[str]) ->
         # The library spools the rows, which must not reach a shared temporary directory.
         with TemporaryDirectory(prefix=".precinto-", dir=path.parent) as spool:
             book = xlsxwriter.Workbook(path, {"constant_memory": True, "tmpdir": spool, "use_zip64": True})
-            sheet, bold = book.add_worksheet(), book.add_format({"bold": True, "num_format": "@"})
+            sheet = book.add_worksheet()
+            bold = book.add_format({"bold": True, "num_format": "@"})
             style = cache(lambda code: book.add_format({"num_format": code}))
             sheet.freeze_panes(1, 0)
             for at, name in enumerate(map(str, frame.columns)):
@@ -108,7 +109,8 @@ def workbook_cells(path: Path) -> Iterator[Sequence[object]]:
         with path.open("rb") as file, closing(openpyxl.load_workbook(file, read_only=True)) as book:
             if len(book.worksheets) != 1:
                 raise TableError(f"it has {len(book.worksheets)} sheets")
-            (sheet,), width = book.worksheets, 0
+            (sheet,) = book.worksheets
+            width = 0
             # Rows beyond the stated size would otherwise escape a verification.
             sheet.reset_dimensions()
             for row in sheet.iter_rows():

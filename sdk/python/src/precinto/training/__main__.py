@@ -18,7 +18,8 @@ from precinto.errors import PrecintoError
 from precinto.training import TrainingError
 
 BACKBONE = "timm/resnet18.a1_in1k"
-MIN_MEGAPIXELS, MAX_MEGAPIXELS = 0.01, 4
+MIN_MEGAPIXELS = 0.01
+MAX_MEGAPIXELS = 4
 _MODULES = ("huggingface_hub", "numpy", "safetensors", "sklearn", "timm", "torch", "torchvision")
 _INSTALL = """Install PyTorch's CPU build first, which saves gigabytes of CUDA libraries, then the extra:
   pip install torch torchvision --index-url https://download.pytorch.org/whl/cpu

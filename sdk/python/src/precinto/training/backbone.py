@@ -106,9 +106,11 @@ def _read_config(path: Path) -> tuple[dict[str, Any], int]:
     """Returns the settings, and the number of classes of the pretraining."""
     try:
         config = json.loads(path.read_bytes())
-        architecture, pretrained = config["architecture"], config["pretrained_cfg"]
+        architecture = config["architecture"]
+        pretrained = config["pretrained_cfg"]
         settings = {"architecture": architecture, "mean": pretrained["mean"], "std": pretrained["std"]}
-        classes, is_known = config["num_classes"], timm.is_model(architecture)
+        classes = config["num_classes"]
+        is_known = timm.is_model(architecture)
     except (ValueError, KeyError, TypeError, AttributeError):
         raise TrainingError(f"{path}: is not the configuration of a timm model") from None
     if not is_known:

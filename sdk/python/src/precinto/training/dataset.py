@@ -130,7 +130,8 @@ def _cases(line: Any, root: Path, classes: list[str], seen: set[str]) -> list[Ca
     )
     cases = []
     for image in _field(line, "images", list):
-        file, labels = PurePosixPath(_field(image, "file", str)), frozenset(_names(image, "labels"))
+        file = PurePosixPath(_field(image, "file", str))
+        labels = frozenset(_names(image, "labels"))
         if file.is_absolute() or ".." in file.parts:
             raise ValueError(f"{file} is outside the set")
         if unknown := labels.difference(classes):

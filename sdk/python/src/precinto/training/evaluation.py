@@ -90,7 +90,8 @@ def compare(
 def _compare_part(
     owner: str, nature: str, cases: Sequence[Case], labels: Sequence[str], scores: Mapping[str, Floats]
 ) -> list[Comparison]:
-    truth, scans = truth_of(cases, labels), scans_of(cases)
+    truth = truth_of(cases, labels)
+    scans = scans_of(cases)
     measurable = np.flatnonzero(learnable(truth))
     if not measurable.size:
         return []

@@ -45,7 +45,8 @@ def with_floor(spread: Floats) -> Floats:
 
 def fit_head(features: Floats, truth: Flags) -> Head:
     """Fits each label. A label that cannot be learnt gets the same score on every image."""
-    mean, spread = features.mean(axis=0), with_floor(features.std(axis=0))
+    mean = features.mean(axis=0)
+    spread = with_floor(features.std(axis=0))
     # This scaling equals the regularization parameter, whose name differs between releases of scikit-learn.
     spread /= _INVERSE_PENALTY**0.5
     scaled = features - mean
@@ -62,7 +63,8 @@ def fit_head(features: Floats, truth: Flags) -> Head:
 
 def baseline_scores(histograms: Floats, truth: Flags, scans: Numbers, unseen: Floats) -> Floats:
     """Learns from `histograms`, and returns the scores of the histograms `unseen` by image and label."""
-    known, unseen = _spread_out(histograms), _spread_out(unseen)
+    known = _spread_out(histograms)
+    unseen = _spread_out(unseen)
     columns = shown("baselines", truth.T, truth.shape[1])
     return np.column_stack([_best_learner(known, it, scans)(known, it, unseen) for it in columns])
 

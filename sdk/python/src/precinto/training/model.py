@@ -70,7 +70,8 @@ class Model:
         raise TrainingError(f"{path}: is damaged, or is not a model of the format {FORMAT} or 2")
 
     def _is_valid(self) -> bool:
-        weight, bias = self.head.weight, self.head.bias
+        weight = self.head.weight
+        bias = self.head.bias
         return (
             weight.shape[:-1] == bias.shape == (len(set(self.labels)),) == (len(self.labels),)
             and bool(np.isfinite(weight).all() and np.isfinite(bias).all())

@@ -25,7 +25,8 @@ from precinto.training.model import FILE, Model
 if TYPE_CHECKING:
     from precinto.training.backbone import Backbone
 
-MAX_LABELS, MAX_RESULTS = 500, 2000
+MAX_LABELS = 500
+MAX_RESULTS = 2000
 """Limits of the card's schema."""
 
 
@@ -156,7 +157,9 @@ def check_images(cases: Sequence[Case], pixels: int) -> CheckedImages:
     An authentic file that cannot be decoded is left out, because only its owner can replace it.
     """
     say(f"Checking {len(cases)} images")
-    histograms, unreadable, doubtful = {}, [], []
+    histograms = {}
+    unreadable = []
+    doubtful = []
     for case in shown("images", cases, len(cases)):
         case.check_digest()
         try:

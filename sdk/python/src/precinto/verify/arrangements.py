@@ -48,7 +48,8 @@ def _fields(count: int, read: Callable[[Reader], T]) -> Callable[[Reader], T]:
 
 
 def _read_arrangement(reader: Reader) -> Mra:
-    name, terms = reader.text(), reader.array(7, 8)
+    name = reader.text()
+    terms = reader.array(7, 8)
     return Mra(
         id=name,
         parties=reader.items(Reader.text),

@@ -58,7 +58,8 @@ class ProvenAuthorization:
         if standing is Standing.EXPIRED:
             since = _expired_since(counting)
         if standing in _OPEN and left and left <= effective:
-            standing, since = Standing.ISSUER_LEFT, left
+            standing = Standing.ISSUER_LEFT
+            since = left
         elif standing in _OPEN and self.issuer_unproven:
             standing = Standing.ISSUER_UNPROVEN
         stood = dataclasses.replace(
@@ -78,7 +79,8 @@ def _standing(
     effective: datetime, last: HistoryEntry, status: HistoryEntry, terms: Authorization
 ) -> tuple[Standing, datetime]:
     """Returns the status, and the time at which it began."""
-    recorded, day = status.authorization.status, effective.astimezone(UTC).date()
+    recorded = status.authorization.status
+    day = effective.astimezone(UTC).date()
     if recorded in _FINAL:
         return Standing(recorded), status.effective
     if terms.valid_until is not None and day > terms.valid_until:
@@ -158,12 +160,17 @@ def _read_person(reader: Reader) -> Person:
 def read_authorization(reader: Reader) -> Authorization:
     """Reads an authorization in the contract's encoding."""
     reader.array(9)
-    operator, member, number, valid_from = _hex(reader), reader.text(), reader.text(), reader.day()
+    operator = _hex(reader)
+    member = reader.text()
+    number = reader.text()
+    valid_from = reader.day()
     terms = reader.array(4, 6)
     types = reader.items(lambda it: it.choice(AeoType))
     roles = reader.items(lambda it: it.choice(Role))
-    valid_until, consent = reader.optional(Reader.day), reader.truth()
-    identifier, record = reader.trailing(5, terms, _read_identifier), reader.trailing(6, terms, _hex)
+    valid_until = reader.optional(Reader.day)
+    consent = reader.truth()
+    identifier = reader.trailing(5, terms, _read_identifier)
+    record = reader.trailing(6, terms, _hex)
     status = reader.choice(AeoStatus)
     reader.skip(1)  # effective_ms
     recorded = reader.time()

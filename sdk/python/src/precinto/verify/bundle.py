@@ -132,7 +132,8 @@ def _read_file(reader: Reader) -> tuple[str, bytes]:
 
 def _read_answered(reader: Reader, trust: Trust, lookup_key: bytes | None) -> Proof:
     reader.array(3)
-    question, proof = read_question(reader), read_body(reader, trust)
+    question = read_question(reader)
+    proof = read_body(reader, trust)
     if question.known > proof.time:
         raise ProofError("the question's recorded time is after the time of the proof")
     proof = replace(proof, question=question, holders=read_holders(reader, proof.listings))

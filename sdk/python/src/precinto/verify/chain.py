@@ -25,7 +25,8 @@ class Replacement:
 
 def read_signed_head(reader: Reader, trust: Trust) -> tuple[Head, SignerSet, Replacement | None]:
     """Reads a bundle's seals and head. Returns the head, the set that signed it, and that set's end."""
-    carried, encoded = reader.items(_item), _item(reader)
+    carried = reader.items(_item)
+    encoded = _item(reader)
     block = claimed_block(Reader(encoded, "head"))
     block.check_channel(trust)
     sets, seals = _follow(_merge(carried, trust), trust)
@@ -74,7 +75,8 @@ def _merge(carried: Sequence[bytes], trust: Trust) -> Sequence[bytes]:
 
 def _follow(seals: Sequence[bytes], trust: Trust) -> tuple[list[SignerSet], list[Head]]:
     """Verifies the seals in order. Returns all sets from the genesis on, and the heads of the seals."""
-    sets, heads = [trust.signer_set], []
+    sets = [trust.signer_set]
+    heads = []
     for seal in seals:
         head, sealed = read_all(seal, "seal", lambda it: _read_seal(it, sets[-1], trust))
         heads.append(head)

@@ -74,7 +74,9 @@ def verify_disclosure(disclosure: bytes, commitment: str) -> Disclosure:
 def read_disclosure(reader: Reader) -> Disclosure:
     """Reads a disclosure, and computes the commitment that it implies."""
     reader.array(5)
-    record_type, schema, size = reader.choice(RecordType), reader.hash(), reader.number(MAX_U32)
+    record_type = reader.choice(RecordType)
+    schema = reader.hash()
+    size = reader.number(MAX_U32)
     if not 0 < size <= MAX_FIELDS or size & (size - 1):
         raise ProofError(f"invalid number of leaves for a record: {size}")
     shown = reader.items(_read_shown)
@@ -96,7 +98,8 @@ def narrow_disclosure(disclosure: bytes, pointers: Container[str]) -> bytes:
     record_type, schema, size, fields, beside = decode(disclosure)
     leaves = {index: leaf_hash(_leaf(salt, *field)) for index, salt, field in fields}
     kept = [it for it in fields if it[2][0] in pointers]
-    known, hashes = {it[0] for it in kept}, []
+    known = {it[0] for it in kept}
+    hashes = []
     for level in _levels(leaves, size, beside)[:-1]:
         hashes += [level[it ^ 1] for it in sorted(known) if it ^ 1 not in known]
         known = {it // 2 for it in known}
@@ -106,9 +109,11 @@ def narrow_disclosure(disclosure: bytes, pointers: Container[str]) -> bytes:
 def _read_shown(reader: Reader) -> tuple[int, str, Scalar, bytes]:
     """A field's index, pointer and value, and its leaf."""
     reader.array(3)
-    index, salt = reader.number(MAX_U32), reader.hash()
+    index = reader.number(MAX_U32)
+    salt = reader.hash()
     reader.array(2)
-    pointer, value = reader.text(), reader.scalar()
+    pointer = reader.text()
+    value = reader.scalar()
     if unfit_field(pointer, value):
         raise ProofError(f"invalid field at {pointer!a}")
     return index, pointer, value, _leaf(salt, pointer, value)

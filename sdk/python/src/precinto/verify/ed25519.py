@@ -27,7 +27,8 @@ def check_key(key: bytes) -> bytes:
 
 def is_signed(key: bytes, message: bytes, signature: bytes) -> bool:
     """Whether the signature is valid by this key, which `check_key` has accepted."""
-    r, s = signature[:KEY_BYTES], signature[KEY_BYTES:]
+    r = signature[:KEY_BYTES]
+    s = signature[KEY_BYTES:]
     if int.from_bytes(s, "little") >= _L or not _is_sound(r):
         return False
     try:

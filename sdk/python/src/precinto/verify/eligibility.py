@@ -144,9 +144,11 @@ def benefits(
     `effective` defaults to `known`, and `known` to the time of the proof. A question that the file stores
     does not count here: `proof.answer` has its answer.
     """
-    asked, known = question or BenefitQuestion(), known or proof.time
+    asked = question or BenefitQuestion()
+    known = known or proof.time
     inputs = Inputs.of(proof, asked, effective or known, known)
-    histories, aliases = inputs.histories, inputs.aliases
+    histories = inputs.histories
+    aliases = inputs.aliases
     tags = list(aliases or histories) if asked.tag is None else [it for it in histories if it == asked.tag]
     matching = [it for it in arrangements(proof, known).items() if asked.mra in (None, it[0])]
     return tuple(inputs.decide(name, mra, it) for name, mra in matching for it in tags)
@@ -169,7 +171,9 @@ class Inputs:
     @classmethod
     def of(cls, proof: Proof, asked: BenefitQuestion, effective: datetime, known: datetime) -> Inputs:
         """Reads the listings of a proof."""
-        histories, aliases, withholdings = {}, {}, {}
+        histories = {}
+        aliases = {}
+        withholdings = {}
         is_joined = False
         for listing in proof.listings:
             if tag := subject(listing, b"h"):
@@ -243,7 +247,9 @@ class Inputs:
         governing: Collection[str] = (),
     ) -> Eligibility:
         """Evaluates an authorization of `issuer`, or the lack of one, at `party`."""
-        asked, terms, pair = self.asked, stood or mra, {party, issuer}
+        asked = self.asked
+        terms = stood or mra
+        pair = {party, issuer}
         day = next((it.start for it in mra.activations if {it.a, it.b} == pair), mra.valid_from)
         start = datetime.combine(day, time(), UTC)
         refusal = self._refusal(mra, party, issuer, start)
@@ -259,7 +265,9 @@ class Inputs:
         due = [kind for kind, answer in answers.items() if answer[0] == "due"]
         if due and stood and (decision := self.deciding(stood, party, governing)):
             if decision.action == "withhold":
-                reason, since, due = "withheld", decision.effective, []
+                reason = "withheld"
+                since = decision.effective
+                due = []
             else:
                 since = max(filter(None, (since, decision.effective)))
         return Eligibility(

@@ -33,12 +33,16 @@ def is_number(entry: str, number: str) -> bool:
 
 def spells(entry: str, identifier: Identifier) -> bool:
     """Whether an entry consists of an identifier, perhaps after the names of its register and country."""
-    scheme, value, text = identifier.scheme, identifier.value, text_of(entry)
+    scheme = identifier.scheme
+    value = identifier.value
+    text = text_of(entry)
     if scheme == Scheme.TIN and value[:2] in _NATIONAL:
-        scheme, value = _NATIONAL[value[:2]], value[2:]
+        scheme = _NATIONAL[value[:2]]
+        value = value[2:]
     is_national = scheme in _NATIONAL.values()
     zeros = "0" if is_national else ""
-    value, compact = value.lstrip(zeros), re.sub("[ .-]", "", text)
+    value = value.lstrip(zeros)
+    compact = re.sub("[ .-]", "", text)
     if scheme not in tuple(Scheme) or not value or not compact.endswith(value):
         return False
     if is_national and _DAMAGED.search(text):

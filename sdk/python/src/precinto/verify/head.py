@@ -59,7 +59,8 @@ class Head:
 
     def read_leaf(self, reader: Reader, read: Callable[[Reader], T]) -> tuple[int, T]:
         """Reads a leaf, verifies its inclusion in this log, and returns its index and the leaf."""
-        index, path = reader.number(), reader.items(Reader.hash)
+        index = reader.number()
+        path = reader.items(Reader.hash)
         leaf, encoded = reader.encoding(read)
         if root_by_path(encoded, index, self.size, path) != self.root:
             raise ProofError(f"the inclusion proof for log index {index} does not match the root")
@@ -103,7 +104,9 @@ def read_block_leaf(reader: Reader) -> BlockLeaf:
     """Reads a block's leaf of the log."""
     reader.array(16)
     reader.constant(b"\1\2")  # version and kind
-    channel, epoch, height = reader.hash(), reader.number(), reader.number()
+    channel = reader.hash()
+    epoch = reader.number()
+    height = reader.number()
     reader.skip(2)  # previous, content hash
     time = reader.time()
     reader.skip(2)  # term, leader's signature

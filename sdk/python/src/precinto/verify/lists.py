@@ -116,8 +116,10 @@ def _read_list(reader: Reader, label: str, trust: Trust, key: bytes | None) -> P
     reader.array(5)
     party = reader.text()
     reader.array(2)
-    effective, known = moment(reader.number(LAST_MS)), moment(reader.number(LAST_MS))
-    kind, role = reader.optional(lambda it: it.choice(AeoType)), reader.optional(lambda it: it.choice(Role))
+    effective = moment(reader.number(LAST_MS))
+    known = moment(reader.number(LAST_MS))
+    kind = reader.optional(lambda it: it.choice(AeoType))
+    role = reader.optional(lambda it: it.choice(Role))
     question = BenefitQuestion(type=kind, role=role)
     rows: list[ProvenRow] = []
     earliest = None
@@ -147,14 +149,16 @@ def _read_list(reader: Reader, label: str, trust: Trust, key: bytes | None) -> P
 
 def _read_row(reader: Reader, key: bytes | None) -> _Row:
     fields = reader.array(3, 4)
-    entry, match = reader.text(), reader.text()
+    entry = reader.text()
+    match = reader.text()
     subjects = tuple(_read_subject(reader, key) for _ in range(reader.array(0, _MAX_SUBJECTS)))
     return _Row(entry, match, subjects, reader.trailing(4, fields, _read_pair))
 
 
 def _read_subject(reader: Reader, key: bytes | None) -> tuple[str, Identifier | None]:
     fields = reader.array(1, 2)
-    tag, pair = reader.hash().hex(), reader.trailing(2, fields, _read_pair)
+    tag = reader.hash().hex()
+    pair = reader.trailing(2, fields, _read_pair)
     identifier = Identifier(scheme=pair[0], value=pair[1]) if pair else None
     if identifier and key is not None:
         check_tag(key, identifier, tag)
@@ -181,7 +185,8 @@ class _Part:
     has_key: bool
 
     def decide(self, row: _Row) -> ProvenRow:
-        inputs, tags = self.inputs, [tag for tag, _ in row.subjects]
+        inputs = self.inputs
+        tags = [tag for tag, _ in row.subjects]
         result = ProvenRow(
             entry=row.entry, match=row.match, reason="unproven" if tags else "not-identified"
         )
@@ -207,7 +212,8 @@ class _Part:
         if holder := self.holders.get((deciding.member, deciding.number)):
             result = replace(result, name=holder.name)
             if not tie and not row.only and (spelt := next(holder.spelt_by(row.entry), None)):
-                tie, result = "issuer-record", replace(result, identifiers=(spelt,))
+                tie = "issuer-record"
+                result = replace(result, identifiers=(spelt,))
         if tie == "published" and deciding.identifier:
             result = replace(result, identifiers=(deciding.identifier,))
         return replace(result, eligible=reason == "due", reason=reason, authorization=deciding, tie=tie)
@@ -232,6 +238,7 @@ class _Part:
 
 
 def _closeness(result: tuple[str, StandingAuthorization]) -> tuple[object, ...]:
-    rank, it = _RANKS.get(result[0], -1), result[1]
+    rank = _RANKS.get(result[0], -1)
+    it = result[1]
     covered = rank if rank > _RANKS["unknown-operator"] else -1
     return covered, it.standing is Standing.VALID, rank, it.valid_from, it.member, it.number

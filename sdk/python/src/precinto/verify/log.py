@@ -14,15 +14,18 @@ def root_by_path(leaf: bytes, index: int, size: int, path: Sequence[bytes]) -> b
     """Computes the root of a log of `size` leaves from a leaf and its inclusion path (section 2.1.3.2)."""
     if not 0 <= index < size <= MAX_SIZE:
         raise ProofError(f"index {index} is out of range for a log of {size} leaves")
-    root, last = leaf_hash(leaf), size - 1
+    root = leaf_hash(leaf)
+    last = size - 1
     for sibling in path:
         if last == 0:
             break
         # A node without a right sibling is its own parent.
         while index == last and index % 2 == 0:
-            index, last = index // 2, last // 2
+            index = index // 2
+            last = last // 2
         root = node_hash(sibling, root) if index % 2 else node_hash(root, sibling)
-        index, last = index // 2, last // 2
+        index = index // 2
+        last = last // 2
     else:
         if last == 0:
             return root

@@ -25,7 +25,8 @@ from precinto.verify.records import Record
 Facts = Mapping[str, str | int | tuple[str, ...]]
 
 _ID_BYTES = 16
-_LEAST_FIELDS, _VERSION_FIELDS = 9, 11
+_LEAST_FIELDS = 9
+_VERSION_FIELDS = 11
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -75,7 +75,8 @@ def read_question(reader: Reader) -> Question:
     """Reads the two times and the subject."""
     reader.array(2)
     reader.array(2)
-    effective, known = moment(reader.number(LAST_MS)), reader.time()
+    effective = moment(reader.number(LAST_MS))
+    known = reader.time()
     subject = tuple(Subject)[reader.variant(2, 2, 6, 1, 2)]
     asked = Question(subject=subject, effective=effective, known=known)
     if subject is Subject.AUTHORIZATION:

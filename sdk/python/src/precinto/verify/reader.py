@@ -39,8 +39,11 @@ _KINDS = (
     "a tag",
     "a constant",
 )
-_ONE_BYTE_ARGUMENT, _EIGHT_BYTE_ARGUMENT = 24, 27
-_FALSE, _TRUE, _NULL = b"\xf4", b"\xf5", b"\xf6"
+_ONE_BYTE_ARGUMENT = 24
+_EIGHT_BYTE_ARGUMENT = 27
+_FALSE = b"\xf4"
+_TRUE = b"\xf5"
+_NULL = b"\xf6"
 
 
 class ProofError(Exception):

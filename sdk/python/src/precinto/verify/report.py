@@ -85,17 +85,17 @@ class Report:
         """
         options = given_parts(question)
         if stored := proof.question:
-            effective, known = effective or stored.effective, known or stored.known
-        effective, known = effective or known or proof.time, min(known or proof.time, proof.time)
+            effective = effective or stored.effective
+            known = known or stored.known
+        effective = effective or known or proof.time
+        known = min(known or proof.time, proof.time)
         asked = replace(stored, effective=effective, known=known, **options) if stored else None
         if stored and asked:
             asked = asked if asked.tag == stored.tag else replace(asked, identifier=None)
             question = benefit_question(asked)
         decided = benefits(proof, question, effective, known)
-        tag, tags = (
-            options.pop("tag", None),
-            {it.hex() for of in proof.listings if (it := subject(of, b"h"))},
-        )
+        tag = options.pop("tag", None)
+        tags = {it.hex() for of in proof.listings if (it := subject(of, b"h"))}
         needs_arrangement = "mra" in options if stored else bool(options)
         if (tag is not None and tag not in tags) or (needs_arrangement and not decided):
             raise ProofError(
@@ -193,7 +193,8 @@ class Report:
 
     def _present_lines(self) -> Iterator[str]:
         """Yields how the last question shown relates to the time of the proof."""
-        asked, now = self.question, self.proof.time
+        asked = self.question
+        now = self.proof.time
         if asked is None:
             return
         if asked.effective > now:
@@ -232,7 +233,8 @@ class Report:
             left = [f"left the network at {_time(removal_time(it))}" for it in listing.records]
             yield f"  {member} {left[0] if left else 'was not removed from the network'}"
             return
-        authorizations, versions = listing.authorizations, listing.versions
+        authorizations = listing.authorizations
+        versions = listing.versions
         if versions:
             yield from (line for it in versions for line in _version_lines(it))
             return

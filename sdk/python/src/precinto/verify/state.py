@@ -13,11 +13,14 @@ from precinto.verify.reader import MAX_U16, ProofError, Reader
 GOVERNANCE = 1
 """Id of the contract whose state is the registry."""
 MAX_KEY_BYTES = 128
-PLAIN, RECORD_LOG = 0, 1
+PLAIN = 0
+RECORD_LOG = 1
 """Kinds of entries."""
 
 _CONTRACT_BYTES = 4
-_ZERO, _ESCAPED_ZERO, _END = b"\0", b"\0\xff", b"\0\1"
+_ZERO = b"\0"
+_ESCAPED_ZERO = b"\0\xff"
+_END = b"\0\1"
 _EMPTY_ROOT = tagged("precinto/state-empty", b"")
 
 
@@ -156,7 +159,8 @@ def _subtree_hash(leaves: Sequence[Leaf]) -> bytes:
     # After the last leaf all are complete.
     differences = [*(_first_difference(a.key, b.key) for a, b in pairwise(leaves)), -1]
     for leaf, next_bit in zip(leaves, differences, strict=True):
-        reached, count = leaf.hash, 1
+        reached = leaf.hash
+        count = 1
         while waiting and waiting[-1][0] > next_bit:
             bit, left, left_count = waiting.pop()
             count += left_count

@@ -47,7 +47,8 @@ def read_statement(encoded: bytes, key_id: bytes) -> Statement:
     reader.constant(_COSE_SIGN1)
     protected = reader.binary()
     reader.constant(_NO_HEADERS)
-    payload, signature = reader.binary(), reader.binary(SIGNATURE_BYTES)
+    payload = reader.binary()
+    signature = reader.binary(SIGNATURE_BYTES)
     reader.end()
     call = read_all(payload, "payload of the statement", _read_call)
     if protected != protected_header(key_id, call.contract):

@@ -94,8 +94,11 @@ def _read_outcome(reader: Reader) -> _Outcome:
     reader.array(12)
     reader.constant(b"\1\1")  # version and kind
     reader.skip(1)  # channel
-    height, index = reader.number(), reader.number()
-    transaction, author, member = reader.hash(), reader.hash(), reader.text()
+    height = reader.number()
+    index = reader.number()
+    transaction = reader.hash()
+    author = reader.hash()
+    member = reader.text()
     roles = reader.items(read_role)
     reader.skip(1)  # endorsements
     code = reader.text() if reader.variant(0, 1) else None
@@ -105,7 +108,8 @@ def _read_outcome(reader: Reader) -> _Outcome:
 
 def _read_statement(reader: Reader, outcome: _Outcome) -> Call:
     """Reads the author's key and the statement, verifies both against the outcome, and returns the call."""
-    key, statement = check_key(reader.binary()), read_statement(reader.binary(), outcome.author)
+    key = check_key(reader.binary())
+    statement = read_statement(reader.binary(), outcome.author)
     if (tagged("precinto/key-id", key), statement.id) != (outcome.author, outcome.id):
         raise ProofError(f"the key or the statement does not belong to transaction {outcome.id.hex()}")
     if not is_signed(key, statement.signed, statement.signature):

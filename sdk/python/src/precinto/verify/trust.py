@@ -199,7 +199,8 @@ def _read_genesis(reader: Reader) -> _Genesis:
     if version not in _VERSIONS:
         raise ProofError(f"the genesis has protocol version {version}, which needs a newer verifier")
     reader.skip(2)  # name, time
-    members, signers = reader.items(_read_member), reader.items(_read_node)
+    members = reader.items(_read_member)
+    signers = reader.items(_read_node)
     if version > 1:
         operating = {it.member for it in signers}
         roots = enumerate((it for it in members if it[0] in operating), FIRST_ROOT_SIGNER)
@@ -217,7 +218,8 @@ def _read_member(reader: Reader) -> tuple[str, bytes]:
 
 def _read_node(reader: Reader) -> Signatory:
     reader.array(8)
-    node, member = reader.number(), reader.text()
+    node = reader.number()
+    member = reader.text()
     reader.skip(3)  # role, identity key, network key
     signatory = Signatory(node, member, reader.binary())
     reader.skip(2)  # addresses, storage
@@ -226,7 +228,8 @@ def _read_node(reader: Reader) -> Signatory:
 
 def _read_contract(reader: Reader) -> tuple[str, int]:
     reader.array(5)
-    contract, name = reader.number(), reader.text()
+    contract = reader.number()
+    name = reader.text()
     reader.skip(3)  # version, code, policies
     return name, contract
 

@@ -73,7 +73,8 @@ fn every_bad_field_of_a_grant_is_named(mut ledger: MockLedger) {
 #[test]
 fn references_at_their_limits() {
     let suspend = |reference: &str| {
-        let (mut ledger, uy) = (super::native(), officer("uy-dna"));
+        let mut ledger = super::native();
+        let uy = officer("uy-dna");
         ledger.call(&uy, "certify", &certify(operator(1), "UY-1")).expect("granted");
         let change = change(&ledger, operator(1), "UY-1");
         ledger.call(&uy, "suspend", &ChangeStatus { reference: reference.into(), ..change })

@@ -81,7 +81,8 @@ struct Costs {
 }
 
 fn costs() -> Costs {
-    let (mut one, mut nine) = (granted(1), granted(9));
+    let mut one = granted(1);
+    let mut nine = granted(9);
     let base = fuel(&mut one, "find", &find(None));
     let settled = (fuel(&mut nine, "find", &find(None)) - base) / 8;
     let as_of = churn(&mut one, &format!("UY-{:021}", 0));

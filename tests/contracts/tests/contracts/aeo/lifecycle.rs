@@ -126,8 +126,10 @@ fn a_whole_life(mut ledger: MockLedger) {
 /// The whole state machine as a table: what brings about the status, then what each action gives.
 fn every_action_on_every_status(mut ledger: MockLedger) {
     let actions = ["certify", "amend", "suspend", "reinstate", "withdraw", "revoke", "annul"];
-    let (taken, unknown) = (code::NUMBER_TAKEN, code::UNKNOWN_AUTHORIZATION);
-    let (suspended, valid) = (code::ALREADY_SUSPENDED, code::NOT_SUSPENDED);
+    let taken = code::NUMBER_TAKEN;
+    let unknown = code::UNKNOWN_AUTHORIZATION;
+    let suspended = code::ALREADY_SUSPENDED;
+    let valid = code::NOT_SUSPENDED;
     let mut end = [code::TERMINAL_STATUS; 6];
     // The amendment withdraws the consent.
     end[0] = "ok";
@@ -144,7 +146,8 @@ fn every_action_on_every_status(mut ledger: MockLedger) {
     for (before, results) in rows {
         for (action, expected) in actions.into_iter().zip(results) {
             fresh += 1;
-            let (operator, number) = (operator(fresh), format!("UY-{fresh}"));
+            let operator = operator(fresh);
+            let number = format!("UY-{fresh}");
             for step in before {
                 act(&mut ledger, step, operator, &number).expect(step);
             }
@@ -209,7 +212,8 @@ fn an_expired_authorization_keeps_its_status_unless_it_is_annulled(mut ledger: M
 }
 
 fn a_number_is_used_once_per_member(mut ledger: MockLedger) {
-    let (uy, br) = (officer("uy-dna"), officer("br-rfb"));
+    let uy = officer("uy-dna");
+    let br = officer("br-rfb");
     ledger.call(&uy, "certify", &certify(operator(1), NUMBER)).expect("granted");
     let other = certify(operator(2), NUMBER);
     assert_eq!(code_of(ledger.call(&uy, "certify", &other)), code::NUMBER_TAKEN);
@@ -239,7 +243,8 @@ fn a_refused_call_leaves_nothing(mut ledger: MockLedger) {
 }
 
 fn members_write_only_what_they_granted(mut ledger: MockLedger) {
-    let (uy, br) = (officer("uy-dna"), officer("br-rfb"));
+    let uy = officer("uy-dna");
+    let br = officer("br-rfb");
     ledger.call(&uy, "certify", &certify(operator(1), NUMBER)).expect("granted");
     for method in ["suspend", "reinstate", "withdraw", "revoke", "annul"] {
         let others = change(&ledger, operator(1), NUMBER);

@@ -211,8 +211,11 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
 
 /// Calls what the step says; what needs two persons is approved at once.
 fn call(ledger: &mut MockLedger, step: &Step, effective_ms: u64) -> Option<String> {
-    let (tag, member, number) = (operator(step.operator), MEMBERS[step.id.0], NUMBERS[step.id.1]);
-    let (officer, method) = (officer(member), step.action.name());
+    let tag = operator(step.operator);
+    let member = MEMBERS[step.id.0];
+    let number = NUMBERS[step.id.1];
+    let officer = officer(member);
+    let method = step.action.name();
     let terms = terms_until(step.validity);
     let changed = ChangeStatus { effective_ms: Some(effective_ms), ..change(ledger, tag, number) };
     let result = match step.action {

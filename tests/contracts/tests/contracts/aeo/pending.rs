@@ -102,7 +102,8 @@ fn a_revocation_without_a_stated_time_takes_effect_when_it_is_approved(mut ledge
 /// Whether each of these may approve what `maker` proposed.
 fn check_approvers(ledger: &mut MockLedger, maker: &[Signer], rows: &[(&[Signer], bool)]) {
     for (row, (checker, accepted)) in (1..).zip(rows) {
-        let (operator, number) = (operator(row), format!("UY-{row}"));
+        let operator = operator(row);
+        let number = format!("UY-{row}");
         ledger.call(maker, "certify", &certify(operator, &number)).expect("granted");
         ledger.call(maker, "revoke", &change(ledger, operator, &number)).expect("proposed");
         let approve = Decide { number, proposal: proposal(ledger) };

@@ -33,7 +33,9 @@ fn list(filter: ListFilter, as_of: Option<AsOf>, after: Vec<u8>, limit: u32) -> 
 
 /// All pages of a list, as (member, number).
 fn listed(ledger: &MockLedger, filter: &ListFilter, limit: u32) -> Vec<(String, String)> {
-    let (mut seen, mut after, mut as_of) = (Vec::new(), Vec::new(), None);
+    let mut seen = Vec::new();
+    let mut after = Vec::new();
+    let mut as_of = None;
     loop {
         let query = list(filter.clone(), as_of, after, limit);
         let page: ListPage = ask(ledger, "list", &query);
@@ -42,7 +44,8 @@ fn listed(ledger: &MockLedger, filter: &ListFilter, limit: u32) -> Vec<(String, 
             let authorization = it.authorization;
             (authorization.member, authorization.number)
         }));
-        (after, as_of) = (page.next, Some(page.as_of));
+        after = page.next;
+        as_of = Some(page.as_of);
         if after.is_empty() {
             return seen;
         }

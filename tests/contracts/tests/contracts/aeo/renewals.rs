@@ -198,7 +198,8 @@ fn the_consent_can_be_withdrawn_after_the_end(ledger: MockLedger) {
 }
 
 fn a_proposed_revocation_can_suspend(ledger: MockLedger) {
-    let (mut ledger, mut guard) = (granted(ledger, "2026-06-01"), Guard::default());
+    let mut ledger = granted(ledger, "2026-06-01");
+    let mut guard = Guard::default();
     guard.suspends = Some(true);
     let since = ChangeStatus {
         effective_ms: Some(date("2026-05-10").start_ms()),

@@ -60,7 +60,8 @@ impl Life {
     }
 
     fn amend(&mut self, day: u64, terms: &Terms, guard: Guard) -> Called {
-        let (effective_ms, terms) = (Some(self.time(day)), terms.clone());
+        let effective_ms = Some(self.time(day));
+        let terms = terms.clone();
         let args = Amend { operator: operator(1), number: NUMBER.into(), effective_ms, terms };
         self.ledger.call(&officer("uy-dna"), "amend", &(args, guard))
     }

@@ -103,7 +103,8 @@ fn a_withholding_holds_at_one_border_whatever_the_issuer_does(ledger: MockLedger
             .call(&officer("br-rfb"), "certify", &certify(operator(tag), number))
             .expect("granted");
     }
-    let (alias, mode) = (operator(1), AliasMode::Sender);
+    let alias = operator(1);
+    let mode = AliasMode::Sender;
     let alias = DeclareAlias { alias, operator: operator(2), mode, identifier: None };
     ledger.call(&officer("br-rfb"), "declare-alias", &alias).expect("declared");
     assert_eq!(

@@ -62,7 +62,9 @@ fn the_largest_pages_fit() {
         let version = largest(id(1), number, 1);
         call(&mut ledger, "correct", &Correct { supersedes: number.into(), version });
     }
-    let (member, after, limit) = (None, vec![], MAX_PAGE);
+    let member = None;
+    let after = vec![];
+    let limit = MAX_PAGE;
     let list = ListQuery { member: None, after: vec![], limit };
     let list = BUILT.query_fuel(&mut ledger, &input("list", &list));
     let tagged = TaggedQuery { tag: tag(1), member, after, limit };

@@ -116,7 +116,8 @@ fn listed(ledger: &MockLedger, member: Option<&str>, limit: u32) -> Vec<(String,
 }
 
 fn pages(page: impl Fn(Vec<u8>) -> RecordPage<ControlFacts>) -> Vec<(String, RecordId)> {
-    let (mut found, mut after) = (Vec::new(), Vec::new());
+    let mut found = Vec::new();
+    let mut after = Vec::new();
     loop {
         let RecordPage { items, next } = page(after);
         found.extend(items.into_iter().map(|version| (version.member, version.id)));

@@ -71,7 +71,8 @@ fn act(model: &mut Model, step: &Step) -> Option<&'static str> {
 }
 
 fn call(ledger: &mut MockLedger, step: &Step) -> Option<String> {
-    let (member, id) = (MEMBERS[step.member], id(step.id));
+    let member = MEMBERS[step.member];
+    let id = id(step.id);
     let stated = Notarize { tags: step.tags(), ..version(id, step.commitment) };
     let result = match step.action {
         Action::Notarize => notarize(ledger, member, &stated),

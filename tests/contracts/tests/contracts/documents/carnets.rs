@@ -149,7 +149,8 @@ fn goods_that_are_in_one_country_do_not_enter_another(ledger: MockLedger) {
 
 fn only_a_return_may_have_happened_late(ledger: MockLedger) {
     let mut ledger = issued(ledger);
-    let (last, after) = (date("2026-12-31"), date("2027-01-01"));
+    let last = date("2026-12-31");
+    let after = date("2027-01-01");
     let early = moved(&mut ledger, UY, Export, date("2025-12-31"), &[(1, 1)]);
     assert_eq!(code_of(early), code::OUTSIDE_VALIDITY);
     let future = moved(&mut ledger, UY, Export, date("2026-01-03"), &[(1, 1)]);

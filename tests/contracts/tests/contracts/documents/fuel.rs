@@ -89,7 +89,8 @@ fn titles_cost_the_same_however_often_they_change_hands() {
     let first = signed(&hand_over(&ledger, file(1), 1, 2, 1), 1, 2);
     let first = call(&mut ledger, &officer(UY), "transfer", &first);
     for number in 1..=MAX_PAGE {
-        let (from, to) = (1 + (number as u8 + 1) % 2, 1 + number as u8 % 2);
+        let from = 1 + (number as u8 + 1) % 2;
+        let to = 1 + number as u8 % 2;
         transfer(&mut ledger, file(1), from, to, number).expect("handed over");
     }
     let next = signed(&hand_over(&ledger, file(1), 1, 2, MAX_PAGE + 1), 1, 2);

@@ -85,7 +85,8 @@ fn one_file_is_issued_once_by_whoever(mut ledger: MockLedger) {
 fn only_the_issuer_revokes_and_replaces(mut ledger: MockLedger) {
     ledger.call(&officer(UY), "issue", &issue(file(1), ORIGIN)).expect("issued");
     let by = |document| Replace { document, by: issue(file(2), ORIGIN) };
-    let (br, uy) = (officer(BR), officer(UY));
+    let br = officer(BR);
+    let uy = officer(UY);
     assert_eq!(code_of(ledger.call(&br, "revoke", &revoke(file(1)))), code::NOT_THE_ISSUER);
     assert_eq!(code_of(ledger.call(&br, "replace", &by(file(1)))), code::NOT_THE_ISSUER);
     assert_eq!(code_of(ledger.call(&uy, "revoke", &revoke(file(9)))), code::UNKNOWN_DOCUMENT);
@@ -119,7 +120,8 @@ fn a_replacement_and_what_it_replaces_name_each_other(mut ledger: MockLedger) {
     ledger.call(&uy, "replace", &by).expect("replaced");
     let topics: Vec<&str> = ledger.events().iter().map(|(topic, _)| topic.as_str()).collect();
     assert_eq!(topics, ["documents.issued", "documents.replaced"]);
-    let (old, new) = (document(&ledger, file(1)), document(&ledger, file(2)));
+    let old = document(&ledger, file(1));
+    let new = document(&ledger, file(2));
     assert_eq!((old.status, old.replaced_by), (DocumentStatus::Replaced, Some(file(2))));
     assert_eq!((new.status, new.replaces), (DocumentStatus::Valid, Some(file(1))));
 }

@@ -61,7 +61,8 @@ fn key(number: u8) -> [u8; 32] {
 
 /// A document without holder or goods, valid for the year 2026.
 fn issue(digest: Hash, kind: DocumentKind) -> Issue {
-    let (valid_from, valid_until) = (date("2026-01-01"), Some(date("2026-12-31")));
+    let valid_from = date("2026-01-01");
+    let valid_until = Some(date("2026-12-31"));
     Issue { digest, kind, valid_from, valid_until, holder: None, items: vec![] }
 }
 

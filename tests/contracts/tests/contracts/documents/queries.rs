@@ -33,7 +33,8 @@ fn whose_a_title_was_at_any_time(mut ledger: MockLedger) {
     ledger.call(&officer(UY), "issue", &args).expect("issued");
     for number in 1..=6 {
         ledger.time_ms += 10_000;
-        let (from, to) = (number as u8, number as u8 + 1);
+        let from = number as u8;
+        let to = number as u8 + 1;
         holders.push((ledger.time_ms, to));
         transfer(&mut ledger, file(1), from, to, number).expect("handed over");
     }
@@ -63,7 +64,8 @@ fn a_history_names_every_holder(mut ledger: MockLedger) {
 
 /// The digests of all pages of a query.
 fn pages(page: impl Fn(Vec<u8>) -> DocumentPage) -> Vec<Hash> {
-    let (mut seen, mut after) = (Vec::new(), Vec::new());
+    let mut seen = Vec::new();
+    let mut after = Vec::new();
     loop {
         let page = page(after);
         seen.extend(page.items.iter().map(|document| document.digest));

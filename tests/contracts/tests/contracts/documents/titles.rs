@@ -40,7 +40,8 @@ pub(crate) fn hand_over(
 /// The arguments of a transfer that these traders signed.
 pub(crate) fn signed(hand_over: &HandOver, from: u8, to: u8) -> Transfer {
     let HandOver { document, to: next, number, .. } = *hand_over;
-    let (signature, acceptance) = (hand_over.sign(&trader(from)), hand_over.sign(&trader(to)));
+    let signature = hand_over.sign(&trader(from));
+    let acceptance = hand_over.sign(&trader(to));
     Transfer { document, to: next, number, signature, acceptance }
 }
 
@@ -145,7 +146,8 @@ fn a_title_goes_only_to_a_key_that_accepts_it(ledger: MockLedger) {
     // Points of small order (2^255 - 20 and 1 among them), under which anything could be signed, and
     // bytes that are no point.
     let mut minus_one = [0xff; 32];
-    (minus_one[0], minus_one[31]) = (0xec, 0x7f);
+    minus_one[0] = 0xec;
+    minus_one[31] = 0x7f;
     let mut no_point = [0; 32];
     no_point[0] = 2;
     for weak in [ISSUER, one, minus_one, no_point] {
@@ -157,7 +159,8 @@ fn a_title_goes_only_to_a_key_that_accepts_it(ledger: MockLedger) {
         assert_eq!(code_of(ledger.call(&uy, "transfer", &args)), code::NOT_ACCEPTED, "{weak:?}");
         let mut first = bill(&ledger, file(2), 1);
         let holder = first.holder.as_mut().unwrap();
-        (holder.key, holder.acceptance) = (weak, acceptance);
+        holder.key = weak;
+        holder.acceptance = acceptance;
         assert_eq!(code_of(ledger.call(&uy, "issue", &first)), code::NOT_ACCEPTED, "{weak:?}");
     }
     assert_eq!(title(&ledger).holder, key(1));

@@ -60,7 +60,8 @@ fn a_member_cannot_block_its_removal_by_replacing_its_node() {
 fn one_of_two_members_cannot_be_removed_nor_two_at_once() {
     let remove = |id: &str| Action::RemoveMember(id.into());
     let mut two = genesis(2);
-    (two.nodes[1].role, two.parameters[0].value) = (NodeRole::Learner, 1);
+    two.nodes[1].role = NodeRole::Learner;
+    two.parameters[0].value = 1;
     from(&two, |it| {
         let refusal = it.try_propose(&[remove("m2")]).expect_err("refused");
         assert!([code::INVALID_CHANGE, code::WOULD_LOSE_QUORUM].contains(&refusal.code.as_str()));

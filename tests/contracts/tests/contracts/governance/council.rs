@@ -110,7 +110,8 @@ pub(crate) fn applicant(channel: &Hash, n: u8) -> Applicant {
         admin_signature: [0; 64],
     };
     let sign = |key| secret(key).sign(unsigned.digest(channel).as_bytes());
-    let (root_signature, admin_signature) = (sign(n), sign(ADMIN + n));
+    let root_signature = sign(n);
+    let admin_signature = sign(ADMIN + n);
     Applicant { root_signature, admin_signature, ..unsigned }
 }
 
@@ -238,7 +239,8 @@ impl Council {
 
     /// Records that the Raft group has followed the registry.
     pub(crate) fn settle(&mut self) {
-        let (key, group) = (RegistryKey::membership(), Membership::wanted(&self.nodes()));
+        let key = RegistryKey::membership();
+        let group = Membership::wanted(&self.nodes());
         self.ledger.host().state_set(key.suffix(), &cbor::encode(&group)).expect("small");
     }
 

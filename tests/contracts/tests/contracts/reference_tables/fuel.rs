@@ -55,7 +55,9 @@ fn a_daily_table_is_answered_for_years_back_and_refused_beyond() {
     let publication = Built("reference-tables").call_fuel(&mut ledger, &officer(UY), &args);
     assert!(publication < CALL_FUEL / 20, "a publication: {publication}");
 
-    let (owner, name, after) = (UY.to_owned(), "ncm".to_owned(), vec![]);
+    let owner = UY.to_owned();
+    let name = "ncm".to_owned();
+    let after = vec![];
     let versions = VersionsQuery { owner, name, after, limit: MAX_PAGE };
     let versions = query(&mut ledger, "versions", &versions);
     assert!(versions < CALL_FUEL, "a page of versions: {versions}");

@@ -42,7 +42,8 @@ fn versions_are_listed_with_the_latest_day_first(ledger: MockLedger) {
     let mut ledger = published(ledger);
     ledger.call(&officer(UY), "withdraw", &withdraw(2)).expect("withdrawn");
     for limit in [1, 3, 4, 100] {
-        let (mut numbers, mut after) = (Vec::new(), Vec::new());
+        let mut numbers = Vec::new();
+        let mut after = Vec::new();
         loop {
             let page: VersionPage = ask(&ledger, "versions", &versions(UY, after, limit));
             numbers.extend(page.items.iter().map(|it| (it.number, it.withdrawn.is_some())));

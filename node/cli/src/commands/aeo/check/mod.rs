@@ -187,10 +187,8 @@ impl Check {
                     .columns
                     .iter()
                     .map(|it| (it.0.to_owned(), manifest.headings[it.1].as_str().into()));
-                (document["headings"], document["columns_read"]) = (
-                    manifest.headings.clone().into(),
-                    read.collect::<serde_json::Map<_, _>>().into(),
-                );
+                document["headings"] = manifest.headings.clone().into();
+                document["columns_read"] = read.collect::<serde_json::Map<_, _>>().into();
             }
             if let Some(party) = &manifest.party {
                 document["party"] = party.as_str().into();

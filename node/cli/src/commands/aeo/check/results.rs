@@ -71,8 +71,8 @@ pub(crate) fn clipped(text: &str) -> String {
 pub(in crate::commands::aeo) fn cells(result: &CheckedEntry) -> [String; 7] {
     let found = result.authorization.clone();
     let found = found.map(|it| [it.member, it.number, it.standing, it.name.unwrap_or_default()]);
-    let ([member, number, standing, name], decision) =
-        (found.unwrap_or_default(), &result.decision);
+    let [member, number, standing, name] = found.unwrap_or_default();
+    let decision = &result.decision;
     [
         result.matched.clone(),
         yes_or_no(decision.eligible),
@@ -276,10 +276,8 @@ pub(super) fn write_table(
                 checked.unnamed
             )
         });
-        let (found, due) = (
-            result.authorization.as_ref(),
-            result.decision.arrangements.iter().filter(|it| it.due),
-        );
+        let found = result.authorization.as_ref();
+        let due = result.decision.arrangements.iter().filter(|it| it.due);
         let identifier = result.read_as.as_ref().or_else(|| found?.identifier.as_ref());
         let details = [
             found.map(|it| time(it.since_ms)),

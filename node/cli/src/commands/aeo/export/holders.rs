@@ -45,7 +45,8 @@ impl Holders {
             ));
         }
         let filter = RecordFilter { member: Some(member.to_owned()), ..RecordFilter::default() };
-        let (mut holders, mut cursor) = (HashMap::new(), None::<String>);
+        let mut holders = HashMap::new();
+        let mut cursor = None::<String>;
         loop {
             let query = (&filter, &RecordScope::default());
             let page =

@@ -14,7 +14,8 @@ pub(super) fn unknown_value(number: &str) -> ClientError {
 
 /// Converts an authorization; `None` if it has a value that this release does not know.
 pub(super) fn to_recorded(standing: &StandingAuthorization) -> Option<Recorded> {
-    let (authorization, terms) = (&standing.authorization, &standing.authorization.terms);
+    let authorization = &standing.authorization;
+    let terms = &standing.authorization.terms;
     Some(Recorded {
         operator: authorization.operator.parse().ok()?,
         valid_from: Date::parse(&authorization.valid_from)?,

@@ -90,7 +90,9 @@ pub(super) async fn write(
 ) -> anyhow::Result<()> {
     let (statuses, others): (Vec<Due>, Vec<Due>) =
         due.into_iter().partition(|it| it.status.is_some());
-    let (changes, wanted, foreseen) = (statuses.len(), others.len(), report.refused.len());
+    let changes = statuses.len();
+    let wanted = others.len();
+    let foreseen = report.refused.len();
     if changes > 0 {
         Writer {
             planner,
@@ -103,7 +105,8 @@ pub(super) async fn write(
             report.print_recorded(changes);
         }
     }
-    let (began, earlier) = (Instant::now(), report.done);
+    let began = Instant::now();
+    let earlier = report.done;
     Writer { planner, report, progress: Progress::new("Importing", Some(wanted), talk) }
         .settle(others)
         .await?;
@@ -111,9 +114,10 @@ pub(super) async fn write(
         print_errors(&report.file, &report.refused[foreseen..]);
     }
     if talk && (wanted > 0 || planner.options.statuses.is_none()) {
-        let (done, seconds) = (report.done - earlier, began.elapsed().as_secs_f64());
-        let (rate, other) =
-            (done as f64 / seconds.max(0.001), if changes > 0 { "other " } else { "" });
+        let done = report.done - earlier;
+        let seconds = began.elapsed().as_secs_f64();
+        let rate = done as f64 / seconds.max(0.001);
+        let other = if changes > 0 { "other " } else { "" };
         output::line(format_args!(
             "Imported {done} of {wanted} {other}rows in {seconds:.1} s ({rate:.0} rows/s)"
         ));
@@ -124,7 +128,8 @@ pub(super) async fn write(
 impl Writer<'_> {
     /// Sends rows until each is done or refused.
     async fn settle(mut self, mut open: Vec<Due>) -> anyhow::Result<()> {
-        let (mut failed, mut stalled) = (Vec::<Failed>::new(), 0);
+        let mut failed = Vec::<Failed>::new();
+        let mut stalled = 0;
         while stalled <= MAX_STALLED {
             let before = open.len() + failed.len();
             failed.extend(self.send(std::mem::take(&mut open)).await?);
@@ -134,8 +139,8 @@ impl Writer<'_> {
             if failed.iter().any(|it| it.1.is_none()) || stalled > 0 {
                 tokio::time::sleep(PAUSE).await;
             }
-            let (indexes, mut plans) =
-                (failed.iter().map(|it| it.0.at).collect::<Vec<_>>(), Vec::new());
+            let indexes = failed.iter().map(|it| it.0.at).collect::<Vec<_>>();
+            let mut plans = Vec::new();
             match self.planner.each(&indexes, |_, planned| plans.push(planned)).await {
                 Ok(()) => open.extend(
                     failed
@@ -219,7 +224,8 @@ impl Writer<'_> {
 
     /// Sends each row once, and returns those that are not done.
     async fn send(&mut self, mut open: Vec<Due>) -> Result<Vec<Failed>, ClientError> {
-        let (client, mut failed) = (&self.planner.client, Vec::new());
+        let client = &self.planner.client;
+        let mut failed = Vec::new();
         let has_statuses = open.first().is_some_and(|it| it.status.is_some());
         let (size, in_flight) =
             if has_statuses { (1, STATUSES_IN_FLIGHT) } else { (BATCH, IN_FLIGHT) };

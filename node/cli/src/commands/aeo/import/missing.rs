@@ -132,7 +132,8 @@ impl Absence {
         };
         let mut open = self.found.authorizations.clone();
         open.retain(|it| it.request.is_some());
-        let (planned, mut error) = (open.len(), None);
+        let planned = open.len();
+        let mut error = None;
         for attempt in 0..MAX_STALLED {
             let sent =
                 open.iter().map(|it| client.aeo_send(&it.request, Some(WAIT))).collect::<Vec<_>>();
@@ -197,7 +198,8 @@ async fn by_listing(
     let asked = Asked { consistency: Consistency::Linearizable, ..Asked::default() };
     let filter =
         ListFilter { member: Some(client.status().await?.member), asked, ..ListFilter::default() };
-    let (mut missing, mut cursor) = (BTreeSet::new(), None::<String>);
+    let mut missing = BTreeSet::new();
+    let mut cursor = None::<String>;
     loop {
         let page = client.aeo_list(&filter, cursor.as_deref(), Some(PAGE)).await?;
         let counts = |it: &str| {

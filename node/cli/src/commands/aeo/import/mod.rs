@@ -147,7 +147,8 @@ pub async fn run(
     options: &Options,
     json: bool,
 ) -> anyhow::Result<()> {
-    let (input, mapping) = (reading::open(file)?.into_inner(), options.reading.mapping()?);
+    let input = reading::open(file)?.into_inner();
+    let mapping = options.reading.mapping()?;
     let table =
         Drafted { path: file, input: &input, kind: Kind::Authorizations, mapping: &mapping };
     if options.drafting.write_asked(&table, json)? {
@@ -170,7 +171,8 @@ pub async fn import(
     options: &Options,
     talk: bool,
 ) -> anyhow::Result<Report> {
-    let (input, mapping) = (reading::open(file)?.into_inner(), options.reading.mapping()?);
+    let input = reading::open(file)?.into_inner();
+    let mapping = options.reading.mapping()?;
     import_table(
         target,
         &Drafted { path: file, input: &input, kind: Kind::Authorizations, mapping: &mapping },
@@ -211,7 +213,8 @@ async fn import_table(
     }
     reading::print_notices(&name, &list.notices);
     report::print_unread(&name, &list);
-    let (unreadable, all) = (list.bad(), list.bad() + list.rows.len());
+    let unreadable = list.bad();
+    let all = list.bad() + list.rows.len();
     let List {
         rows,
         errors,
@@ -263,9 +266,10 @@ async fn import_table(
     let planner = planned?;
     let mut listed = ListedNumbers::default();
     listed.numbers = rows.iter().map(|it| it.number.clone()).collect();
-    (listed.unread_rows, listed.partial) = (unreadable, is_partial);
-    (listed.suspend_missing, listed.expect_missing) =
-        (planner.options.suspend_missing.clone(), options.expect_missing);
+    listed.unread_rows = unreadable;
+    listed.partial = is_partial;
+    listed.suspend_missing = planner.options.suspend_missing.clone();
+    listed.expect_missing = options.expect_missing;
     report.absence = Absence::read(&planner.client, listed, options.report_missing).await?;
     if talk {
         report.print_difference();
@@ -306,10 +310,12 @@ async fn plan<'a>(
 ) -> anyhow::Result<Planner<'a>> {
     let Options { statuses, restore, no_amend, accept_irregular_rfc, .. } = *outline.options;
     let mut options = ImportOptions::default();
-    (options.statuses, options.restore, options.no_amend) =
-        (statuses.map(|it| it.to_string()), restore, no_amend);
+    options.statuses = statuses.map(|it| it.to_string());
+    options.restore = restore;
+    options.no_amend = no_amend;
     options.suspend_missing = outline.options.suspend_missing.map(|it| it.to_string());
-    (options.first_day, options.sender) = (outline.options.first_day.clone(), sender);
+    options.first_day = outline.options.first_day.clone();
+    options.sender = sender;
     let client = target.client()?;
     let client = if accept_irregular_rfc { client.accepting_irregular_rfc() } else { client };
     let planner = Planner { client, rows, options, input, mapping, accept_irregular_rfc };
@@ -374,7 +380,8 @@ fn conclude(report: &Report) -> anyhow::Result<()> {
         let message = format!("the filing of {} company names is not confirmed", names.unfinished);
         return Err(Failure::retry("unfinished", message, again).into());
     }
-    let (refused, conflicts) = (report.refused.len(), report.conflicts.len());
+    let refused = report.refused.len();
+    let conflicts = report.conflicts.len();
     if refused + conflicts > 0 {
         let message = format!("{refused} rows were refused and {conflicts} are in conflict");
         let hint = "see the reasons above; the other rows were processed";

@@ -67,11 +67,12 @@ impl<'a> Outline<'a> {
             Some("unchanged") => report.unchanged += 1,
             _ => {}
         }
-        let (mut status, mut is_granted) = (None, true);
+        let mut status = None;
+        let mut is_granted = true;
         if let Some(it) = planned.status_change.take() {
             let listed = report.statuses.get_or_insert_default();
-            (status, is_granted) =
-                (it.request.map(|request| (listed.len(), request)), it.code != "not-granted");
+            status = it.request.map(|request| (listed.len(), request));
+            is_granted = it.code != "not-granted";
             listed.push(StatusRow {
                 place: row.place,
                 number: row.number.clone(),
@@ -83,7 +84,8 @@ impl<'a> Outline<'a> {
                 done: false,
             });
         }
-        let (request, writes) = (planned.request.take(), !self.options.dry_run);
+        let request = planned.request.take();
+        let writes = !self.options.dry_run;
         if writes && (request.is_some() || status.is_some()) {
             self.due.push(Due { at, request, status, conflict });
         }

@@ -53,7 +53,8 @@ impl Planner<'_> {
             self.client.aeo_plan(&rows, &self.options).await
         };
         let requests: Vec<_> = indexes.chunks(BATCH).map(plan).collect();
-        let (mut responses, mut done) = (stream::iter(requests).buffered(IN_FLIGHT), 0);
+        let mut responses = stream::iter(requests).buffered(IN_FLIGHT);
+        let mut done = 0;
         while let Some(response) = responses.next().await {
             let code = response.as_ref().err().and_then(ClientError::code);
             if matches!(code, Some("unknown-path" | "invalid-field"))
@@ -77,7 +78,8 @@ impl Planner<'_> {
         indexes: &[usize],
         mut see: impl FnMut(usize, PlannedRow),
     ) -> anyhow::Result<()> {
-        let (mut input, mut file) = (self.input, Vec::new());
+        let mut input = self.input;
+        let mut file = Vec::new();
         input.rewind()?;
         if input.take(MAX_PREVIEW_BYTES + 1).read_to_end(&mut file)? as u64 > MAX_PREVIEW_BYTES {
             return Err(outdated("the file is too large").into());

@@ -47,10 +47,11 @@ impl Understood {
 
 impl Serialize for Understood {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let (row, understood) = (self.row(), self.values());
+        let row = self.row();
+        let understood = self.values();
         let mut value = serde_json::json!(row.place);
-        (value["number"], value["understood"]) =
-            (row.number.as_str().into(), serde_json::json!(understood));
+        value["number"] = row.number.as_str().into();
+        value["understood"] = serde_json::json!(understood);
         value.serialize(serializer)
     }
 }
@@ -261,7 +262,9 @@ impl Report {
         };
         shown(&names.to_amend, renaming, output::line);
         let filed = if self.dry_run { String::new() } else { format!("; {} filed", names.done) };
-        let (new, to_amend, unchanged) = (names.new, names.to_amend.len(), names.unchanged);
+        let new = names.new;
+        let to_amend = names.to_amend.len();
+        let unchanged = names.unchanged;
         output::line(format_args!(
             "{file}: names: {new} new, {to_amend} to amend, {unchanged} unchanged{filed}"
         ));

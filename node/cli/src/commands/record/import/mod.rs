@@ -96,7 +96,8 @@ type Versions = Vec<(Place, u32)>;
 impl Import {
     /// Checks the table, and files it unless this is a dry run.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let (began, mapping) = (Instant::now(), self.reading.mapping()?);
+        let began = Instant::now();
+        let mapping = self.reading.mapping()?;
         let input = reading::open(&self.file)?.into_inner();
         let table = Drafted {
             path: &self.file,
@@ -131,7 +132,8 @@ impl Import {
         report.conclude(self.dry_run || is_blocked, began.elapsed(), json)?;
         if is_blocked {
             offer_draft();
-            let (invalid, all) = (report.invalid, report.invalid + report.valid);
+            let invalid = report.invalid;
+            let all = report.invalid + report.valid;
             let message = format!("nothing was filed: {invalid} of {all} records are invalid");
             let hint = "correct the invalid rows, or file only the valid records with --skip-bad";
             return Err(Failure::failed("bad-rows", message, hint).into());
@@ -157,11 +159,13 @@ impl Import {
         mut progress: Progress,
     ) -> anyhow::Result<(Summary, Versions)> {
         let (skipped, versions) = checked.unzip();
-        let (versions, mut seen) = (&versions.unwrap_or_default(), Versions::new());
+        let versions = &versions.unwrap_or_default();
+        let mut seen = Versions::new();
         let mode = if skipped.is_some() { BatchMode::SkipBad } else { BatchMode::Check };
         let (sender, mut receiver) = mpsc::channel(IN_FLIGHT);
-        let (mut input, mapping, record_type) =
-            (input.try_clone()?, mapping.clone(), self.record_type);
+        let mut input = input.try_clone()?;
+        let mapping = mapping.clone();
+        let record_type = self.record_type;
         input.rewind()?;
         // The errors of a file need no node, so a failure of this request waits until the file is read.
         let status = client.status().await;

@@ -165,8 +165,10 @@ impl Report {
         self.understood.retain(|it| !summary.spoiled.contains(&it.place));
         self.compared.finish(|place| !summary.spoiled.contains(place));
         self.bad.extend(summary.spoiled);
-        (self.format, self.rows) = (reading::describe(&summary.head), summary.rows);
-        (self.unread, self.invalid) = (summary.unread, self.bad.len());
+        self.format = reading::describe(&summary.head);
+        self.rows = summary.rows;
+        self.unread = summary.unread;
+        self.invalid = self.bad.len();
         self.notices = summary.notices;
         std::mem::take(&mut self.bad)
     }

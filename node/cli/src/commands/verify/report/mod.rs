@@ -84,7 +84,9 @@ struct Report {
 
 /// Returns the files below a directory, without following links to directories.
 fn files(root: &Path) -> anyhow::Result<Vec<PathBuf>> {
-    let (mut files, mut directories, mut seen) = (Vec::new(), vec![root.to_owned()], 0);
+    let mut files = Vec::new();
+    let mut directories = vec![root.to_owned()];
+    let mut seen = 0;
     while let Some(directory) = directories.pop() {
         let context = || format!("cannot read {}", directory.display());
         for entry in fs::read_dir(&directory).with_context(context)? {
@@ -280,7 +282,8 @@ impl Report {
                         &text(&row.sha256),
                     ])?;
                     for entry in &it.entries {
-                        let (result, notes) = (entry.result_words(), entry.notes().join(" "));
+                        let result = entry.result_words();
+                        let notes = entry.notes().join(" ");
                         let cells = [
                             &*entry.entry,
                             result,

@@ -128,8 +128,8 @@ pub(super) fn is_evidence(path: &Path) -> bool {
 fn digest(path: &Path) -> anyhow::Result<String> {
     // Opening a named pipe would wait forever.
     ensure!(path.metadata().context("cannot read the file")?.is_file(), "not a regular file");
-    let (mut file, mut hash) =
-        (BufReader::new(File::open(path).context("cannot read the file")?), Sha256::new());
+    let mut file = BufReader::new(File::open(path).context("cannot read the file")?);
+    let mut hash = Sha256::new();
     loop {
         let read = file.fill_buf().context("cannot read the file")?;
         if read.is_empty() {
@@ -200,7 +200,8 @@ impl Verify {
                 };
                 row.is_foreign = is_unknown && result == Outcome::NotChecked
                     || code == Some(super::super::summary::UNSIGNED);
-                (row.result, row.reason) = (result, Some(plain(&reason)));
+                row.result = result;
+                row.reason = Some(plain(&reason));
             }
         }
         row

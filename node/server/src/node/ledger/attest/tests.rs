@@ -141,7 +141,8 @@ async fn who_told_others_otherwise_is_convicted_by_its_own_signatures() {
 #[tokio::test]
 async fn what_contradicts_is_passed_on_once() {
     let mut world = World::start(Place::new(), &[2, 3]).await;
-    let (first, second) = (world.grow(), world.grow());
+    let first = world.grow();
+    let second = world.grow();
     let lie = false_root(first, 9);
     world.say(2, lie);
     assert_eq!(world.peers.get_mut(&3).unwrap().hear_of(2).await, signed(2, lie));

@@ -131,8 +131,8 @@ impl Collector {
             return Vec::new();
         }
         let place = self.parts.endorser.places().clone().acquire_owned().await;
-        let (place, present) =
-            (place.expect("the semaphore is never closed"), self.parts.present.clone());
+        let place = place.expect("the semaphore is never closed");
+        let present = self.parts.present.clone();
         let simulate = move || {
             let _place = place;
             let failure = |error: SimulationError| match error {

@@ -55,7 +55,8 @@ impl Endorser {
         halt: Halt,
         metrics: Arc<Metrics>,
     ) -> Endorser {
-        let (key, places) = (Arc::new(key), Arc::new(Semaphore::new(PLACES)));
+        let key = Arc::new(key);
+        let places = Arc::new(Semaphore::new(PLACES));
         Endorser { present, key, rules, heights, raft, halt, places, metrics }
     }
 

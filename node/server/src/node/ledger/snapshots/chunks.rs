@@ -38,7 +38,8 @@ impl Chunks<'_> {
         let request = cbor::encode(&SnapshotRequest::Chunk { index: self.index, chunk });
         let give_up = Instant::now() + CHUNK_PATIENCE;
         loop {
-            let (lane, body) = (RequestLane::Snapshot, request.clone());
+            let lane = RequestLane::Snapshot;
+            let body = request.clone();
             match self.network.request(self.from, lane, body, CHUNK_WITHIN).await {
                 Ok(bytes) if bytes.is_empty() => bail!("the peer no longer has the snapshot"),
                 Ok(bytes) => return Ok(bytes),

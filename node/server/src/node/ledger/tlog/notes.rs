@@ -74,7 +74,8 @@ impl Tlog {
         let Noted { checkpoint, note } = self.convincing(index)?;
         let view = self.ledger.view();
         let path = path(&view, |node| inclusion_proof(index, checkpoint.size, node))?;
-        let (leaf, path) = (Base64::encode_string(&leaf), hash_lines(&path));
+        let leaf = Base64::encode_string(&leaf);
+        let path = hash_lines(&path);
         Ok(format!("c2sp.org/tlog-proof@v1\nextra {leaf}\nindex {index}\n{path}\n{note}"))
     }
 
@@ -82,14 +83,18 @@ impl Tlog {
     /// each of a majority of the members.
     pub(super) fn trust_policy(&self) -> Result<String, NodeError> {
         let signers = signer_set(&self.ledger.view())?;
-        let (genesis, epoch) = (self.origin.channel, self.origin.epoch.into());
+        let genesis = self.origin.channel;
+        let epoch = self.origin.epoch.into();
         let log = Checkpoint { genesis, epoch, size: 0, root: empty_root() };
-        let (mut keys, mut groups, mut all) = (String::new(), String::new(), String::new());
+        let mut keys = String::new();
+        let mut groups = String::new();
+        let mut all = String::new();
         let members: BTreeSet<_> = signers.nodes().map(|signer| &signer.member).collect();
         for member in members {
             let _ = write!(groups, "group member/{member} any");
             for signer in signers.nodes().filter(|signer| signer.member == *member) {
-                let (node, log_key) = (signer.node, log.log_key(&signer.key));
+                let node = signer.node;
+                let log_key = log.log_key(&signer.key);
                 let cosigner = log.cosigner_key(node, &signer.key);
                 let _ = write!(keys, "log {log_key}\nwitness node/{node} {cosigner}\n");
                 let _ = write!(groups, " node/{node}");

@@ -21,7 +21,8 @@ impl Tlog {
         // On overflow use `u64::MAX`, which no checkpoint covers.
         let end = leaves.and_then(|leaves| end.checked_mul(leaves)).unwrap_or(u64::MAX);
         self.checkpoint_over(end - 1)?;
-        let (view, width) = (self.ledger.view(), usize::from(tile.width));
+        let view = self.ledger.view();
+        let width = usize::from(tile.width);
         let (found, bytes) = match tile.kind {
             TileKind::Hashes { level } => {
                 let nodes = or_internal(view.log_nodes(level * TILE_HEIGHT, first, width))?;

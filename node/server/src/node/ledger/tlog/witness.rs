@@ -208,7 +208,8 @@ impl Session<'_> {
             Err(error) => {
                 self.failures = (self.failures + 1).min(MOST_FAILURES);
                 self.rest = (1 << self.failures) - 1;
-                let (witness, error) = (&self.witness.key.name, format!("{error:#}"));
+                let witness = &self.witness.key.name;
+                let error = format!("{error:#}");
                 tracing::warn!(witness, error, rest = self.rest, "a witness did not cosign");
                 None
             }

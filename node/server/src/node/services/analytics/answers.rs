@@ -22,7 +22,8 @@ pub(super) fn scored(reference: &str, random: bool, score: Score) -> Scored {
         currency: currency.into(),
         basis,
     };
-    let (threats, at_stake) = (threats.into_iter().map(threat).collect(), at_stake.map(money));
+    let threats = threats.into_iter().map(threat).collect();
+    let at_stake = at_stake.map(money);
     let details = ScoreDetails { threats, at_stake, absent, unchecked, later_results };
     Scored {
         reference: reference.into(),

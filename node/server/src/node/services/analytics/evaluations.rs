@@ -134,7 +134,8 @@ impl Done {
 impl Evaluations {
     /// Returns the latest outcome, and queues an evaluation if that outcome does not meet `need`.
     pub(super) fn latest(&self, question: &Question, need: Need, now: &Stamp) -> Latest {
-        let (key, mut entries) = (question.key(), self.entries());
+        let key = question.key();
+        let mut entries = self.entries();
         let waiting = entries.iter().filter(|it| it.open.is_some()).count();
         let at = entries.iter().position(|it| it.key == key).unwrap_or_else(|| {
             if entries.len() >= MAX_KEPT {

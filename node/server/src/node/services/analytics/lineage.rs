@@ -72,7 +72,8 @@ impl Lineages {
         if let Some(read) = self.cached(id) {
             return read;
         }
-        let (turn, this) = (self.turn.clone().lock_owned().await, self.clone());
+        let turn = self.turn.clone().lock_owned().await;
+        let this = self.clone();
         if let Some(read) = self.cached(id) {
             return read;
         }

@@ -252,7 +252,8 @@ impl Analytics {
         })?;
         let (rates, tables) = self.patiently(self.current_rates()).await?;
         let (since_training, mut warnings) = self.known_verdict(&loaded, &Stamp::of(&rates));
-        let (member, model) = (self.exchange.member.clone(), loaded.clone());
+        let member = self.exchange.member.clone();
+        let model = loaded.clone();
         let is_active = request.model.is_none()
             || active_model(&self.exchange).is_ok_and(|it| it == loaded.record.id);
         // This guard is dropped when the request is cancelled, which stops the scoring.
@@ -290,8 +291,8 @@ impl Analytics {
         {
             warnings.push(warning("unusable-table", "use a published table", cause));
         }
-        let (valid, mut observed) =
-            (Vec::from_iter(scores.iter().flatten().map(|it| &it.2)), Observed::default());
+        let valid = Vec::from_iter(scores.iter().flatten().map(|it| &it.2));
+        let mut observed = Observed::default();
         valid.iter().for_each(|it| observed.add(&loaded.model, it));
         warnings.extend(observed.warnings(&loaded.model));
         if is_active {

@@ -27,8 +27,9 @@ pub(super) fn training_basis<'a>(
 pub(super) fn page(exchange: &Exchange, query: &ResultsQuery) -> Result<ResultsPage, NodeError> {
     let agreed = Agreed::newest(&exchange.ledger, &exchange.member)?;
     let after: Option<RecordKey> = query.after.as_deref().map(str::parse).transpose()?;
-    let (mut page, mut examined, mut bytes) =
-        (ResultsPage { results: Vec::new(), next: None }, 0, 0);
+    let mut page = ResultsPage { results: Vec::new(), next: None };
+    let mut examined = 0;
+    let mut bytes = 0;
     let member = query.member.as_deref();
     agreed.ledger.each_after(RecordType::ControlResult, member, after.as_ref(), |version| {
         let key = RecordKey::of(&version);
@@ -59,6 +60,7 @@ fn usable(
         basis.restrict(&mut entry)?;
         Some(entry.text)
     };
-    let (agreement, findings_only) = (basis.agreement(), basis.findings_only());
+    let agreement = basis.agreement();
+    let findings_only = basis.findings_only();
     Ok(Some(TrainingResult { version, agreement, findings_only, document }))
 }

@@ -90,7 +90,8 @@ impl Tables {
         let has_links = links == known.links;
         if tables.is_some() || !has_links {
             let tables = tables.unwrap_or_else(|| known.loaded.tables.clone());
-            let (aliases, key) = (links.clone(), self.lookup_key.clone());
+            let aliases = links.clone();
+            let key = self.lookup_key.clone();
             let references = References::new(&tables).with_aliases(move |scheme, identifier| {
                 aliases.firm(scheme, identifier, &|scheme, it| lookup_tag(&key, scheme, it))
             });
@@ -113,9 +114,11 @@ impl Tables {
         }
         let versions = versions(&ledger, &listed)?;
         drop(ledger);
-        let (mut tables, mut may_arrive) = (PublishedTables::default(), false);
+        let mut tables = PublishedTables::default();
+        let mut may_arrive = false;
         for (version, editions) in &versions {
-            let (digest, source) = (version.edition.digest, version.edition.source.clone());
+            let digest = version.edition.digest;
+            let source = version.edition.source.clone();
             let added = if let Some(editions) = *editions {
                 let read = self.decode(&CORRELATIONS, digest, ReadCorrelation { source, editions });
                 let correlation = |it: Arc<tables::Correlation>| Correlation {
@@ -149,7 +152,8 @@ impl Tables {
         known
             .decoded
             .retain(|(digest, _), _| versions.iter().any(|it| it.0.edition.digest == *digest));
-        (known.listed, known.retry) = (listed, may_arrive.then(|| Instant::now() + RETRY_AFTER));
+        known.listed = listed;
+        known.retry = may_arrive.then(|| Instant::now() + RETRY_AFTER);
         Ok(Some(tables))
     }
 
@@ -200,7 +204,9 @@ fn versions(ledger: &Notarized, tables: &[Table]) -> Result<Vec<Version>, NodeEr
         if all.iter().any(|it| it.0.name == table.name) {
             continue;
         }
-        let (editions, mut days, mut months) = (editions(table), BTreeSet::new(), BTreeMap::new());
+        let editions = editions(table);
+        let mut days = BTreeSet::new();
+        let mut months = BTreeMap::new();
         ledger.each_edition(&table.owner, &table.name, |version| {
             let day = version.edition.effective;
             // Versions come newest first: keep the first one seen for a day, and the last one seen

@@ -35,7 +35,8 @@ impl Analytics {
     pub(super) async fn evaluate_forever(self: Arc<Self>) {
         loop {
             let question = self.evaluations.next().await;
-            let (started, mut stamp) = (Instant::now(), None);
+            let started = Instant::now();
+            let mut stamp = None;
             let outcome = self.run(&question, &mut stamp).await;
             if let Err(error) = &outcome {
                 tracing::warn!(model = question.models[0].name(), %error, "failed to evaluate a model");
@@ -51,7 +52,8 @@ impl Analytics {
         }
         let (rates, tables) = self.current_rates().await?;
         *stamp = Some(Stamp::of(&rates));
-        let (member, period) = (self.exchange.member.clone(), question.period);
+        let member = self.exchange.member.clone();
+        let period = question.period;
         let today =
             Date::of_ms(std::time::UNIX_EPOCH.elapsed().map_or(0, |it| it.as_millis() as u64));
         let assign = move || {
@@ -131,7 +133,8 @@ impl Analytics {
 
     /// Updates the metrics of the active model, and keeps its verdict current.
     pub(super) fn watch(&self, active: Option<(&Arc<Loaded>, &Stamp)>) {
-        let (mut warnings, mut shares) = (Vec::new(), Vec::new());
+        let mut warnings = Vec::new();
+        let mut shares = Vec::new();
         if let Some((active, stamp)) = active {
             warnings = self.known_verdict(active, stamp).1;
             let observed = self.observed.lock().unwrap_or_else(PoisonError::into_inner);

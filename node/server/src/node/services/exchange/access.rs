@@ -142,9 +142,11 @@ impl Exchange {
         }
         // The ledger and the vault are faster to read in key order.
         records.sort_unstable();
-        let (agreed, mut read) = (Agreed::newest(&self.ledger, &self.member)?, Vec::new());
+        let agreed = Agreed::newest(&self.ledger, &self.member)?;
+        let mut read = Vec::new();
         for record in records {
-            let (mut purposes, mut roles) = (Vec::new(), reader.roles.clone());
+            let mut purposes = Vec::new();
+            let mut roles = reader.roles.clone();
             if let Some(mut version) = agreed.version(&record)? {
                 if reader.alerts {
                     version = self.last_for_alerts(&agreed, version)?;

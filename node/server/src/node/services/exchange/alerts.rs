@@ -120,7 +120,8 @@ impl Exchange {
     /// sharing is suspended, has no purpose that permits alerts, or withholds the operators.
     pub(in crate::node) fn without_alerts(&self, agreed: &Agreed) -> Vec<MemberId> {
         let is_without = |owner: &&MemberId| {
-            let (receiver, record_type) = (&*self.member, RecordType::ControlResult);
+            let receiver = &*self.member;
+            let record_type = RecordType::ControlResult;
             let asked = Asked { owner, receiver, record_type, facts: None };
             let now_ms = wall_clock_ms();
             let delivering = match granted(&agreed.agreements, &asked, now_ms) {

@@ -50,10 +50,12 @@ impl Exchange {
     /// Copies the missing files one by one. Returns the time spent on finding them, and whether no
     /// file is left to retry.
     async fn copy_files(self: &Arc<Self>) -> (Duration, bool) {
-        let (mut looked, mut has_all) = (Duration::ZERO, true);
+        let mut looked = Duration::ZERO;
+        let mut has_all = true;
         let mut after = (Hash::ZERO, Hash::ZERO);
         loop {
-            let (this, start) = (self.clone(), Instant::now());
+            let this = self.clone();
+            let start = Instant::now();
             let lacking = owner::blocking(move || this.lacking_files(&after)).await;
             looked += start.elapsed();
             let lacking = lacking.unwrap_or_else(|error| {

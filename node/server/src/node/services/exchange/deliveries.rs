@@ -98,7 +98,8 @@ impl Counters {
         agreed: &Agreed,
         (record_type, version): (RecordType, &Version<Facts>),
     ) -> Result<Option<u64>, NodeError> {
-        let (key, is_own) = ((record_type, version.id), version.member == exchange.member);
+        let key = (record_type, version.id);
+        let is_own = version.member == exchange.member;
         let grants = grants(exchange, agreed, record_type, version)?;
         let record = RecordKey::of(version).with(record_type);
         let is_erasable = is_own
@@ -298,7 +299,8 @@ mod tests {
 
     #[test]
     fn a_record_counts_once_and_the_oldest_outstanding_time_advances() {
-        let (mut counters, partner) = (Counters::default(), MemberId::from("br-rfb"));
+        let mut counters = Counters::default();
+        let partner = MemberId::from("br-rfb");
         let mut set = |id: u8, state: Option<State>, time_ms| {
             let delivery =
                 |state| Delivery { partner: partner.clone(), agreement: "pool".into(), state };

@@ -47,7 +47,8 @@ impl Exchange {
     /// Erases all stored documents of these records, including those that never reached the ledger.
     pub(super) fn erase(&self, ledger: &Notarized, records: &[RecordRef]) -> Result<(), NodeError> {
         for some in records.chunks(DESTROYED_AT_ONCE) {
-            let (mut last, mut here) = (BTreeSet::new(), Vec::new());
+            let mut last = BTreeSet::new();
+            let mut here = Vec::new();
             for record in some {
                 let versions = self.versions(record)?;
                 if !versions.is_empty() {
@@ -71,7 +72,8 @@ impl Exchange {
     /// Erases the copies whose retention period has ended.
     fn destroy_ended(&self, ledger: &Notarized) -> Result<(), NodeError> {
         loop {
-            let (mut ended, mut records) = (Vec::new(), BTreeSet::new());
+            let mut ended = Vec::new();
+            let mut records = BTreeSet::new();
             let see = |Entry { commitment, kind, member: owner, id, .. }: Entry| {
                 ended.push(commitment);
                 if let Ok(record_type) = kind.parse() {
@@ -136,7 +138,8 @@ impl Exchange {
         }
         self.caught_up().await;
         loop {
-            let (this, start) = (self.clone(), Instant::now());
+            let this = self.clone();
+            let start = Instant::now();
             if let Err(error) = owner::blocking(move || this.declare_all()).await {
                 tracing::error!(%error, "failed to erase records or to declare their erasure");
             }
@@ -161,7 +164,8 @@ impl Exchange {
         // Erase any versions of these records that a crash left behind.
         let records: Vec<RecordRef> = undeclared.iter().map(|(record, _)| record.clone()).collect();
         self.erase(&ledger, &records)?;
-        let (replaced, mut orders) = (self.replaced.undeclared(DECLARED_AT_ONCE), Vec::new());
+        let replaced = self.replaced.undeclared(DECLARED_AT_ONCE);
+        let mut orders = Vec::new();
         if !replaced.is_empty() {
             orders = self.follow_orders(&Agreed::newest(&self.ledger, &self.member)?, replaced)?;
         }

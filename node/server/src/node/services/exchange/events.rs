@@ -165,7 +165,8 @@ mod tests {
     #[test]
     fn nothing_is_looked_for_because_somebody_has_destroyed_a_record() {
         let changes = |contract: &str, topic: &str| {
-            let (contract, topic) = (contract.into(), topic.into());
+            let contract = contract.into();
+            let topic = topic.into();
             changes_agreements(&Event { contract, topic, payload: Vec::new() })
         };
         assert!(changes("agreements", "agreements.resumed"));

@@ -179,7 +179,8 @@ impl Exchange {
         file: Hash,
         index: u32,
     ) -> Result<Vec<u8>, NodeError> {
-        let (this, owner) = (self.clone(), record.owner.clone());
+        let this = self.clone();
+        let owner = record.owner.clone();
         let found = owner::blocking(move || this.own_chunk(record, file, index)).await;
         let (wanted, lost) = match found? {
             Held::Content(content) => return Ok(content),

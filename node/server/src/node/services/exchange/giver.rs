@@ -99,7 +99,8 @@ impl Exchange {
         if *member == self.member {
             return;
         }
-        let (records, bytes) = (records as u64, bytes as u64);
+        let records = records as u64;
+        let bytes = bytes as u64;
         self.metrics.given.inc_by(records);
         self.metrics.given_bytes.inc_by(bytes);
         if self.quotas.charge(member, records, bytes) {

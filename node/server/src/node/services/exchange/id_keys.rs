@@ -185,7 +185,8 @@ impl Exchange {
                 may_create &= is_done || node > self.node;
             }
             if may_create && self.ids.known().is_empty() {
-                let (this, key) = (self.clone(), self.vault.own_id_key(self.node, wall_clock_ms()));
+                let this = self.clone();
+                let key = self.vault.own_id_key(self.node, wall_clock_ms());
                 if !owner::blocking(move || this.ids.add(&this.vault, &key)).await {
                     sleep(WAIT).await;
                 }
@@ -200,7 +201,8 @@ impl Exchange {
         node: NodeId,
         known: IdKeys,
     ) -> Result<bool, RequestError> {
-        let (this, body) = (self.clone(), cbor::encode(&PeerRequest::IdKeys(known)));
+        let this = self.clone();
+        let body = cbor::encode(&PeerRequest::IdKeys(known));
         let reply = self.network.request(node, RequestLane::Request, body, WAIT).await?;
         let all = owner::blocking(move || this.merge_id_keys(node, &cbor::decode(&reply).ok()?));
         Ok(all.await.is_some_and(|it| !it.is_empty()))

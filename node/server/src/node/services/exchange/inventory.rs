@@ -59,14 +59,15 @@ impl Exchange {
             ["missing", "damaged"].map(|it| self.metrics.vault_defects.with_label_values(&[it]));
         self.caught_up().await;
         // Records that partners are returning are no cause for an alarm.
-        let (mut recovery, limit) =
-            (self.recovery.subscribe(), Duration::from_millis(COPIED_WITHIN_MS));
+        let mut recovery = self.recovery.subscribe();
+        let limit = Duration::from_millis(COPIED_WITHIN_MS);
         let _ =
             timeout(limit, recovery.wait_for(|it| it.as_ref().is_some_and(|it| it.missing == 0)))
                 .await
                 .is_ok();
         loop {
-            let (this, start) = (self.clone(), Instant::now());
+            let this = self.clone();
+            let start = Instant::now();
             match owner::blocking(move || this.count_missing()).await {
                 Ok(now_missing) => {
                     let now_damaged = self.vault.damaged_count() as i64;
@@ -94,7 +95,8 @@ impl Exchange {
 
     fn count_missing(&self) -> Result<i64, NodeError> {
         let is_alone = self.nodes_of(&self.member).is_empty();
-        let (now_ms, mut missing) = (wall_clock_ms(), 0);
+        let now_ms = wall_clock_ms();
+        let mut missing = 0;
         each_expected(self.ledger.view(), &self.member, |it| {
             let is_due = is_alone || it.recorded_ms + COPIED_WITHIN_MS < now_ms;
             if is_due && self.vault.lacks(&it.commitment).map_err(vault_error)?.is_none() {

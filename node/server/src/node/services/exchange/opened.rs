@@ -100,7 +100,8 @@ mod tests {
             images: 0,
         });
         let record_type = RecordType::ControlResult;
-        let (checker, schema) = (Checker::new(Tables::default()), Schema::newest(record_type));
+        let checker = Checker::new(Tables::default());
+        let schema = Schema::newest(record_type);
         let entry = |text: String| {
             let record = checker.check(schema, text.as_bytes(), u64::from(until.0) * DAY_MS);
             let commitment = sha256(&[text.as_bytes()]);

@@ -56,7 +56,9 @@ impl Quotas {
     pub(super) fn allows(&self, member: &MemberId, now: Instant) -> bool {
         self.with(member, |fetched| {
             if fetched.since.is_none_or(|since| now.duration_since(since) >= HOUR) {
-                (fetched.since, fetched.records, fetched.bytes) = (Some(now), 0, 0);
+                fetched.since = Some(now);
+                fetched.records = 0;
+                fetched.bytes = 0;
             }
             !self.is_over(fetched)
         })
@@ -89,7 +91,9 @@ mod tests {
     #[test]
     fn a_member_fetches_its_quota_once_an_hour_and_the_alarm_sounds_once() {
         let quotas = Quotas::new(Quota { records: 10, bytes: 1000 });
-        let (member, other, now) = ("br-rfb".to_owned(), "uy-dna".to_owned(), Instant::now());
+        let member = "br-rfb".to_owned();
+        let other = "uy-dna".to_owned();
+        let now = Instant::now();
         assert!(quotas.allows(&member, now));
         assert!(!quotas.charge(&member, 9, 10));
         assert!(quotas.allows(&member, now) && quotas.charge(&member, 5, 10));

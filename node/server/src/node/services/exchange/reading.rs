@@ -43,7 +43,8 @@ impl Exchange {
     /// Notarizes this node's access reports and collects those of partners, for the life of the
     /// node.
     pub(in crate::node) async fn account_for_reading(self: Arc<Self>) {
-        let (mut timer, began_ms) = (interval(LOOK_EVERY), wall_clock_ms());
+        let mut timer = interval(LOOK_EVERY);
+        let began_ms = wall_clock_ms();
         // While a new node catches up, it must not mistake old reports for new ones.
         while !self.is_up_to_date().await {
             timer.tick().await;

@@ -112,9 +112,11 @@ impl Exchange {
     pub(in crate::node) async fn recover(self: Arc<Self>) {
         self.caught_up().await;
         // The sources that have yet to report their copies; before the first pass, all of them.
-        let (mut unsurveyed, mut pause) = (None::<Vec<NodeId>>, FIRST_PAUSE);
+        let mut unsurveyed = None::<Vec<NodeId>>;
+        let mut pause = FIRST_PAUSE;
         loop {
-            let (start, connected) = (Instant::now(), self.connected());
+            let start = Instant::now();
+            let connected = self.connected();
             let mut is_complete = false;
             match self.pass(unsurveyed.as_deref()).await {
                 Ok(status) => {
@@ -127,7 +129,8 @@ impl Exchange {
             }
             let rest = if is_complete { AGAIN } else { pause.max(start.elapsed()) };
             pause = if is_complete { FIRST_PAUSE } else { LONGEST_PAUSE.min(pause * 2) };
-            let (end, nodes) = (Instant::now() + rest, self.nodes.borrow().clone());
+            let end = Instant::now() + rest;
+            let nodes = self.nodes.borrow().clone();
             while timeout(FIRST_PAUSE, self.own_missing.notified()).await.is_err()
                 && Instant::now() < end
             {
@@ -147,11 +150,13 @@ impl Exchange {
     /// Passes over all own records. A record filed at another node since this node's start does not
     /// count as missing.
     async fn pass(self: &Arc<Self>, unsurveyed: Option<&[NodeId]>) -> Result<Recovery, NodeError> {
-        let (mut status, mut give_way_until) = (Recovery::default(), Instant::now() + GIVE_WAY);
+        let mut status = Recovery::default();
+        let mut give_way_until = Instant::now() + GIVE_WAY;
         for record_type in NOTARIZED {
             let mut after = None;
             loop {
-                let (this, start) = (self.clone(), Instant::now());
+                let this = self.clone();
+                let start = Instant::now();
                 let mut page =
                     owner::blocking(move || this.page(record_type, after.as_ref())).await?;
                 let Some(last) = page.records.last() else { break };
@@ -193,8 +198,9 @@ impl Exchange {
     }
 
     fn page(&self, record_type: RecordType, after: Option<&RecordKey>) -> Result<Page, NodeError> {
-        let (agreed, mut records, mut size) =
-            (Agreed::newest(&self.ledger, &self.member)?, Vec::new(), 0);
+        let agreed = Agreed::newest(&self.ledger, &self.member)?;
+        let mut records = Vec::new();
+        let mut size = 0;
         agreed.ledger.each_after(record_type, Some(&self.member), after, |newest| {
             let own = self.examine(&agreed, record_type, newest)?;
             size += own.versions.len();
@@ -252,7 +258,8 @@ impl Exchange {
         while !queries.is_empty() {
             self.check_room()?;
             let asked: Vec<Reclaim> = queries.iter().take(MAX_WANTED).map(|it| it.2).collect();
-            let (count, asked_ms) = (asked.len(), wall_clock_ms());
+            let count = asked.len();
+            let asked_ms = wall_clock_ms();
             let body = cbor::encode(&PeerRequest::Reclaim(asked));
             let reply =
                 self.network.request(source.1, RequestLane::Request, body, REPLY_WITHIN).await;
@@ -261,7 +268,8 @@ impl Exchange {
                 return Ok((page, false));
             };
             let replies = queries.drain(..replies.len()).zip(replies).collect();
-            let (this, source) = (self.clone(), source.clone());
+            let this = self.clone();
+            let source = source.clone();
             page =
                 owner::blocking(move || this.take_back(&source, page, replies, asked_ms)).await?;
         }
@@ -278,7 +286,9 @@ impl Exchange {
         asked_ms: u64,
     ) -> Result<Page, NodeError> {
         let agreed = Agreed::newest(&self.ledger, &self.member)?;
-        let (mut entries, mut releases, mut touched) = (Vec::new(), Vec::new(), Vec::new());
+        let mut entries = Vec::new();
+        let mut releases = Vec::new();
+        let mut touched = Vec::new();
         for ((index, at, Reclaim { record, with_content }), reply) in replies {
             if reply == Returned::Absent {
                 continue;
@@ -339,7 +349,8 @@ impl Exchange {
         (record, version): (Wanted, &Version<Facts>),
         asked_ms: u64,
     ) -> Result<Option<Release>, NodeError> {
-        let (own, record_type) = (self.own(&record), record.record_type);
+        let own = self.own(&record);
+        let record_type = record.record_type;
         let filed = self.vault.holders(record_type, &record.id).map_err(vault_error)?;
         let declared = agreed.ledger.destructions(&own)?;
         let filed =

@@ -32,7 +32,8 @@ impl Exchange {
         reference: &str,
     ) -> Result<Located, NodeError> {
         let mut ids = keys.ids(record_type, reference);
-        let (mut id, of) = (ids[0], (&self.member, record_type));
+        let mut id = ids[0];
+        let of = (&self.member, record_type);
         let mut found = versions(ledger, of, &ids)?;
         if found.iter().all(|it| it.withdrawn.is_some()) {
             // The key from which a record's id was derived may be lost, so search the index too.
@@ -107,7 +108,8 @@ fn indexed(
 ) -> Result<Vec<RecordId>, NodeError> {
     let mut terms = Terms::default();
     terms.reference(reference);
-    let (kind, terms) = (record_type.name().into(), terms.into_sorted());
+    let kind = record_type.name().into();
+    let terms = terms.into_sorted();
     let mut search = Search {
         kind,
         terms,

@@ -54,7 +54,8 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 impl Replaced {
     /// Protects a correction from erasure. Call this before the vault stores its document.
     pub(in crate::node) fn spare(&self, commitment: Hash, follows: u32) {
-        let (mut all, drafted_ms) = (lock(&self.corrections), wall_clock_ms());
+        let mut all = lock(&self.corrections);
+        let drafted_ms = wall_clock_ms();
         while all.pop_front_if(|it| it.drafted_ms + UNDER_WAY_MS < drafted_ms).is_some() {}
         all.push_back(Correction { commitment, follows, drafted_ms });
     }
@@ -77,14 +78,15 @@ impl Exchange {
         if newest.number == 1 {
             return Ok(false);
         }
-        let (record, is_own) =
-            (RecordKey::of(newest).with(record_type), newest.member == self.member);
+        let record = RecordKey::of(newest).with(record_type);
+        let is_own = newest.member == self.member;
         let order = agreed.ledger.replaced_order(&record)?;
         let may_expire = !is_own && agreed.agreements.iter().any(|it| it.terms.keep_days.is_some());
         if order.is_none() && !may_expire {
             return Ok(false);
         }
-        let (held, mut due) = (self.versions(&record)?, Vec::new());
+        let held = self.versions(&record)?;
+        let mut due = Vec::new();
         for commitment in held.iter().filter(|it| **it != newest.commitment) {
             let is_due = match agreed.ledger.version_with((record_type, newest), commitment)? {
                 Some(version) => {

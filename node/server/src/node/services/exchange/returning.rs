@@ -73,7 +73,8 @@ impl Exchange {
             return None;
         }
         // The node may have been retired while it waited.
-        let (this, member) = (self.clone(), self.member_of(from)?);
+        let this = self.clone();
+        let member = self.member_of(from)?;
         let work = move || reply(&this, &Agreed::newest(&this.ledger, &this.member)?, &member);
         owner::blocking(work).await.ok()
     }

@@ -45,7 +45,8 @@ impl Agreed {
         Subject { record_type, version, newest }: Subject<'_>,
         copy: Option<&Entry>,
     ) -> Result<Held<'_>, NodeError> {
-        let (ledger, mut facts) = (&self.ledger, CopyFacts::default());
+        let ledger = &self.ledger;
+        let mut facts = CopyFacts::default();
         facts.withdrawn = newest.withdrawn;
         facts.is_replaced = version.commitment != newest.commitment;
         if facts.is_replaced {

@@ -82,10 +82,11 @@ impl Status {
     }
 
     async fn read(&self) -> Result<ExchangeStatus, NodeError> {
-        let (counters, exchange) = (self.counters.current().await?, self.exchange.clone());
+        let counters = self.counters.current().await?;
+        let exchange = self.exchange.clone();
         owner::blocking(move || {
-            let (ledger, nodes) =
-                (Notarized::newest(&exchange.ledger)?, exchange.nodes.borrow().clone());
+            let ledger = Notarized::newest(&exchange.ledger)?;
+            let nodes = exchange.nodes.borrow().clone();
             let others = nodes.iter().filter(|it| it.is_active() && it.member != exchange.member);
             let others: BTreeSet<&MemberId> = others.map(|it| &it.member).collect();
             let mut partners: Vec<_> = others.into_iter().map(|it| counters.partner(it)).collect();
@@ -108,7 +109,8 @@ impl Status {
 impl Exchange {
     /// Returns the current own records that lack a lost file, if there are any.
     fn with_lost_files(&self) -> Result<Option<LostRecords>, NodeError> {
-        let (ledger, all) = (Notarized::newest(&self.ledger)?, self.lost_files().clone());
+        let ledger = Notarized::newest(&self.ledger)?;
+        let all = self.lost_files().clone();
         let mut found = BTreeSet::new();
         for (record, _) in all.into_iter().filter(|(_, file)| self.stored_bytes(file).is_none()) {
             let newest = ledger.version(&self.own(&record))?;

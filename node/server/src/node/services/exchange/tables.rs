@@ -34,7 +34,9 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(60);
 impl Exchange {
     /// Fetches the missing files of common and own tables, for the life of the node.
     pub(super) async fn follow_tables(self: Arc<Self>) {
-        let (mut known, mut pause, mut last) = (None, POLL_EVERY, Instant::now());
+        let mut known = None;
+        let mut pause = POLL_EVERY;
+        let mut last = Instant::now();
         loop {
             let this = self.clone();
             let list = move || this.followed_tables(&Notarized::newest(&this.ledger)?);
@@ -44,7 +46,8 @@ impl Exchange {
                 if let Err(error) = self.fetch_tables(None).await {
                     tracing::warn!(%error, "failed to fetch the files of reference tables");
                 }
-                (known, last) = (tables, Instant::now());
+                known = tables;
+                last = Instant::now();
             }
             sleep(POLL_EVERY).await;
         }
@@ -60,7 +63,8 @@ impl Exchange {
         &self,
         is_wanted: impl Fn(&Hash) -> bool,
     ) -> Result<Vec<(TableVersion, MemberId)>, NodeError> {
-        let (ledger, mut versions) = (Notarized::newest(&self.ledger)?, Vec::new());
+        let ledger = Notarized::newest(&self.ledger)?;
+        let mut versions = Vec::new();
         for table in self.followed_tables(&ledger)? {
             ledger.each_edition(&table.owner, &table.name, |version| {
                 versions.extend(is_wanted(&version.edition.digest).then_some(version));
@@ -88,7 +92,8 @@ impl Exchange {
             })
         });
         for (version, publisher) in missing.await? {
-            let (file, common) = (version.edition.digest, version.owner == COMMON);
+            let file = version.edition.digest;
+            let common = version.owner == COMMON;
             let mut nodes = self.nodes_of(&publisher);
             if common {
                 let all = self.nodes.borrow().clone();
@@ -195,7 +200,8 @@ impl Exchange {
         if self.vault.is_common(file).map_err(vault_error)? {
             return Ok(false);
         }
-        let (record_type, mut descriptions) = (RecordType::ReferenceTable, Vec::new());
+        let record_type = RecordType::ReferenceTable;
+        let mut descriptions = Vec::new();
         for commitment in self.vault.referring(file) {
             match self.vault.get(&commitment.map_err(vault_error)?) {
                 Ok(None) => {}

@@ -160,7 +160,8 @@ pub(in crate::node) async fn take(exchange: Arc<Exchange>) {
         };
         let rests = lines.iter().map(|(owner, it)| Some((owner.clone(), it.line().take_rest()?)));
         let rests: Vec<_> = rests.flatten().collect();
-        let (looking, start) = (exchange.clone(), Instant::now());
+        let looking = exchange.clone();
+        let start = Instant::now();
         let looked;
         (looked, watched) = owner::blocking(move || {
             (looking.look(next, everything, &rests, &mut watched), watched)
@@ -234,7 +235,8 @@ impl Exchange {
         rests: &[(MemberId, Wanted)],
         watched: &mut Watched,
     ) -> Result<Looked, NodeError> {
-        let (ledger, mut news) = (Notarized::newest(&self.ledger)?, Vec::new());
+        let ledger = Notarized::newest(&self.ledger)?;
+        let mut news = Vec::new();
         let view = ledger.view();
         let head = view.head().map_err(|it| internal(&it.into()))?;
         let height = head.map_or(0, |head| head.block.height);
@@ -420,7 +422,9 @@ impl Exchange {
                 pause = LONGEST_PAUSE.min(pause * 2);
                 continue;
             };
-            let (this, owner, line) = (self.clone(), owner.clone(), line.clone());
+            let this = self.clone();
+            let owner = owner.clone();
+            let line = line.clone();
             let taken = owner::blocking(move || this.take_in(&owner, &line, answered)).await;
             owed = owed.and(taken.as_ref().ok().and_then(|taken| taken.owed.clone()));
             match taken {
@@ -456,7 +460,8 @@ impl Exchange {
 
     /// Sends a request to an owner's nodes, one after the other. Returns `None` if no node replied.
     async fn ask(&self, owner: &MemberId, ask: Ask) -> Option<Answered> {
-        let (mut round, mut has_large) = (Round::new(ask), false);
+        let mut round = Round::new(ask);
+        let mut has_large = false;
         for node in self.nodes_of(owner) {
             let question = round.question();
             let body = cbor::encode(&PeerRequest::Records(question.clone()));

@@ -29,7 +29,8 @@ impl Exchange {
         after: Option<Hash>,
         limit: usize,
     ) -> Result<Vec<Upload>, NodeError> {
-        let (ledger, mut uploads) = (Notarized::newest(&self.ledger)?, Vec::new());
+        let ledger = Notarized::newest(&self.ledger)?;
+        let mut uploads = Vec::new();
         let since_ms = self.vault.uploads_expire_since(wall_clock_ms()).map_err(vault_error)?;
         for file in self.vault.unnamed_files(after) {
             let sha256 = file.map_err(vault_error)?;

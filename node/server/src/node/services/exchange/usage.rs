@@ -215,7 +215,8 @@ impl Exchange {
 
     /// Counts the records of one owner of which the vault has a version.
     pub(in crate::node) fn count_copies(&self, owner: &str) -> Result<u64, NodeError> {
-        let (ledger, mut presence) = (Notarized::newest(&self.ledger)?, Presence::default());
+        let ledger = Notarized::newest(&self.ledger)?;
+        let mut presence = Presence::default();
         for record_type in NOTARIZED {
             ledger.each(record_type, owner, |version| {
                 if version.number > 1 {

@@ -88,7 +88,8 @@ impl Notarized {
         record_type: RecordType,
         version: &Version<Facts>,
     ) -> Result<Version<Facts>, NodeError> {
-        let (record, mut first) = (RecordKey::of(version).with(record_type), version.clone());
+        let record = RecordKey::of(version).with(record_type);
+        let mut first = version.clone();
         while first.number > 1
             && let Some((before, _)) = self.numbered(&record, first.number - 1)?
             && before.commitment == version.commitment

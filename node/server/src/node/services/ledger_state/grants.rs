@@ -148,7 +148,8 @@ impl Notarized {
         };
         let mut facts = version.facts.scope(version.recorded_ms);
         if let Some(Authorization { terms, .. }) = &authorization {
-            (facts.aeo_types, facts.aeo_roles) = (&terms.types, &terms.roles);
+            facts.aeo_types = &terms.types;
+            facts.aeo_roles = &terms.roles;
         }
         let asked = Asked { owner: &version.member, receiver, record_type, facts: Some(facts) };
         Ok(rule(&asked))
@@ -165,7 +166,8 @@ impl Notarized {
         if last.is_settled(AsOf { effective_ms: now_ms, recorded_ms: u64::MAX }) {
             return Ok(Current { authorization: Some(last), next_ms: None });
         }
-        let (member, number) = (last.member.as_bytes(), last.number.as_bytes());
+        let member = last.member.as_bytes();
+        let number = last.number.as_bytes();
         let contract = self.contract(aeo::CONTRACT)?;
         let log = key(contract, &[aeo::HISTORY, last.operator.as_bytes(), member, number]);
         let mut history = Vec::new();
@@ -210,7 +212,9 @@ pub(in crate::node) fn is_limited_by_authorization(Agreement { terms, .. }: &Agr
 /// requires it.
 fn needs_consent_since(arrangements: &[Mra], mut pair: [&str; 2], now_ms: u64) -> Option<u64> {
     pair.sort_unstable();
-    let (mut required_ms, mut is_waived, mut waived_until_ms) = (None::<u64>, false, 0);
+    let mut required_ms = None::<u64>;
+    let mut is_waived = false;
+    let mut waived_until_ms = 0;
     for mra in arrangements {
         let [one, other] = pair.map(|member| mra.acceptances.iter().find(|it| it.member == member));
         let Some(accepted_ms) = one.zip(other).map(|it| it.0.accepted_ms.max(it.1.accepted_ms))

@@ -92,7 +92,8 @@ pub(in crate::node) struct Library {
 
 impl Library {
     pub(in crate::node) fn start(exchange: Arc<Exchange>) -> Arc<Library> {
-        let (scans, renders) = (Live::new(exchange.clone()), Arc::new(Semaphore::new(MAX_RENDERS)));
+        let scans = Live::new(exchange.clone());
+        let renders = Arc::new(Semaphore::new(MAX_RENDERS));
         let library = Arc::new(Library { exchange, scans, renders });
         owner::spawn_task("library", library.clone().follow());
         owner::spawn_task("labels", tables::follow(library.exchange.clone()));
@@ -134,8 +135,8 @@ impl LibraryPort for Library {
     fn report(&self, tables: Arc<LabelTables>, few: u64) -> PortFuture<'_, LibraryReport> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
-            let ((scans, is_current), exchange) =
-                (self.scans.latest().await?, self.exchange.clone());
+            let (scans, is_current) = self.scans.latest().await?;
+            let exchange = self.exchange.clone();
             owner::blocking(move || {
                 let report = scans.catalogue.report(&tables, &exchange.member, few);
                 // An incomplete catalogue would make shared scans look unshared.

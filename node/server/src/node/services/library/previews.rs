@@ -54,7 +54,8 @@ impl Thumbnails {
     }
 
     fn insert(&self, key: Key, png: Vec<u8>) {
-        let (mut cached, mut bytes) = (self.lock(), 0);
+        let mut cached = self.lock();
+        let mut bytes = 0;
         cached.retain(|it| it.0 != key);
         cached.push_front((key, png));
         cached.truncate(MAX_THUMBNAILS);
@@ -122,7 +123,8 @@ impl Library {
     /// Renders the missing thumbnails of the newest scans. Uses only files that the node has,
     /// because a partner would take a request for a sign of a reader's interest.
     async fn prepare_newest(&self) -> Result<(), NodeError> {
-        let ((scans, _), exchange) = (self.scans.latest().await?, self.exchange.clone());
+        let (scans, _) = self.scans.latest().await?;
+        let exchange = self.exchange.clone();
         let missing = owner::blocking(move || {
             let keys = scans.catalogue.scans().take(PREPARED).filter_map(|(scan, outline)| {
                 let file =
@@ -173,7 +175,8 @@ impl Library {
     /// Returns the bit depth that a record states for a file; `None` if an agreement withholds the
     /// field.
     async fn bit_depth(&self, record: &RecordRef, file: Hash) -> Result<Option<u8>, NodeError> {
-        let (exchange, record) = (self.exchange.clone(), record.clone());
+        let exchange = self.exchange.clone();
+        let record = record.clone();
         owner::blocking(move || {
             let entry = exchange.entry_with(&record, file)?;
             let document: Value = serde_json::from_str(&entry.text).unwrap_or_default();

@@ -98,7 +98,8 @@ mod tests {
     #[test]
     fn results_come_in_order_and_an_error_ends_the_work() {
         for (count, threads) in [(0, 2), (5, 2), (2 * CHUNK + 1, 2), (1_000, 1), (1_001, 3)] {
-            let (items, mut taken) = (Vec::from_iter((0..count).rev()), Vec::new());
+            let items = Vec::from_iter((0..count).rev());
+            let mut taken = Vec::new();
             let result = in_order(
                 &items,
                 threads,

@@ -204,7 +204,8 @@ impl Parts {
         after: Option<&RecordId>,
         limit: usize,
     ) -> Result<PendingPage, NodeError> {
-        let (ledger, vault) = (self.ledger()?, &self.exchange.vault);
+        let ledger = self.ledger()?;
+        let vault = &self.exchange.vault;
         let proposals = vault.proposals(record_type, after, limit);
         let proposals = proposals.map_err(|error| internal(&error.into()))?;
         let last = proposals.last().filter(|_| proposals.len() == limit);

@@ -125,8 +125,8 @@ impl Parts {
         asked: &ChangesQuestion,
         is_current: bool,
     ) -> Result<RecordChanges, NodeError> {
-        let (mut page, mut records) =
-            (RecordChanges { until: asked.after, is_current, changes: Vec::new() }, Vec::new());
+        let mut page = RecordChanges { until: asked.after, is_current, changes: Vec::new() };
+        let mut records = Vec::new();
         for (number, record) in changes.journal().after(asked.after) {
             if asked.types.contains(&record.record_type) {
                 if records.len() == asked.limit {
@@ -137,8 +137,8 @@ impl Parts {
             }
             page.until = number;
         }
-        let (exchange, agreed) =
-            (&self.exchange, Agreed::newest(&self.exchange.ledger, &self.exchange.member)?);
+        let exchange = &self.exchange;
+        let agreed = Agreed::newest(&self.exchange.ledger, &self.exchange.member)?;
         for record in records {
             let Some(standing) = agreed.ledger.record(&record)? else { continue };
             let visible = exchange.visible(&agreed, (record.record_type, &standing.0))?;

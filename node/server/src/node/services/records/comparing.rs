@@ -37,7 +37,8 @@ impl Parts {
         record_type: RecordType,
         documents: &[Submission],
     ) -> Result<Vec<Checked>, NodeError> {
-        let (ledger, schema) = (self.ledger()?, (record_type, self.schema(record_type)?));
+        let ledger = self.ledger()?;
+        let schema = (record_type, self.schema(record_type)?);
         let check = |(it, record): (&Submission, Result<Record, Unfiled>)| -> Checked {
             let record = record?;
             let (own, present) = self.locate((&ledger, keys), &record)?;

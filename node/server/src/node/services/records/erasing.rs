@@ -75,7 +75,8 @@ impl Parts {
 
     /// Checks an order to erase this member's copies, and returns its call.
     pub(super) fn copies_erasure(&self, order: &EraseCopies) -> Result<OfficerCall, NodeError> {
-        let (member, owner) = (&self.exchange.member, &order.owner);
+        let member = &self.exchange.member;
+        let owner = &order.owner;
         let agreed = Agreed::newest(&self.exchange.ledger, member)?;
         if let Some((record_type, id)) = order.record {
             if agreed.version(&RecordRef { owner: owner.clone(), record_type, id })?.is_none() {
@@ -92,7 +93,8 @@ impl Parts {
             return Err(NodeError::new(codes::AGREEMENT_IN_FORCE, message));
         }
         agreed.ledger.check_erasure(EraseCopies::METHOD)?;
-        let (contract, method) = (agreements::CONTRACT.into(), EraseCopies::METHOD.into());
+        let contract = agreements::CONTRACT.into();
+        let method = EraseCopies::METHOD.into();
         Ok(OfficerCall { contract, method, args: cbor::encode(order) })
     }
 

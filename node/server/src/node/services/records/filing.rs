@@ -78,10 +78,8 @@ fn check_names(document: &str) -> Result<(), Unfiled> {
         .flatten()
         .map(|it| it["name"].as_str().unwrap_or_default());
     let Some(at) = names.position(|it| it.contains(char::is_control)) else { return Ok(()) };
-    let (pointer, hint) = (
-        format!("/names/{at}/name"),
-        "contains a tab or a line break: write the name on one line".into(),
-    );
+    let pointer = format!("/names/{at}/name");
+    let hint = "contains a tab or a line break: write the name on one line".into();
     Err(Unfiled::Invalid(vec![Problem { pointer, code: Fault::Invisible, hint }]))
 }
 
@@ -173,7 +171,8 @@ impl Parts {
         schema: (RecordType, Option<&'static Schema>),
         documents: &[Submission],
     ) -> Vec<Result<Record, Unfiled>> {
-        let (checker, now_ms) = (self.checker(), wall_clock_ms());
+        let checker = self.checker();
+        let now_ms = wall_clock_ms();
         let check = |it: &Submission| {
             let record =
                 check_new(&checker, schema, &it.document, now_ms).map_err(Unfiled::Invalid)?;
@@ -242,7 +241,8 @@ impl Parts {
         let id = own.id;
         present.as_ref().map_or(Ok(()), check_standing)?;
         let comparison = self.compare(ledger, &own, present.as_ref(), submitted)?;
-        let (newest, version) = (comparison.newest, comparison.newest + 1);
+        let newest = comparison.newest;
+        let version = comparison.newest + 1;
         match comparison.verdict {
             RecordVerdict::Unchanged => {
                 return Ok(Draft { id, version: newest, step: Step::Nothing });
@@ -288,7 +288,8 @@ impl Parts {
         supersedes: Option<u32>,
         approved_by: Option<[u8; 16]>,
     ) -> OfficerCall {
-        let (schema, tags) = (record.schema().hash(), self.tags(record));
+        let schema = record.schema().hash();
+        let tags = self.tags(record);
         let stated = Stated { id, commitment, schema, tags, supersedes, approved_by };
         let facts = record.facts().expect("records of notarized types have facts");
         let (method, args) = facts.call(stated);
@@ -339,7 +340,8 @@ impl Parts {
     /// proposals.
     pub(super) fn destroy_drafts(&self, record: &RecordRef) -> Result<(), NodeError> {
         let RecordRef { owner, record_type, id } = record;
-        let (ledger, vault) = (self.ledger()?, &self.exchange.vault);
+        let ledger = self.ledger()?;
+        let vault = &self.exchange.vault;
         let here = vault.versions(record_type.name(), owner, id);
         let mut drafts = here.map_err(|error| internal(&error.into()))?;
         let newest = ledger.version(record)?.map_or(0, |newest| newest.number);

@@ -77,10 +77,12 @@ impl Parts {
         let agreed = Agreed::newest(&self.exchange.ledger, &self.exchange.member)?;
         let resume = ChangedSince { time_ms: agreed.ledger.time_ms()? + 1, arrival };
         let wanted = terms.clone();
-        let (kind, terms) = (record_type.name().into(), terms.into_sorted());
+        let kind = record_type.name().into();
+        let terms = terms.into_sorted();
         let limit = limit.min(MAX_FOUND);
         let search = Search { kind, terms, from_ms, until_ms, after: None, limit, oldest_first };
-        let (records, excluded) = (Vec::new(), 0);
+        let records = Vec::new();
+        let excluded = 0;
         let mut page = Page {
             parts: self,
             agreed,
@@ -166,7 +168,8 @@ impl Page<'_> {
     fn search(&mut self, cursor: Option<&str>) -> Result<Option<String>, NodeError> {
         let mut search =
             Search { after: cursor.map(read_place).transpose()?, ..self.search.clone() };
-        let (vault, lookups) = (&self.parts.exchange.vault, self.wanted.lookups());
+        let vault = &self.parts.exchange.vault;
+        let lookups = self.wanted.lookups();
         for _ in 0..MAX_VAULT_PAGES {
             let (places, next) = vault.places_of_any(&search, &lookups).map_err(vault_error)?;
             let [first, second] = in_halves(&places, |half| self.newest_at(half));
@@ -240,7 +243,9 @@ impl Page<'_> {
             return self.arrived(since, number);
         }
         let after: Option<RecordKey> = cursor.map(str::parse).transpose()?;
-        let (mut changed, mut examined, mut next) = (Vec::new(), 0, None);
+        let mut changed = Vec::new();
+        let mut examined = 0;
+        let mut next = None;
         self.agreed.ledger.each_after(self.record_type, None, after.as_ref(), |version| {
             examined += 1;
             if examined == MAX_EXAMINED {
@@ -270,7 +275,8 @@ impl Page<'_> {
         let arrivals =
             self.parts.exchange.vault.arrivals(from, MAX_EXAMINED).map_err(vault_error)?;
         for (at, arrival) in arrivals.into_iter().enumerate() {
-            let (record_type, wanted) = (self.record_type, arrival.record);
+            let record_type = self.record_type;
+            let wanted = arrival.record;
             let is_new = since.arrival.is_some() || arrival.arrived_ms >= since.time_ms;
             if is_new && wanted.record_type == record_type {
                 let record = RecordRef { owner: arrival.owner, record_type, id: wanted.id };
@@ -292,8 +298,8 @@ impl Page<'_> {
     /// Adds a changed record if it matches the search. If only an earlier version matched, the
     /// record is added without its document, so that the client drops its copy.
     fn add_changed(&mut self, version: &Version<Facts>) -> Result<(), NodeError> {
-        let (exchange, record) =
-            (&self.parts.exchange, RecordKey::of(version).with(self.record_type));
+        let exchange = &self.parts.exchange;
+        let record = RecordKey::of(version).with(self.record_type);
         let Some(standing) = self.agreed.ledger.record(&record)? else { return Ok(()) };
         let entry = exchange.readable(&version.commitment)?;
         let is_covered =
@@ -323,7 +329,8 @@ impl Page<'_> {
         if version.number == 1 {
             return Ok(false);
         }
-        let (exchange, newest) = (&self.parts.exchange, (self.record_type, version));
+        let exchange = &self.parts.exchange;
+        let newest = (self.record_type, version);
         let is_erased =
             self.agreed.held(&exchange.member, newest.into(), None)?.state == CopyState::Erased;
         if is_erased
@@ -366,7 +373,8 @@ impl Page<'_> {
 
     /// Adds a record as far as it is shared for the purpose.
     fn add(&mut self, standing: Standing, entry: Option<Entry>) -> Result<(), NodeError> {
-        let (has_document, copy) = (entry.is_some(), self.purpose.and_then(|_| entry.clone()));
+        let has_document = entry.is_some();
+        let copy = self.purpose.and_then(|_| entry.clone());
         let access = self.matching(&standing.0, entry, self.purpose)?;
         if has_document && access.is_none() {
             self.excluded += u64::from(self.matching(&standing.0, copy, None)?.is_some());

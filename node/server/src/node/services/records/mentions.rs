@@ -34,7 +34,9 @@ impl Parts {
         // Read the vault first, so that the ledger view has every partner's version in the vault.
         let commitments = self.exchange.vault.commitments_from(from);
         let agreed = Agreed::newest(&self.exchange.ledger, &self.exchange.member)?;
-        let (mut page, mut bytes, began) = (Mentions::default(), 0, Instant::now());
+        let mut page = Mentions::default();
+        let mut bytes = 0;
+        let began = Instant::now();
         for (examined, commitment) in commitments.enumerate() {
             let commitment = commitment.map_err(vault_error)?;
             if page.found.len() == MAX_FOUND
@@ -66,7 +68,8 @@ impl Parts {
     ) -> Result<Option<Mentioning>, NodeError> {
         let Ok(record_type) = entry.kind.parse() else { return Ok(None) };
         let record = RecordRef { owner: entry.member.clone(), record_type, id: entry.id };
-        let (newest, mut notarized) = (agreed.version(&record)?, None);
+        let newest = agreed.version(&record)?;
+        let mut notarized = None;
         if let Some(newest) = &newest {
             let version = agreed.ledger.version_with((record_type, newest), &entry.commitment)?;
             let subject =
@@ -78,7 +81,8 @@ impl Parts {
             let filing = version.map(|it| agreed.ledger.filing_of(record_type, &it)).transpose()?;
             notarized = filing.map(|it| (it, access.state, access.sharing));
         }
-        let (places, is_own) = (places(query, &entry), record.owner == self.exchange.member);
+        let places = places(query, &entry);
+        let is_own = record.owner == self.exchange.member;
         if places.is_empty() || (notarized.is_none() && !is_own) {
             return Ok(None);
         }

@@ -70,7 +70,8 @@ impl Parts {
 
     /// Returns the document that describes a version whose file this node has.
     pub(super) async fn table_description(&self, publish: &Publish) -> Result<String, NodeError> {
-        let (file, exchange) = (publish.edition.digest, self.exchange.clone());
+        let file = publish.edition.digest;
+        let exchange = self.exchange.clone();
         let bytes = exchange.stored_bytes(&file).unwrap_or(0);
         if bytes > MAX_READ_BYTES {
             return Ok(tables::describe(publish, bytes, None).to_string());

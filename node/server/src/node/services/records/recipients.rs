@@ -117,7 +117,8 @@ mod tests {
         let record =
             RecordRef { owner: "uy".into(), record_type: ControlResult, id: RecordId([1; 16]) };
         let erasure = ReplacedErasure { before: 2, ordered_ms: 40, destroyed_ms: None };
-        let (hidden, shown) = ("/operators/0/value", "/author/remarks");
+        let hidden = "/operators/0/value";
+        let shown = "/author/remarks";
         // The holder last received version 2, under the agreement that withholds the operators.
         for (version, current_ms, place, replaced, expected) in [
             (2, 25..u64::MAX, shown, None, Received::Yes),

@@ -100,7 +100,8 @@ impl Keeper {
         digests: Vec<Hash>,
         draft: impl FnOnce(&Parts, Vec<Option<Filed>>) -> Result<Drafted, Unfiled> + Send + 'static,
     ) -> Vec<Result<Filed, Unfiled>> {
-        let (keeper, count) = (self.clone(), digests.len());
+        let keeper = self.clone();
+        let count = digests.len();
         let turn = self.0.recent.drafting.lock(digests.clone()).await;
         let change = async move {
             let _turn = turn;

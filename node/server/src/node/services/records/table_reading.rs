@@ -28,7 +28,8 @@ impl Keeper {
         J: Job + Clone + PartialEq + Sync,
         T: DeserializeOwned + Send + Sync + 'static,
     {
-        let (file, mut index) = (version.edition.digest, 0);
+        let file = version.edition.digest;
+        let mut index = 0;
         // Always read the first chunk, because that read performs the access check.
         for _ in 0..=MAX_FILE_BYTES / CHUNK_BYTES as u64 {
             self.published_chunk(reader.clone(), file, version.published_ms, index).await?;

@@ -133,7 +133,8 @@ impl Published {
     /// Loads the published tables whose files are in the vault. The member's own tables take
     /// precedence over common ones.
     pub(super) fn update(&self, ledger: &Notarized, exchange: &Exchange) -> Result<(), NodeError> {
-        let (mut sources, vault) = (sources(ledger, &exchange.member)?, &exchange.vault);
+        let mut sources = sources(ledger, &exchange.member)?;
+        let vault = &exchange.vault;
         let now_ms = wall_clock_ms();
         for source in &mut sources {
             let is_missing = || {
@@ -201,7 +202,9 @@ impl Parts {
         &self,
         record_type: RecordType,
     ) -> Result<Option<&'static Schema>, NodeError> {
-        let (mut known, mut unknown, today) = (None, None, Date::of_ms(wall_clock_ms()));
+        let mut known = None;
+        let mut unknown = None;
+        let today = Date::of_ms(wall_clock_ms());
         let name = format!("schema-{record_type}");
         self.ledger()?.each_edition(COMMON, &name, |TableVersion { edition, .. }| {
             if edition.effective <= today {
@@ -228,7 +231,8 @@ impl Parts {
     /// Whether a private record in this vault had the file before `published_ms`. Anyone who knows
     /// an image's digest can publish it as a table, and that must not make the image public.
     pub(super) fn had_before(&self, file: Hash, published_ms: u64) -> Result<bool, NodeError> {
-        let (vault, ledger) = (&self.exchange.vault, self.ledger()?);
+        let vault = &self.exchange.vault;
+        let ledger = self.ledger()?;
         for commitment in vault.referring(&file) {
             let commitment = commitment.map_err(|it| internal(&it.into()))?;
             let entry = match vault.get(&commitment) {

@@ -306,7 +306,8 @@ fn details(
     member: &str,
     number: &str,
 ) -> Result<Option<OperatorDetails>, NodeError> {
-    let (mut rare, mut frequent) = (Terms::default(), Terms::default());
+    let mut rare = Terms::default();
+    let mut frequent = Terms::default();
     rare.reference(number);
     frequent.member(member);
     let search = Search {

@@ -125,7 +125,8 @@ impl Follower {
             }
         };
         let Some(contract) = state.contract_id(aeo::CONTRACT)? else {
-            (self.next_event, self.loading) = (Some(end), None);
+            self.next_event = Some(end);
+            self.loading = None;
             self.register.advance(height, time_ms);
             return Ok(());
         };

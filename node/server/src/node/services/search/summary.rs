@@ -147,7 +147,8 @@ impl Counters {
                 counters.iter().filter(|it| scope.has(member, it.0.0))
             {
                 if let Key::Row(month, finding, random) = key {
-                    let (month, member) = (month.to_string(), member.clone());
+                    let month = month.to_string();
+                    let member = member.clone();
                     let finding = FINDINGS[usize::from(finding)].name();
                     summary.rows.push(SummaryRow { month, member, finding, random, count });
                 } else if let Key::LeftOut(_) = key {

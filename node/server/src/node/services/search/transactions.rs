@@ -22,7 +22,8 @@ pub(super) fn page(
     let first = view.base()? + 1;
     let newest = Cursor { height: last_height(view, first, filter.until_ms)?, index: u32::MAX };
     let start = filter.start.map_or(newest, |start| start.min(newest));
-    let (mut page, mut examined) = (TransactionPage::default(), 0);
+    let mut page = TransactionPage::default();
+    let mut examined = 0;
     for height in (first..=start.height).rev() {
         let Some(summary) = view.summary(height)?.filter(|it| it.time_ms >= filter.from_ms) else {
             break;
@@ -76,7 +77,8 @@ fn events_of(view: &LedgerView, block: &BlockSummary, item: u32) -> anyhow::Resu
         let stored = view.events(Position { height: block.height, index }, 1)?.pop();
         Ok(cbor::decode(&stored.context("an event of a block is missing")?.bytes)?)
     };
-    let (mut low, mut high) = (0, block.events);
+    let mut low = 0;
+    let mut high = block.events;
     while low < high {
         let middle = low + (high - low) / 2;
         match read(middle)?.index < item {
@@ -102,7 +104,8 @@ pub(in crate::node) fn last_height(
     first: u64,
     until_ms: u64,
 ) -> anyhow::Result<u64> {
-    let (mut low, mut high) = (first - 1, view.head()?.map_or(0, |head| head.block.height));
+    let mut low = first - 1;
+    let mut high = view.head()?.map_or(0, |head| head.block.height);
     while low < high {
         let middle = high - (high - low) / 2;
         match view.summary(middle)?.is_some_and(|it| it.time_ms <= until_ms) {

@@ -210,7 +210,8 @@ def read_images(collection: Collection, bit_depth: int | None, on_record: Contai
             if not item.path.is_file():
                 raise ImageError("is not a regular file")
             with item.path.open("rb") as file:
-                digest, size = hashlib.file_digest(file, "sha256").hexdigest(), file.tell()
+                digest = hashlib.file_digest(file, "sha256").hexdigest()
+                size = file.tell()
             is_new = digest not in on_record
             picture = open_picture(item.path, decode=is_new)
             if (image := measure_image(item.path)) is None:

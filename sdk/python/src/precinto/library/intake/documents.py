@@ -33,7 +33,8 @@ def settle_empty(collection: Collection, asked: Namespace) -> None:
     for item in collection.having(Result.NEW):
         is_clean = {label_form(it.label) in clean for it in item.annotations or ()}
         if is_clean == {True}:
-            item.annotations, item.is_clean = [], True
+            item.annotations = []
+            item.is_clean = True
         elif True in is_clean:
             item.refuse("has a label of --clean-label beside other labels")
         elif item.annotations or asked.without_annotations == "unknown":

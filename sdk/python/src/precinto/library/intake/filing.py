@@ -29,7 +29,8 @@ _CONFLICT_SECONDS = 10
 def file_directory(client: Client, asked: Namespace) -> Summary:
     """Files a collection. Nothing changes before all of it is validated."""
     collection = Collection(asked.directory)
-    member, person = client.status().member, client.library.pseudonym()
+    member = client.status().member
+    person = client.library.pseudonym()
     on_record = OnRecord(client, member)
     # A correction of the bit depth is checked against the pixels.
     read_images(collection, asked.bit_depth, () if asked.correct else on_record.by_digest)

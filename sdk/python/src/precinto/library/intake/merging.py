@@ -100,7 +100,8 @@ def with_labels(old: Document, stated: Document, asked: Namespace) -> Document:
 
 def changed_fields(old: Document, new: Document) -> list[str]:
     """Returns the fields in which two scans differ, apart from persons, ids and the time of entry."""
-    before, after = _impersonal(old), _impersonal(new)
+    before = _impersonal(old)
+    after = _impersonal(new)
     return [it for it in {**before, **after} if before.get(it) != after.get(it)]
 
 

@@ -158,7 +158,8 @@ impl Place {
     }
 
     fn commit(&mut self, leaves: u64) {
-        let (height, leaves) = (self.next, self.leaves(leaves));
+        let height = self.next;
+        let leaves = self.leaves(leaves);
         let mut log_nodes = Vec::new();
         for leaf in &leaves {
             self.frontier.append_with(leaf_hash(leaf), |level, index, hash| {
@@ -379,7 +380,8 @@ impl World {
     /// Commits the next block, and notifies the attestation task.
     pub(super) fn grow(&mut self) -> Checkpoint {
         let checkpoint = self.place.grow();
-        let (block, view) = (self.place.ledger.head().unwrap().block, self.place.ledger.view());
+        let block = self.place.ledger.head().unwrap().block;
+        let view = self.place.ledger.view();
         self.provable.executed(Version { block, trie: Trie::new(), view }, 0);
         self.announce();
         checkpoint
@@ -420,7 +422,8 @@ impl World {
     pub(super) fn show_block(&self, node: NodeId) {
         let BlockSummary { raft_index, raft_term: term, content, .. } =
             self.place.ledger.head().unwrap().block;
-        let (previous, leader) = (Hash::ZERO, network_key(node).key_id());
+        let previous = Hash::ZERO;
+        let leader = network_key(node).key_id();
         let header = BlockHeader { origin: ORIGIN, term, raft_index, previous, content, leader };
         self.peers[&node]
             .say(cbor::encode(&Gossip::Block(SignedHeader { header, signature: [0; 64] })));
