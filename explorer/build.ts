@@ -1,4 +1,6 @@
-/** Builds the pages and the manual into `dist`, which the binary embeds, or into the directory of the first argument. */
+/**
+ * Builds the pages and the manual into `dist`, which the binary embeds, or into the directory of the first argument.
+ */
 import { createHash } from "node:crypto";
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";

@@ -19,7 +19,10 @@ const checkDigit =
   ([27, 29, 13, 32, ...[...serial].map(Number)].reduce((sum, it, at) => sum + it * 2 ** at, 0) % 11) % 10;
 const container = `PRCU${serial}${checkDigit}`;
 
-/** Presses Tab until the field with this label has the focus, then types. In a list, a letter chooses the next entry that starts with it. */
+/**
+ * Presses Tab until the field with this label has the focus, then types. In a list, a letter chooses the next entry
+ * that starts with it.
+ */
 async function key(page: Page, label: string, text: string): Promise<void> {
   const focused = "document.activeElement.labels?.[0]?.textContent.trim() ?? ''";
   for (let tabs = 0; !(await page.evaluate<string>(focused)).startsWith(label); tabs++) {

@@ -1,5 +1,6 @@
 /**
- * Opens the page of each guide in the state that the guide describes. The story submits no change, and uses only samples.
+ * Opens the page of each guide in the state that the guide describes. The story submits no change, and uses only
+ * samples.
  *
  * With GUIDE_IMAGES set, it also writes the screenshots of the guides and of the README, which needs pngquant.
  */

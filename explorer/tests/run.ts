@@ -72,7 +72,8 @@ else {
   writeFileSync(config, readFileSync("../network-configs/dev.toml", "utf8").replaceAll("127.0.0.1", address));
   const options = ["--dir", network, "--config", config];
   try {
-    // After the samples are loaded, Chile's node restarts with four-eyes approval of records, and Peru's with single sign-on.
+    // After the samples are loaded, Chile's node restarts with four-eyes approval of records, and Peru's with single
+    // sign-on.
     await withNetwork(options, async () => {
       const file = join(network, "nodes/4/node.toml");
       writeFileSync(

@@ -23,7 +23,9 @@ const small = Buffer.from(encode({ width: 40, height: 20, channels: 1, data: new
 const colour = Buffer.from(
   encode({ width: WIDTH, height: HEIGHT, channels: 3, data: Buffer.alloc(WIDTH * HEIGHT * 3, "f08020", "hex") }),
 );
-/** The same grey values as an uncompressed TIFF: the header, the pixels, and a directory of tags with one value each. */
+/**
+ * The same grey values as an uncompressed TIFF: the header, the pixels, and a directory of tags with one value each.
+ */
 const TAGS = { 256: WIDTH, 257: HEIGHT, 258: 16, 259: 1, 262: 1, 273: 8, 278: HEIGHT, 279: data.byteLength };
 const words = (...values: number[]): Buffer => Buffer.from(Uint16Array.from(values).buffer);
 const tiff = Buffer.concat([

@@ -1,4 +1,6 @@
-/** Runs the test files that the arguments name in one process, so that they share the loaded libraries and the browser. */
+/**
+ * Runs the test files that the arguments name in one process, so that they share the loaded libraries and the browser.
+ */
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 

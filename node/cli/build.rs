@@ -1,7 +1,7 @@
 //! Provides the contracts and the explorer that the binary embeds.
 //!
-//! The scripts of a checkout build both first, and name the contracts' directory in `PRECINTO_CONTRACTS`. Without that
-//! variable, as under `cargo install`, this script builds both.
+//! The scripts of a checkout build both first, and name the contracts' directory in
+//! `PRECINTO_CONTRACTS`. Without that variable, as under `cargo install`, this script builds both.
 
 use std::{
     env,
@@ -29,8 +29,9 @@ const SOURCES: [&str; 12] = [
     "sdk/typescript/src",
 ];
 
-/// Prefixes of the variables that configure the outer build. Members compare modules by hash, so none may reach the
-/// build of the contracts. `CARGO_MAKEFLAGS` stays: with it, both builds share one limit of parallel jobs.
+/// Prefixes of the variables that configure the outer build. Members compare modules by hash, so
+/// none may reach the build of the contracts. `CARGO_MAKEFLAGS` stays: with it, both builds share
+/// one limit of parallel jobs.
 const OUTER_BUILD: [&str; 11] = [
     "CARGO_BUILD_",
     "CARGO_CFG_",
@@ -82,7 +83,8 @@ fn run() -> Result<()> {
         set_commit(&root);
     }
 
-    // Clippy and rustdoc need no contracts. A release build is for installation, and must be complete.
+    // Clippy and rustdoc need no contracts. A release build is for installation, and must be
+    // complete.
     let missing = names.iter().map(|name| built.join(name)).find(|file| !file.exists());
     if env::var("PROFILE")? == "release" {
         let page = Some(root.join("explorer/dist/index.html")).filter(|file| !file.exists());
@@ -113,7 +115,8 @@ fn contract_names(root: &Path) -> Result<Vec<String>> {
     Ok(names)
 }
 
-/// Watches a path or its nearest existing ancestor, because a missing path makes Cargo rerun this script on every build.
+/// Watches a path or its nearest existing ancestor, because a missing path makes Cargo rerun this
+/// script on every build.
 fn watch(path: &Path) {
     let existing = path.ancestors().find(|it| it.exists()).unwrap_or(path);
     println!("cargo::rerun-if-changed={}", existing.display());
@@ -134,7 +137,8 @@ fn build_all(root: &Path, target: &Path, contracts: &[String]) -> Result<()> {
                 command.env_remove(name);
             }
         }
-        // The outer build locks its own target directory, and scripts/env.sh may delete fingerprints in a shared one.
+        // The outer build locks its own target directory, and scripts/env.sh may delete
+        // fingerprints in a shared one.
         command.env("CARGO_TARGET_DIR", target).current_dir(root).arg(script).args(arguments);
         // Cargo reads this script's standard output as instructions.
         if !command.stdout(std::io::stderr()).status()?.success() {

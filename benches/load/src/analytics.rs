@@ -1,4 +1,5 @@
-//! Risk models: what pooling gains, how long training and evaluation take, and how fast a node scores.
+//! Risk models: what pooling gains, how long training and evaluation take, and how fast a node
+//! scores.
 
 use std::{
     fs,
@@ -139,7 +140,8 @@ async fn measure_quality(seed: u64) -> anyhow::Result<Quality> {
     })
 }
 
-/// Starts a network whose members pool every fifth of their 5,000 results; returns it with the samples.
+/// Starts a network whose members pool every fifth of their 5,000 results; returns it with the
+/// samples.
 async fn pooling(
     seed: u64,
     shapes: &str,
@@ -188,7 +190,8 @@ fn recall(metrics: &Value, percent: u8) -> Option<f64> {
     entry(&metrics["budgets"], "percent", percent)?["recall"]["value"].as_str()?.parse().ok()
 }
 
-/// Generates each member's sample of the year 2025, with the options `shapes`; returns the directories.
+/// Generates each member's sample of the year 2025, with the options `shapes`; returns the
+/// directories.
 async fn samples(
     network: &Network,
     (seed, shapes): (u64, &str),
@@ -246,7 +249,8 @@ async fn train(network: &Network, results: usize) -> anyhow::Result<Training> {
     Ok(training)
 }
 
-/// Trains a model on the first half of the year, and returns the seconds of its evaluation on the second half.
+/// Trains a model on the first half of the year, and returns the seconds of its evaluation on the
+/// second half.
 async fn evaluate(network: &Network) -> anyhow::Result<f64> {
     let mut train = train_command(network, NODES[0]);
     train.args(["--name", "half", "--until", "2025-06-30"]);

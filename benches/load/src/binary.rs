@@ -15,10 +15,12 @@ pub(crate) struct BuildArgs {
     /// Binary that the nodes run; default: the one beside this program
     #[arg(long, global = true)]
     pub(crate) binary: Option<PathBuf>,
-    /// Directory of the built contracts; default: contracts/ beside --binary if it exists, else this build's
+    /// Directory of the built contracts; default: contracts/ beside --binary if it exists, else
+    /// this build's
     #[arg(long, global = true)]
     contracts: Option<PathBuf>,
-    /// Directory of the network files; default: network-configs/ beside --binary if it exists, else this build's
+    /// Directory of the network files; default: network-configs/ beside --binary if it exists, else
+    /// this build's
     #[arg(long, global = true)]
     network_configs: Option<PathBuf>,
 }

@@ -24,7 +24,8 @@ const LONGEST_US: u64 = 120_000_000;
 /// Digits of a latency that are kept.
 const DIGITS: u8 = 3;
 
-/// Code of requests that no client was free for within [`PATIENCE`]: the network does not carry the rate.
+/// Code of requests that no client was free for within [`PATIENCE`]: the network does not carry the
+/// rate.
 const NOT_SENT: &str = "not-sent";
 
 /// What one kind of request came to.
@@ -139,7 +140,8 @@ impl Shared {
     }
 }
 
-/// Lets the workload's clients ask these nodes in turn (a voter's id and a client of it), at this pace.
+/// Lets the workload's clients ask these nodes in turn (a voter's id and a client of it), at this
+/// pace.
 ///
 /// # Errors
 /// If a client's task fails.

@@ -89,7 +89,8 @@ impl Drop for Member {
     }
 }
 
-/// Starts the members with their data in `directory`. The kernel kills them when the calling thread ends.
+/// Starts the members with their data in `directory`. The kernel kills them when the calling thread
+/// ends.
 fn start(directory: &Path) -> anyhow::Result<Vec<Member>> {
     let addresses = free_addresses(2 * MEMBERS)?;
     let (clients, peers) = addresses.split_at(MEMBERS);
@@ -147,8 +148,8 @@ fn point(members: &[Member], clients: usize, time: Duration) -> anyhow::Result<P
     })
 }
 
-/// Runs closed-loop clients and returns the latency of every put. The clients are divided among the members; a
-/// single client spends an equal time at each member.
+/// Runs closed-loop clients and returns the latency of every put. The clients are divided among the
+/// members; a single client spends an equal time at each member.
 fn load(members: &[Member], clients: usize, time: Duration) -> anyhow::Result<Vec<Duration>> {
     let results: Vec<_> = if clients == 1 {
         members.iter().map(|member| grpc::put(member.address, 1, time / MEMBERS as u32)).collect()

@@ -38,7 +38,8 @@ const SOON: Duration = Duration::from_secs(20);
 /// For all records.
 const PATIENCE: Duration = Duration::from_secs(1200);
 
-/// Gives partners some records singly, `records` at once, and as many again while one of them is away.
+/// Gives partners some records singly, `records` at once, and as many again while one of them is
+/// away.
 pub(crate) async fn measure(records: usize) -> anyhow::Result<Exchange> {
     let mut network = Network::start().await;
     network.pool(TYPE, &NODES).await;

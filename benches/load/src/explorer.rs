@@ -29,9 +29,10 @@ const INDEXED_WITHIN: Duration = Duration::from_secs(600);
 const TRADES: [&str; 5] = ["Frigorífico", "Logística", "Química", "Textiles", "Pesquera"];
 const SYLLABLES: [&str; 10] = ["ba", "ce", "di", "fo", "gu", "la", "mé", "ña", "ro", "tu"];
 
-/// Description and path of each request, and the array of the response that must not be empty. `{n}` stands for the
-/// number of a record, `{name}` for the start of that operator's name, `{whole}` for the name without its legal form,
-/// `{misspelt}` for the same with a typing error, and `{reference}` for that result's reference.
+/// Description and path of each request, and the array of the response that must not be empty.
+/// `{n}` stands for the number of a record, `{name}` for the start of that operator's name,
+/// `{whole}` for the name without its legal form, `{misspelt}` for the same with a typing error,
+/// and `{reference}` for that result's reference.
 const KINDS: [(&str, &str, Option<&str>); 21] = [
     ("search: another spelling of the legal form", "search?q={whole} SA", Some("operators")),
     ("search: another legal form", "search?q={whole} Ltda", Some("similar")),
@@ -76,7 +77,8 @@ const KINDS: [(&str, &str, Option<&str>); 21] = [
     ("exchange status", "exchange", Some("partners")),
 ];
 
-/// Fills a network with `records` named authorizations and as many control results, all shared, and times the requests.
+/// Fills a network with `records` named authorizations and as many control results, all shared, and
+/// times the requests.
 pub(crate) async fn measure(records: usize) -> anyhow::Result<Explorer> {
     let bench = Bench::start(None).await?;
     let network = &bench.network;
@@ -147,7 +149,8 @@ fn name(n: usize) -> String {
     format!("{} {}", TRADES[n % TRADES.len()], brand(n))
 }
 
-/// Returns that name with two additional letters in its first word, so that no other name is within two typing errors.
+/// Returns that name with two additional letters in its first word, so that no other name is within
+/// two typing errors.
 fn misspelt(n: usize) -> String {
     name(n).replacen(' ', "xz ", 1)
 }

@@ -1,4 +1,5 @@
-//! A consumer of the feed of current state, at a node that holds a partner's authorizations and control results.
+//! A consumer of the feed of current state, at a node that holds a partner's authorizations and
+//! control results.
 
 use std::{
     collections::BTreeSet,
@@ -34,7 +35,8 @@ pub(crate) const SUSPENSIONS: u32 = 30;
 /// Longest wait for a complete copy.
 const PATIENCE: Duration = Duration::from_secs(1200);
 
-/// Fills a network, and times a new consumer after each of two restarts of its node, and then the suspensions.
+/// Fills a network, and times a new consumer after each of two restarts of its node, and then the
+/// suspensions.
 pub(crate) async fn measure(authorizations: usize, results: usize) -> anyhow::Result<Feed> {
     let mut bench = Bench::start(None).await?;
     let network = &bench.network;
@@ -54,7 +56,8 @@ pub(crate) async fn measure(authorizations: usize, results: usize) -> anyhow::Re
     Ok(figures)
 }
 
-/// Restarts the node, which empties its journals, and reads the whole feed. Also returns the last cursor.
+/// Restarts the node, which empties its journals, and reads the whole feed. Also returns the last
+/// cursor.
 async fn first_copy(
     bench: &mut Bench,
     (authorizations, results): (usize, usize),
@@ -113,7 +116,8 @@ async fn read_all(api: &Api) -> anyhow::Result<(BTreeSet<String>, String)> {
     }
 }
 
-/// Waits for the page after a cursor, which is empty at first, and advances the cursor. Returns the items and `more`.
+/// Waits for the page after a cursor, which is empty at first, and advances the cursor. Returns the
+/// items and `more`.
 async fn page(api: &Api, cursor: &mut String) -> anyhow::Result<(Vec<Value>, bool)> {
     let after = if cursor.is_empty() { String::new() } else { format!("&after={cursor}") };
     let mut page = api.get(&format!("feed?wait_ms=30000{after}")).await?;
@@ -122,7 +126,8 @@ async fn page(api: &Api, cursor: &mut String) -> anyhow::Result<(Vec<Value>, boo
     Ok((items, page["more"] == true))
 }
 
-/// Returns the times from the owner's response `committed` until a waiting consumer has each suspension.
+/// Returns the times from the owner's response `committed` until a waiting consumer has each
+/// suspension.
 async fn suspensions(network: &Network, mut cursor: String) -> anyhow::Result<Vec<Duration>> {
     let api = Api::new(network, NODE)?;
     let owner = network.client(OWNER);
@@ -136,7 +141,8 @@ async fn suspensions(network: &Network, mut cursor: String) -> anyhow::Result<Ve
             ..ChangeRequest::default()
         };
         let suspend = async {
-            // A waiting request looks for changes at intervals, so each round commits at another phase.
+            // A waiting request looks for changes at intervals, so each round commits at another
+            // phase.
             sleep(Duration::from_millis(300 + 7 * u64::from(n))).await;
             owner.aeo_suspend(&request, Some(WAIT)).await?.height.context("no commit")?;
             anyhow::Ok(Instant::now())

@@ -41,8 +41,8 @@ const FEW_ENTRIES: &str = "4";
 /// How long a node may take to drop the others: it does when it has synced its ledger.
 const COMPACTED_WITHIN: Duration = Duration::from_secs(60);
 
-/// Transactions after which the ledger has forgotten all that expired before them: each block of one
-/// removes some eight thousand.
+/// Transactions after which the ledger has forgotten all that expired before them: each block of
+/// one removes some eight thousand.
 const NUDGES: u64 = 20;
 
 /// Disk use that stays the same for so long has come to rest.
@@ -178,8 +178,8 @@ async fn restart_all(bench: &mut Bench) -> anyhow::Result<Restarted> {
     first.context("a network has voters")
 }
 
-/// Audits the whole ledger from the directory of a voter, which is stopped for it; transactions per second,
-/// the compilation of the contracts included.
+/// Audits the whole ledger from the directory of a voter, which is stopped for it; transactions per
+/// second, the compilation of the contracts included.
 async fn audit(bench: &mut Bench) -> anyhow::Result<f64> {
     let voter = VOTERS[0];
     bench.network.terminate(voter);

@@ -7,7 +7,8 @@ use precinto_cluster_tests::Network;
 
 use crate::{lists, network::Bench, process, say};
 
-/// Checks a list of authorizations and a table of control results, each with a tenth of `rows` and with all.
+/// Checks a list of authorizations and a table of control results, each with a tenth of `rows` and
+/// with all.
 pub(crate) async fn measure(rows: usize) -> anyhow::Result<Imports> {
     let bench = Bench::start(None).await?;
     let mut commands = Vec::new();

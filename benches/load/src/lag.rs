@@ -1,4 +1,5 @@
-//! A follower that gets too little processor time under load, and whose signature the majority needs.
+//! A follower that gets too little processor time under load, and whose signature the majority
+//! needs.
 
 use std::{fs, time::Duration};
 

@@ -39,7 +39,8 @@ pub(crate) struct LinkArgs {
     seconds: u64,
 }
 
-/// Restarts this process in new namespaces, and measures a new network for each round-trip time and rate.
+/// Restarts this process in new namespaces, and measures a new network for each round-trip time and
+/// rate.
 pub(crate) async fn measure(args: &LinkArgs) -> anyhow::Result<SlowLinks> {
     let (means, reason) = inside::enter()?;
     let reason = reason.unwrap_or_default();

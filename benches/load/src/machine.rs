@@ -18,7 +18,8 @@ const APPEND_BYTES: usize = 4096;
 /// Synced writes that are measured: a fifth of a second on most disks.
 const APPENDS: usize = 200;
 
-/// Extensions that the hot path can use: SHA-256 in hardware and the wide vectors of signature checks.
+/// Extensions that the hot path can use: SHA-256 in hardware and the wide vectors of signature
+/// checks.
 const FEATURES: [&str; 4] = ["sha_ni", "avx2", "avx512ifma", "sha2"];
 
 /// What there is to know of this machine, with the disk of `directory` and the nodes' `binary`.

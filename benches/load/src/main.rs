@@ -1,18 +1,20 @@
 //! Load generator: starts its own networks of real processes with fsync, and benchmarks them.
 //!
 //! # Mental model
-//! A [`network`] is, by default, the three voters of the development network in a temporary directory. A workload
-//! defines the number of clients, the requests, their records and their target nodes. In a closed loop, each client
-//! sends its next request when it has a response. In an open loop, requests are sent at a fixed rate, and latency
-//! counts from the scheduled send time, so that waiting clients cannot hide a slow network (coordinated omission).
-//! [`drive`] runs the workload, [`process`] reads the kernel's statistics for each thread of each node, and [`machine`]
-//! measures the disk just before the run.
+//! A [`network`] is, by default, the three voters of the development network in a temporary
+//! directory. A workload defines the number of clients, the requests, their records and their
+//! target nodes. In a closed loop, each client sends its next request when it has a response. In an
+//! open loop, requests are sent at a fixed rate, and latency counts from the scheduled send time,
+//! so that waiting clients cannot hide a slow network (coordinated omission). [`drive`] runs the
+//! workload, [`process`] reads the kernel's statistics for each thread of each node, and
+//! [`machine`] measures the disk just before the run.
 //!
-//! Clients sign their transactions during the run; only [`overload`] signs in advance. Each result includes the
-//! generator's own CPU time, because the generator shares the cores with the nodes.
+//! Clients sign their transactions during the run; only [`overload`] signs in advance. Each result
+//! includes the generator's own CPU time, because the generator shares the cores with the nodes.
 //!
 //! # Invariants
-//! * A transaction counts only when its response is `committed`. Other responses are counted by their code.
+//! * A transaction counts only when its response is `committed`. Other responses are counted by
+//!   their code.
 //! * All networks stop when the generator exits.
 #![forbid(unsafe_code)]
 
@@ -97,7 +99,8 @@ enum Command {
         /// Records
         #[arg(long)]
         records: u64,
-        /// Measure only the fill, and the disk use and memory afterwards; the page's tables need a full run
+        /// Measure only the fill, and the disk use and memory afterwards; the page's tables need a
+        /// full run
         #[arg(long)]
         fill_only: bool,
         /// Only show that it works
@@ -122,12 +125,14 @@ enum Command {
         #[arg(long, default_value_t = 500_000)]
         records: u64,
     },
-    /// Filing, export, training, backup, restart and memory of a node with many control results, and with a tenth of them
+    /// Filing, export, training, backup, restart and memory of a node with many control results,
+    /// and with a tenth of them
     Scale {
         /// Control results of both members together
         #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(10_000..))]
         results: u32,
-        /// Move the larger network to this new directory afterwards, for `restart`; it must be on the disk of TMPDIR
+        /// Move the larger network to this new directory afterwards, for `restart`; it must be on
+        /// the disk of TMPDIR
         #[arg(long)]
         keep: Option<PathBuf>,
     },
@@ -174,7 +179,8 @@ enum Command {
         #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u32).range(1_000..))]
         records: u32,
     },
-    /// Measure the feed of current state: a first copy, the delay of a suspension, and the node's memory
+    /// Measure the feed of current state: a first copy, the delay of a suspension, and the node's
+    /// memory
     Feed {
         /// Number of authorizations
         #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u32).range(i64::from(feed::SUSPENSIONS)..))]

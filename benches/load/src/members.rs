@@ -18,7 +18,8 @@ use crate::{
     suite::Extent,
 };
 
-/// The shipped network of eight members. Its first five nodes are voters, and the others are learners.
+/// The shipped network of eight members. Its first five nodes are voters, and the others are
+/// learners.
 const TEMPLATE: &str = include_str!("../../../network-configs/cadena.toml");
 
 /// Numbers of members. [`crate::suite`] measures three members.
@@ -99,7 +100,8 @@ async fn load(bench: &Bench, workload: &Workload) -> anyhow::Result<Load> {
     Ok(Load { done, nodes: point.nodes.into_iter().zip(traffic).collect() })
 }
 
-/// Returns the bytes that each node has exchanged with its peers, once all nodes have the same blocks.
+/// Returns the bytes that each node has exchanged with its peers, once all nodes have the same
+/// blocks.
 async fn traffic(bench: &Bench) -> anyhow::Result<Vec<Traffic>> {
     audit::assert_agreement(&bench.network, &bench.nodes).await;
     sleep(COUNTERS_UPDATED).await;
@@ -114,7 +116,8 @@ async fn traffic(bench: &Bench) -> anyhow::Result<Vec<Traffic>> {
     Ok(all)
 }
 
-/// Returns the size of the last node's ledger after a restart, which moves the write-ahead log into compressed tables.
+/// Returns the size of the last node's ledger after a restart, which moves the write-ahead log into
+/// compressed tables.
 async fn ledger_bytes(bench: &mut Bench) -> anyhow::Result<u64> {
     let id = *bench.nodes.last().context("the network has no node")?;
     bench.network.terminate(id);

@@ -1,4 +1,5 @@
-//! The measured network: the development network's three voters or other nodes, each a process of its own.
+//! The measured network: the development network's three voters or other nodes, each a process of
+//! its own.
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
@@ -30,8 +31,9 @@ const FILL_BATCH: u64 = 500;
 /// Clients that fill it.
 const FILL_CLIENTS: usize = 6;
 
-/// Requests after which all clients wait for each other. Raft does not wait for a follower's execution, so the slowest node
-/// of a saturated machine would otherwise fall behind until its clients time out.
+/// Requests after which all clients wait for each other. Raft does not wait for a follower's
+/// execution, so the slowest node of a saturated machine would otherwise fall behind until its
+/// clients time out.
 const FILL_ROUND: u64 = 100;
 
 /// A network, and the records on it. The development network's learner is not started.

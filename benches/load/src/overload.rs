@@ -35,10 +35,12 @@ use crate::{
 /// Transactions per request, and the clients at each voter that reach the peak with such requests.
 const LOADS: [(usize, usize); 2] = [(1, 85), (100, 8)];
 
-/// Concurrent requests to each voter in the open loop: more than a node serves, fewer than its connections.
+/// Concurrent requests to each voter in the open loop: more than a node serves, fewer than its
+/// connections.
 const CONNECTIONS: usize = 1_500;
 
-/// Interval at which the due requests are sent. A generator that woke for each request would take that time from the nodes.
+/// Interval at which the due requests are sent. A generator that woke for each request would take
+/// that time from the nodes.
 const TICK: Duration = Duration::from_millis(10);
 
 /// How long a node may wait for a commit before it responds `pending`.
@@ -159,8 +161,8 @@ async fn send_all(
     Ok(log)
 }
 
-/// One client, which sends each request once. A request that is still waiting at the end is not sent.
-/// A client of single transactions has its own `connection`.
+/// One client, which sends each request once. A request that is still waiting at the end is not
+/// sent. A client of single transactions has its own `connection`.
 async fn send_each(
     lane: Arc<Lane>,
     mut connection: Option<Connection>,

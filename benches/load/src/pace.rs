@@ -11,7 +11,8 @@ use std::{
 
 use tokio::sync::Semaphore;
 
-/// Sleep is cut into pieces of at most this, so that a pacer soon notices that nobody waits any more.
+/// Sleep is cut into pieces of at most this, so that a pacer soon notices that nobody waits any
+/// more.
 const NAP: Duration = Duration::from_millis(100);
 
 /// A client's turn.
@@ -45,7 +46,8 @@ impl Pace {
         Pace::Requests(count.into())
     }
 
-    /// An open loop of so many requests per second, for so long. The pacer sleeps for at least `tick` at a time.
+    /// An open loop of so many requests per second, for so long. The pacer sleeps for at least
+    /// `tick` at a time.
     pub(crate) fn open(per_second: f64, time: Duration, clients: usize, tick: Duration) -> Pace {
         let slots = Slots {
             began: Instant::now(),

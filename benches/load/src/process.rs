@@ -46,7 +46,8 @@ impl Usage {
     }
 }
 
-/// Waits until a node has finished the passes that follow its start: until it uses under 3 % of a core, for at most 20 minutes.
+/// Waits until a node has finished the passes that follow its start: until it uses under 3 % of a
+/// core, for at most 20 minutes.
 pub(crate) async fn idle(pid: u32) -> anyhow::Result<()> {
     for _ in 0..600 {
         let before = Usage::of(pid)?;
@@ -103,7 +104,8 @@ pub(crate) fn bytes_below(directory: &Path) -> u64 {
     entries.flatten().map(of).sum()
 }
 
-/// Runs a command, which must succeed. Returns its duration in seconds and its peak resident memory in bytes.
+/// Runs a command, which must succeed. Returns its duration in seconds and its peak resident memory
+/// in bytes.
 pub(crate) async fn watch(mut command: std::process::Command) -> anyhow::Result<(f64, u64)> {
     let began = std::time::Instant::now();
     let mut child = command.stdout(std::process::Stdio::null()).spawn()?;

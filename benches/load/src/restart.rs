@@ -1,4 +1,5 @@
-//! The restart of a node with many control results, also on a network that an earlier run has filled.
+//! The restart of a node with many control results, also on a network that an earlier run has
+//! filled.
 
 use std::{
     fs,
@@ -38,7 +39,8 @@ pub(crate) struct Probe {
 }
 
 impl Probe {
-    /// Waits until the node scores the declaration, and returns the number of results that its rates count.
+    /// Waits until the node scores the declaration, and returns the number of results that its
+    /// rates count.
     pub(crate) async fn scores(&self, client: &Client) -> anyhow::Result<u64> {
         let declaration = [RawValue::from_string(self.declaration.clone())?];
         let score = async || client.score(&declaration, &ScoreOptions::default()).await;

@@ -43,7 +43,8 @@ p2p = "127.0.0.1:7702"
 api = "127.0.0.1:8702"
 "#;
 
-/// Measures a network with a tenth of the results, and then a network with all of them, which it moves to `keep`.
+/// Measures a network with a tenth of the results, and then a network with all of them, which it
+/// moves to `keep`.
 pub(crate) async fn measure(results: usize, keep: Option<&Path>) -> anyhow::Result<Scale> {
     ensure!(!keep.is_some_and(Path::exists), "the directory of --keep exists already");
     let scale = Scale { runs: [run(results / 20, None).await?, run(results / 2, keep).await?] };

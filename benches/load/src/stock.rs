@@ -4,8 +4,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use precinto_cluster_tests::{Author, Network, now_ms};
 
-/// How long a transaction stays valid after it was signed: longer than any takes. The ledger remembers
-/// each for so long, so that a short time lets it come to rest soon.
+/// How long a transaction stays valid after it was signed: longer than any takes. The ledger
+/// remembers each for so long, so that a short time lets it come to rest soon.
 pub(crate) const EXPIRES_AFTER_MS: u64 = 20_000;
 
 /// A record on the ledger.

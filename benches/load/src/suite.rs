@@ -125,7 +125,8 @@ pub(crate) async fn measure(extent: Extent) -> anyhow::Result<NetworkRun> {
     Ok(NetworkRun { quick: extent.quick, fresh_rss_bytes, points, failover, lists, records, news })
 }
 
-/// Measures each workload once in every round, so that a change of the machine's speed affects all alike.
+/// Measures each workload once in every round, so that a change of the machine's speed affects all
+/// alike.
 async fn alternate(workloads: &[(&Bench, Workload)], rounds: usize) -> anyhow::Result<Vec<Rounds>> {
     let mut all = vec![Rounds(Vec::new()); workloads.len()];
     for _ in 0..rounds {
@@ -138,7 +139,8 @@ async fn alternate(workloads: &[(&Bench, Workload)], rounds: usize) -> anyhow::R
     Ok(all)
 }
 
-/// Starts a network on which two members must sign each certification, and fills it with `records` or a few more.
+/// Starts a network on which two members must sign each certification, and fills it with `records`
+/// or a few more.
 pub(crate) async fn with_endorsement(records: u64) -> anyhow::Result<Bench> {
     let bench = Bench::start(Some(TWO_MEMBERS)).await?;
     let batch = records.clamp(1, 100);
@@ -152,7 +154,8 @@ pub(crate) async fn with_endorsement(records: u64) -> anyhow::Result<Bench> {
     Ok(bench)
 }
 
-/// Measures batches, concurrent single requests and a lone client, each with one signature and with two, on two networks.
+/// Measures batches, concurrent single requests and a lone client, each with one signature and with
+/// two, on two networks.
 pub(crate) async fn endorsement(extent: Extent) -> anyhow::Result<Endorsement> {
     let one = Bench::start(None).await?;
     let two = with_endorsement(extent.records / 2).await?;

@@ -1,7 +1,7 @@
 //! A minimal HTTP connection for single transactions.
 //!
-//! The generator shares the cores with the nodes. Under overload it sends three requests for each commit, and the Rust
-//! client would take a fifth of the machine from the nodes.
+//! The generator shares the cores with the nodes. Under overload it sends three requests for each
+//! commit, and the Rust client would take a fifth of the machine from the nodes.
 
 use std::time::Duration;
 

@@ -1,9 +1,10 @@
-//! Measures propagation latency: the time from an officer's suspension of an authorization at one node until every node
-//! returns the new status and has sent the event on its event stream.
+//! Measures propagation latency: the time from an officer's suspension of an authorization at one
+//! node until every node returns the new status and has sent the event on its event stream.
 //!
-//! The clock starts when the request is sent, so the result includes all that a user waits for: the request, ordering,
-//! execution at each node, and the query or event there. Each query is repeated as soon as its result arrives.
-//! Suspensions are sequential, each of a different authorization. They stay on the ledger, so use a dedicated network.
+//! The clock starts when the request is sent, so the result includes all that a user waits for: the
+//! request, ordering, execution at each node, and the query or event there. Each query is repeated
+//! as soon as its result arrives. Suspensions are sequential, each of a different authorization.
+//! They stay on the ledger, so use a dedicated network.
 
 use std::{
     io::{Write, stdout},

@@ -22,7 +22,8 @@ pub fn machine_of(path: &Path) -> anyhow::Result<Machine> {
         .with_context(|| format!("{} does not name its build and machine", path.display()))
 }
 
-/// Returns the results in `directory`. The single steps are in criterion's directory, and count only with their `steps.json`.
+/// Returns the results in `directory`. The single steps are in criterion's directory, and count
+/// only with their `steps.json`.
 ///
 /// # Errors
 /// If a result cannot be read, or two results are of different builds or machines.

@@ -43,7 +43,8 @@ pub struct Timed {
 }
 
 impl Explorer {
-    /// Returns the slowest request of each group and the list checks beside their targets, as a Markdown table.
+    /// Returns the slowest request of each group and the list checks beside their targets, as a
+    /// Markdown table.
     pub fn table(&self) -> String {
         let title = format!("{} records of each kind", whole(self.records as f64));
         let mut table = Table::new(&[title.as_str(), "p50 ms", "p95 ms", "target for p95"]);

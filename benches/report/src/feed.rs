@@ -1,4 +1,5 @@
-//! The feed of current state: a new consumer's first copy, the delay of a suspension, and the node's memory.
+//! The feed of current state: a new consumer's first copy, the delay of a suspension, and the
+//! node's memory.
 
 use serde::{Deserialize, Serialize};
 

@@ -32,7 +32,8 @@ const ROWS: [Row; 8] = [
     ("memory of the learner, MB", |run| run.joined_rss_bytes as f64 / 1e6, 0, None),
 ];
 
-/// Returns a row for each figure and a column for each size, followed by the verdict on linear growth.
+/// Returns a row for each figure and a column for each size, followed by the verdict on linear
+/// growth.
 pub(crate) fn table(runs: &[GrowthRun]) -> String {
     let Some(first) = runs.first() else { return MISSING.into() };
     let mut heads = vec!["records".to_owned()];

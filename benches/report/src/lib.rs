@@ -1,10 +1,10 @@
 //! Benchmark results: their file format, and the tables generated from them.
 //!
 //! # Mental model
-//! `precinto-load` writes [`results`] as one JSON file per run. Criterion stores the results of the microbenchmarks in
-//! its own directory ([`steps`]). [`tables`] renders both as Markdown, and [`document`] inserts each table between its
-//! markers in docs/assurance/BENCHMARKS.md, so no result there is typed by hand. Only a run's own report also shows the
-//! [`targets`].
+//! `precinto-load` writes [`results`] as one JSON file per run. Criterion stores the results of the
+//! microbenchmarks in its own directory ([`steps`]). [`tables`] renders both as Markdown, and
+//! [`document`] inserts each table between its markers in docs/assurance/BENCHMARKS.md, so no
+//! result there is typed by hand. Only a run's own report also shows the [`targets`].
 //!
 //! # Invariants
 //! * A value that was not measured is shown as missing, and is never taken from an earlier run.

@@ -36,7 +36,8 @@ pub struct LinkRun {
     pub batches: Done,
     /// Duration of the import command. `None` if not all records were committed.
     pub import_s: Option<f64>,
-    /// Time from the start of the import until both partners had all records. `None` after a failure or timeout.
+    /// Time from the start of the import until both partners had all records. `None` after a
+    /// failure or timeout.
     pub delivered_s: Option<f64>,
     /// Increase of the Raft term during the import.
     pub import_elections: u64,

@@ -6,7 +6,8 @@ use anyhow::{Context, ensure};
 use clap::Parser;
 use precinto_bench_report::{directory, document, targets::without_targets};
 
-/// Puts the results of the benchmarks into a document, and writes REPORT.md with their targets beside the results.
+/// Puts the results of the benchmarks into a document, and writes REPORT.md with their targets
+/// beside the results.
 #[derive(Debug, Parser)]
 struct Args {
     /// Directory with what `precinto-load` wrote
@@ -21,7 +22,8 @@ struct Args {
     /// Where the renewed document goes; in its own place if not given
     #[arg(long)]
     to: Option<PathBuf>,
-    /// Renew only the table with this marker name; the document must name the same build and machine
+    /// Renew only the table with this marker name; the document must name the same build and
+    /// machine
     #[arg(long)]
     only: Option<String>,
 }

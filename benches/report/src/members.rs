@@ -84,8 +84,8 @@ fn gigabytes(bytes_per_record: f64) -> String {
 }
 
 impl Members {
-    /// Returns speed, traffic and disk use as a Markdown table. Batches cause almost the same traffic as
-    /// single requests, so the table shows only the latter.
+    /// Returns speed, traffic and disk use as a Markdown table. Batches cause almost the same
+    /// traffic as single requests, so the table shows only the latter.
     pub fn table(&self) -> String {
         let cpu = "CPU us, leader / busiest follower";
         let traffic = "GB per million, sent / received";

@@ -32,7 +32,8 @@ pub struct Overload {
     pub rows: Vec<OverloadRun>,
 }
 
-/// The measurements with one request size. Rates and counts are of transactions, latencies are of requests.
+/// The measurements with one request size. Rates and counts are of transactions, latencies are of
+/// requests.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct OverloadRun {
     /// Transactions per request.

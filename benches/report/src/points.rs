@@ -135,7 +135,8 @@ pub(crate) fn headline(run: &NetworkRun, machine: &Machine) -> Option<String> {
     ))
 }
 
-/// Returns a row for each mix, with the transactions and the most frequent query of its median round.
+/// Returns a row for each mix, with the transactions and the most frequent query of its median
+/// round.
 pub(crate) fn mixed(run: &NetworkRun) -> String {
     let mut table =
         Table::new(&["mix (clients)", "at", "per second", "certify", "most frequent query"]);

@@ -303,7 +303,8 @@ pub struct Failover {
     pub clients: usize,
     /// Latency of those sent before the kill.
     pub before: Latency,
-    /// Latency of those sent before the kill and unfinished then, or sent in the five seconds after.
+    /// Latency of those sent before the kill and unfinished then, or sent in the five seconds
+    /// after.
     pub after: Latency,
     /// Longest time in which nothing was committed, milliseconds.
     pub longest_pause_ms: f64,

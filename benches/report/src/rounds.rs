@@ -15,7 +15,8 @@ pub(crate) fn total_rate(point: &Point) -> f64 {
 }
 
 impl Rounds {
-    /// Returns the round with the median rate; in an open loop or with one client, the round with the median latency.
+    /// Returns the round with the median rate; in an open loop or with one client, the round with
+    /// the median latency.
     pub(crate) fn median(&self) -> &Point {
         let key = |point: &Point| match point.workload.is_about_latency() {
             true => point.done.iter().map(|done| done.latency.p50).sum(),

@@ -16,7 +16,8 @@ use crate::{
 /// Separator between a step's name and its budget.
 const BUDGET: &str = "/budget ";
 
-/// Prefixes of the steps that have their own row. The others appear only if they exceed their budget.
+/// Prefixes of the steps that have their own row. The others appear only if they exceed their
+/// budget.
 const SHOWN: [&str; 3] = ["execution/", "proofs/", "signatures/verify"];
 
 /// Prefixes of the two steps that [`proving`] compares.
@@ -49,7 +50,8 @@ impl Step {
     }
 }
 
-/// Returns the main steps as a Markdown table. The last line names the other steps that exceed their budget.
+/// Returns the main steps as a Markdown table. The last line names the other steps that exceed
+/// their budget.
 pub(crate) fn table(steps: &[Step]) -> String {
     if steps.is_empty() {
         return MISSING.into();

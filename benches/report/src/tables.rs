@@ -200,7 +200,8 @@ fn duration(count: usize, seconds: f64) -> String {
     format!("{seconds:.1} s, {} a second", whole(count as f64 / seconds))
 }
 
-/// Returns the verdict on the rate of `count` operations in `seconds`. `target` is a count and its seconds.
+/// Returns the verdict on the rate of `count` operations in `seconds`. `target` is a count and its
+/// seconds.
 fn rate_verdict(count: usize, seconds: f64, target: (f64, f64)) -> String {
     let name = format!("the rate of {} in {} s", whole(target.0), target.1);
     verdict(&name, count as f64 / seconds >= target.0 / target.1)

@@ -1,13 +1,13 @@
 //! Verdicts on targets, and the format of large numbers.
 //!
-//! Each target is defined beside the table that shows its figure. Unless the page says otherwise, a target
-//! applies to two cores that three voters and the load generator share.
+//! Each target is defined beside the table that shows its figure. Unless the page says otherwise, a
+//! target applies to two cores that three voters and the load generator share.
 
 /// Start of a line that has only a verdict.
 pub(crate) const TARGET_LINE: &str = "Target: ";
 
-/// Returns a table or sentences for the manual: without the columns whose heading has the word "target", and without
-/// the lines that start with [`TARGET_LINE`].
+/// Returns a table or sentences for the manual: without the columns whose heading has the word
+/// "target", and without the lines that start with [`TARGET_LINE`].
 pub fn without_targets(text: &str) -> String {
     let heads: Vec<&str> = text.lines().next().unwrap_or_default().split('|').collect();
     let is_kept = |column: usize| heads.get(column).is_none_or(|head| !head.contains("target"));

@@ -1,10 +1,12 @@
-//! Microbenchmarks of each step in the processing of a transaction, shown with the step's time budget.
+//! Microbenchmarks of each step in the processing of a transaction, shown with the step's time
+//! budget.
 //!
 //! # Mental model
-//! A one-node [`Network`] creates `certify` transactions as the load generator does, and builds blocks from them. Each
-//! file in `benches/` measures a group of related steps with criterion. A step's name includes its budget, so the
-//! budget appears next to the result. `precinto-cost` passes the same transactions through a node's steps, and counts
-//! CPU time, allocations and bytes per transaction.
+//! A one-node [`Network`] creates `certify` transactions as the load generator does, and builds
+//! blocks from them. Each file in `benches/` measures a group of related steps with criterion. A
+//! step's name includes its budget, so the budget appears next to the result. `precinto-cost`
+//! passes the same transactions through a node's steps, and counts CPU time, allocations and bytes
+//! per transaction.
 //!
 //! The steps are single-threaded and use no network. `precinto-load` measures a whole network.
 

@@ -1,7 +1,9 @@
-//! Measures a node's cost for one `certify` transaction, step by step: CPU time, allocations and bytes.
+//! Measures a node's cost for one `certify` transaction, step by step: CPU time, allocations and
+//! bytes.
 //!
-//! The CPU time is that of the thread, so other load on the machine has little effect. Blocks pass through the steps of
-//! `precinto-core` on a real ledger. The database's background work is not included.
+//! The CPU time is that of the thread, so other load on the machine has little effect. Blocks pass
+//! through the steps of `precinto-core` on a real ledger. The database's background work is not
+//! included.
 
 use std::{
     alloc::{GlobalAlloc, Layout, System},

@@ -1,8 +1,9 @@
-//! The contract `aeo-details`: commitments to operators' private details, against which partners verify their copies.
-//! The authorizations themselves are in the contract `aeo`.
+//! The contract `aeo-details`: commitments to operators' private details, against which partners
+//! verify their copies. The authorizations themselves are in the contract `aeo`.
 //!
-//! [`notary`] implements the versioning. A record's public data are its [`DetailFacts`] and the lookup tags of the
-//! operator's identifiers. Methods: `notarize`, `correct`, `withdraw`. Queries: `record`, `history`, `tagged`, `list`.
+//! [`notary`] implements the versioning. A record's public data are its [`DetailFacts`] and the
+//! lookup tags of the operator's identifiers. Methods: `notarize`, `correct`, `withdraw`. Queries:
+//! `record`, `history`, `tagged`, `list`.
 //!
 //! # What this crate must never depend on
 //! Anything but the contract SDK, the notary and the formats.

@@ -1,4 +1,5 @@
-//! Suspensions, reinstatements and withdrawals, and their effect on the changes that take effect later.
+//! Suspensions, reinstatements and withdrawals, and their effect on the changes that take effect
+//! later.
 
 use alloc::{format, vec::Vec};
 
@@ -22,7 +23,8 @@ where
     decode_args(args).map(|plain| (plain, Guard::default())).or_else(|_| decode_args(args))
 }
 
-/// Returns the time line of an authorization, if the authorization has the version that the guard names.
+/// Returns the time line of an authorization, if the authorization has the version that the guard
+/// names.
 pub(crate) fn followed(
     host: &dyn Host,
     present: &Authorization,
@@ -33,7 +35,8 @@ pub(crate) fn followed(
     Ok(moments)
 }
 
-/// The same for a change of status. An amendment may record several versions, and such a change may name the first.
+/// The same for a change of status. An amendment may record several versions, and such a change may
+/// name the first.
 pub(crate) fn followed_by_status(
     host: &dyn Host,
     present: &Authorization,
@@ -92,7 +95,8 @@ pub(crate) fn apply(
         let message = format!("the suspension began on {began}, so it cannot end before that day");
         return Err(Rejection::new(code::NOT_SUSPENDED, message));
     }
-    // An immediate suspension is always possible. Suspensions that each come a little earlier could go on without end.
+    // An immediate suspension is always possible. Suspensions that each come a little earlier could
+    // go on without end.
     if action == Action::Reinstate || (effective_ms > now_ms && !scheduled.is_empty()) {
         record::check_room(moments.len() + kept.len())?;
     }
@@ -111,10 +115,11 @@ pub(crate) fn apply(
     encode_result(&())
 }
 
-/// Returns the `scheduled` changes that stay when the status changes from that of `before` to `status`.
+/// Returns the `scheduled` changes that stay when the status changes from that of `before` to
+/// `status`.
 ///
-/// A scheduled end always stays. A suspension replaces all other scheduled changes, so that no earlier decision lifts
-/// it. A reinstatement replaces only the next one.
+/// A scheduled end always stays. A suspension replaces all other scheduled changes, so that no
+/// earlier decision lifts it. A reinstatement replaces only the next one.
 fn kept(
     moments: &[Moment],
     scheduled: &[usize],

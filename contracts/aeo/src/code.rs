@@ -1,5 +1,5 @@
-//! Rejection codes, in addition to the SDK's (`bad-arguments`, `no-author`, `unknown-method`, `corrupt-state`). Clients
-//! depend on them, so a code never changes its meaning.
+//! Rejection codes, in addition to the SDK's (`bad-arguments`, `no-author`, `unknown-method`,
+//! `corrupt-state`). Clients depend on them, so a code never changes its meaning.
 
 /// The member used this authorization number before, for whichever operator.
 pub const NUMBER_TAKEN: &str = "number-taken";
@@ -7,10 +7,11 @@ pub const NUMBER_TAKEN: &str = "number-taken";
 pub const UNKNOWN_AUTHORIZATION: &str = "unknown-authorization";
 /// The member granted as many authorizations to this operator as it may.
 pub const TOO_MANY_AUTHORIZATIONS: &str = "too-many-authorizations";
-/// The authorization was changed as often as it may be: what ends or suspends it is still possible. Also a withholding with
-/// as many extensions as it may have.
+/// The authorization was changed as often as it may be: what ends or suspends it is still possible.
+/// Also a withholding with as many extensions as it may have.
 pub const HISTORY_FULL: &str = "history-full";
-/// The authorization is revoked, withdrawn or annulled, for ever; or will be when the change takes effect.
+/// The authorization is revoked, withdrawn or annulled, for ever; or will be when the change takes
+/// effect.
 pub const TERMINAL_STATUS: &str = "terminal-status";
 /// The authorization has expired, and the change neither renews it nor takes effect before its end.
 pub const EXPIRED: &str = "authorization-expired";

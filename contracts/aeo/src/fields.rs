@@ -56,7 +56,8 @@ pub(crate) fn check_reference(reference: &str) -> Result<()> {
     }
 }
 
-/// When a change of an authorization takes effect: when its author says, or as soon as it is recorded.
+/// When a change of an authorization takes effect: when its author says, or as soon as it is
+/// recorded.
 pub(crate) fn effective(now_ms: u64, valid_from: Date, stated_ms: Option<u64>) -> Result<u64> {
     let Some(effective_ms) = stated_ms else { return Ok(now_ms.max(valid_from.start_ms())) };
     if effective_ms < valid_from.start_ms() {

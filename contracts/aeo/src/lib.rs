@@ -1,4 +1,5 @@
-//! The contract `aeo`: the authorizations of Authorized Economic Operators, and their mutual recognition.
+//! The contract `aeo`: the authorizations of Authorized Economic Operators, and their mutual
+//! recognition.
 //!
 //! # Mental model
 //! An authorization is a small state machine, keyed by operator, granting member and number:
@@ -13,31 +14,34 @@
 //!                                    v  person, approved by another)
 //!                    withdrawn, revoked, annulled   (final)
 //! ```
-//! A scheduled end can be replaced only by an earlier end; other changes can precede it. Expiry is not recorded: it
-//! follows from the validity period and the time of the query. An amendment can extend or renew an expired
-//! authorization, and can withdraw the consent in every status.
+//! A scheduled end can be replaced only by an earlier end; other changes can precede it. Expiry is
+//! not recorded: it follows from the validity period and the time of the query. An amendment can
+//! extend or renew an expired authorization, and can withdraw the consent in every status.
 //!
-//! Every change stores the new state, appends a [`Transition`](precinto_protocol::aeo::Transition) to the record log
-//! and emits it as an event, so state, history and events always agree. A change has an *effective* time (stated by the
-//! member) and a *recorded* time (ledger time, added by the host). [`precinto_protocol::aeo::standing`] derives the
-//! status from both.
+//! Every change stores the new state, appends a [`Transition`](precinto_protocol::aeo::Transition)
+//! to the record log and emits it as an event, so state, history and events always agree. A change
+//! has an *effective* time (stated by the member) and a *recorded* time (ledger time, added by the
+//! host). [`precinto_protocol::aeo::standing`] derives the status from both.
 //!
-//! The contract also stores *aliases* (a member's declaration that an identifier refers to an operator), mutual
-//! recognition *arrangements* (which members recognize each other's authorizations), and *withholdings* (a party's
-//! decision to give one operator no benefits).
+//! The contract also stores *aliases* (a member's declaration that an identifier refers to an
+//! operator), mutual recognition *arrangements* (which members recognize each other's
+//! authorizations), and *withholdings* (a party's decision to give one operator no benefits).
 //!
-//! Methods: `certify`, `amend`, `suspend`, `reinstate`, `withdraw`, `revoke`, `annul`, `approve`, `decline`,
-//! `declare-alias`, `retire-alias`, `propose-mra`, `accept-mra`, `leave-mra`, `withhold`, `extend`, `lift`. Queries: `find`,
-//! `number`, `history`, `list`, `aliases`, `pending`, `mra`, `mras`, `benefit`, `revision`. Arguments and results are
-//! defined in [`precinto_protocol::aeo`], rejection codes in [`code`].
+//! Methods: `certify`, `amend`, `suspend`, `reinstate`, `withdraw`, `revoke`, `annul`, `approve`,
+//! `decline`, `declare-alias`, `retire-alias`, `propose-mra`, `accept-mra`, `leave-mra`,
+//! `withhold`, `extend`, `lift`. Queries: `find`, `number`, `history`, `list`, `aliases`,
+//! `pending`, `mra`, `mras`, `benefit`, `revision`. Arguments and results are defined in
+//! [`precinto_protocol::aeo`], rejection codes in [`code`].
 //!
 //! # Invariants
-//! * A member writes only its own authorizations, aliases and withholdings, and arrangements to which it is a party. Its
-//!   id is part of the key and comes from the author, never from the arguments. The endorsement policy requires an officer.
+//! * A member writes only its own authorizations, aliases and withholdings, and arrangements to
+//!   which it is a party. Its id is part of the key and comes from the author, never from the
+//!   arguments. The endorsement policy requires an officer.
 //! * Every stored field was validated here, so partners read only well-formed values.
-//! * Only proposals that await four-eyes approval, and the index of extensions, are ever deleted. An end is final.
-//!   A member uses a number once.
-//! * A member can add only a bounded cost to a query, so it cannot make another member's query fail.
+//! * Only proposals that await four-eyes approval, and the index of extensions, are ever deleted.
+//!   An end is final. A member uses a number once.
+//! * A member can add only a bounded cost to a query, so it cannot make another member's query
+//!   fail.
 //!
 //! # What this crate must never depend on
 //! Anything but the contract SDK and the formats.

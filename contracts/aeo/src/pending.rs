@@ -1,4 +1,5 @@
-//! Four-eyes approval: one person proposes a revocation or annulment, and another person of the member approves it.
+//! Four-eyes approval: one person proposes a revocation or annulment, and another person of the
+//! member approves it.
 
 use alloc::vec::Vec;
 

@@ -76,8 +76,9 @@ pub(crate) fn check_open(present: &Authorization, now_ms: u64) -> Result<()> {
     Ok(())
 }
 
-/// The status after `action` on an authorization as it stands recorded, at ledger time `now_ms`. After the last day, only
-/// an annulment is possible, or a change whose `stated_ms` is on or before that day.
+/// The status after `action` on an authorization as it stands recorded, at ledger time `now_ms`.
+/// After the last day, only an annulment is possible, or a change whose `stated_ms` is on or before
+/// that day.
 pub(crate) fn next_status(
     present: &Authorization,
     action: Action,
@@ -154,7 +155,8 @@ pub(crate) fn end(
     encode_result(&())
 }
 
-/// Records a change of `present`: `changed` is what the action made of it. Returns the stored authorization.
+/// Records a change of `present`: `changed` is what the action made of it. Returns the stored
+/// authorization.
 pub(crate) fn change(
     host: &mut dyn Host,
     present: &Authorization,

@@ -1,7 +1,7 @@
 //! Amendments: other terms, renewals, and corrections of the first day.
 //!
-//! A *period* is the consecutive versions with one first day. A transition overrides all amendments that take effect after
-//! it, so an amendment that reaches across such versions records them again.
+//! A *period* is the consecutive versions with one first day. A transition overrides all amendments
+//! that take effect after it, so an amendment that reaches across such versions records them again.
 
 use alloc::{format, string::String, vec::Vec};
 
@@ -127,8 +127,9 @@ impl Amending<'_> {
         Ok(versions)
     }
 
-    /// Returns the end of the gap that a late extension leaves within a period. A reinstatement marks that time, so that
-    /// the authorization is valid "since" then, and not since its first day.
+    /// Returns the end of the gap that a late extension leaves within a period. A reinstatement
+    /// marks that time, so that the authorization is valid "since" then, and not since its first
+    /// day.
     fn resumption(&self, versions: &[Version]) -> Result<Option<u64>> {
         let Some(Version { effective_ms: from_ms, valid_from, terms }) = versions.first() else {
             return Ok(None);
@@ -180,7 +181,8 @@ impl Amending<'_> {
         Ok(versions)
     }
 
-    /// Moves the start of the last period. A changed last day holds for the whole period, and other terms from now on.
+    /// Moves the start of the last period. A changed last day holds for the whole period, and other
+    /// terms from now on.
     fn corrected(&self, day: Date, terms: Terms) -> Result<Vec<Version>> {
         self.check_first_day(day, &terms)?;
         let Authorization { valid_from: wrong, terms: old, .. } = self.present;
@@ -210,7 +212,8 @@ impl Amending<'_> {
                 );
                 return Err(bad_argument("correct_from", &rule));
             }
-            // The officer may mean the running period, whose past days would get the terms of the renewal.
+            // The officer may mean the running period, whose past days would get the terms of the
+            // renewal.
             Some(previous)
                 if begun_ms > self.now_ms
                     && day.end_ms() <= self.now_ms.min(end_ms(&previous.terms)) =>

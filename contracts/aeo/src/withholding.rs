@@ -1,7 +1,8 @@
-//! The methods `withhold`, `extend` and `lift`: a party stops a partner operator's benefits at its own border, or restores them.
+//! The methods `withhold`, `extend` and `lift`: a party stops a partner operator's benefits at its
+//! own border, or restores them.
 //!
-//! In an operator's log, the last entry that applies decides, so a lifting ends every period before it. A lifting of one
-//! withholding therefore repeats the periods of the others.
+//! In an operator's log, the last entry that applies decides, so a lifting ends every period before
+//! it. A lifting of one withholding therefore repeats the periods of the others.
 
 use alloc::{collections::BTreeSet, format, vec::Vec};
 use core::cmp::Reverse;
@@ -47,7 +48,8 @@ pub(crate) fn change(host: &mut dyn Host, is_withheld: bool, args: &[u8]) -> Res
     encode_result(&())
 }
 
-/// A supervisor may also withhold an operator that an extension covers, so that it stays withheld when the extension ends.
+/// A supervisor may also withhold an operator that an extension covers, so that it stays withheld
+/// when the extension ends.
 fn withhold(host: &mut dyn Host, decision: &Withholding, mra: Option<&str>) -> Result<()> {
     let open = open(host, &decision.operator, &decision.party)?;
     if let Some(last) = open.first().filter(|it| !it.is_automatic() || decision.is_automatic()) {
@@ -57,7 +59,8 @@ fn withhold(host: &mut dyn Host, decision: &Withholding, mra: Option<&str>) -> R
     record(host, decision)
 }
 
-/// Lifts a supervisor's withholding with its extensions, or releases one operator from an extension.
+/// Lifts a supervisor's withholding with its extensions, or releases one operator from an
+/// extension.
 fn lift(host: &mut dyn Host, mut decision: Withholding, is_dated: bool) -> Result<()> {
     let open = open(host, &decision.operator, &decision.party)?;
     let last = open.first().ok_or_else(|| not_withheld(&decision.party))?;
@@ -97,7 +100,8 @@ fn lift_extensions(host: &mut dyn Host, lifted: &Withholding, lifting: &Withhold
     Ok(())
 }
 
-/// Appends the periods that a lifting has ended too. Their order keeps each one whole, and the deciding one last.
+/// Appends the periods that a lifting has ended too. Their order keeps each one whole, and the
+/// deciding one last.
 fn repeat(host: &mut dyn Host, mut periods: Vec<Period>) -> Result<()> {
     let end_ms = |it: &Period| it.end.as_ref().map_or(u64::MAX, |it| it.effective_ms);
     periods.sort_by_key(|it| (end_ms(it), precedence(&it.start)));
@@ -116,13 +120,14 @@ fn repeat(host: &mut dyn Host, mut periods: Vec<Period>) -> Result<()> {
     deciding.map_or(Ok(()), |it| record(host, &it.start))
 }
 
-/// Orders an operator's open withholdings. The greatest decides: a supervisor's own, or else the earliest extension.
+/// Orders an operator's open withholdings. The greatest decides: a supervisor's own, or else the
+/// earliest extension.
 fn precedence(withholding: &Withholding) -> (bool, Reverse<u64>) {
     (!withholding.is_automatic(), Reverse(withholding.effective_ms))
 }
 
-/// Records that a supervisor's withholding covers a linked operator. The contract cannot see the link: the party's node
-/// finds it, also in private records.
+/// Records that a supervisor's withholding covers a linked operator. The contract cannot see the
+/// link: the party's node finds it, also in private records.
 pub(crate) fn extend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let ExtendWithholding { operator, source, mra, follows } = decode_args(args)?;
     let context = host.context();
@@ -183,7 +188,8 @@ fn identifiers(host: &dyn Host, operator: Hash) -> BTreeSet<Hash> {
     declared.iter().filter_map(|it| last_tag(&it.0)).chain([operator]).collect()
 }
 
-/// Marks each operator to which an identifier leads, if the identifier also leads to another one that was ever withheld.
+/// Marks each operator to which an identifier leads, if the identifier also leads to another one
+/// that was ever withheld.
 pub(crate) fn mark_joined(host: &mut dyn Host, identifier: Hash) -> Result<()> {
     let mut operators = BTreeSet::from([identifier]);
     for (_, value) in scan::all(host, &keys::meanings(&identifier)) {
@@ -219,7 +225,8 @@ pub(crate) fn decisions<'a>(
     })
 }
 
-/// Returns the withholdings after the last lifting in a party's log of an operator, the newest first.
+/// Returns the withholdings after the last lifting in a party's log of an operator, the newest
+/// first.
 fn open(host: &dyn Host, operator: &Hash, party: &str) -> Result<Vec<Withholding>> {
     let mut open = Vec::new();
     for entry in decisions(host, operator, party).rev() {
@@ -245,7 +252,8 @@ struct Period {
 }
 
 impl Period {
-    /// Whether the period stems from a decision. A second decision from the same time corrects the first.
+    /// Whether the period stems from a decision. A second decision from the same time corrects the
+    /// first.
     fn is_of(&self, decision: &Withholding) -> bool {
         source_of(&self.start) == source_of(decision)
             && self.start.effective_ms == decision.effective_ms
@@ -286,7 +294,8 @@ fn check_follows(host: &dyn Host, operator: &Hash, party: &str, seen: Option<u32
     Ok(())
 }
 
-/// Refuses a member that has not accepted the arrangement, or whose partners in it have not authorized the operator.
+/// Refuses a member that has not accepted the arrangement, or whose partners in it have not
+/// authorized the operator.
 fn check_partner(host: &dyn Host, party: &str, operator: &Hash, mra: Option<&str>) -> Result<()> {
     if let Some(mra) = mra.map(|id| mra::existing(host, id)).transpose()? {
         let is_issuer = |member: &str| {

@@ -1,5 +1,5 @@
-//! Rejection codes, in addition to the SDK's (`bad-arguments`, `no-author`, `unknown-method`, `corrupt-state`). Clients
-//! depend on them, so a code never changes its meaning.
+//! Rejection codes, in addition to the SDK's (`bad-arguments`, `no-author`, `unknown-method`,
+//! `corrupt-state`). Clients depend on them, so a code never changes its meaning.
 
 /// There is an agreement of this id.
 pub const AGREEMENT_EXISTS: &str = "agreement-exists";

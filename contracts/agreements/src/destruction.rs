@@ -9,7 +9,8 @@ use precinto_protocol::agreements::{Destroyed, Destruction, RecordRef};
 
 use crate::keys;
 
-/// `destroyed`: a node of the author's member has destroyed what it had of a record. Again, if it had come again.
+/// `destroyed`: a node of the author's member has destroyed what it had of a record. Again, if it
+/// had come again.
 pub(crate) fn declare(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let Destroyed { record, node } = decode_args(args)?;
     check_member("owner", &record.owner)?;

@@ -1,4 +1,5 @@
-//! Orders to erase replaced versions or received copies. The contract cannot see records, so the nodes apply the orders.
+//! Orders to erase replaced versions or received copies. The contract cannot see records, so the
+//! nodes apply the orders.
 
 use alloc::vec::Vec;
 
@@ -9,7 +10,8 @@ use precinto_protocol::agreements::{EraseCopies, EraseReplaced, ReplacedDestroye
 
 use crate::{code, keys};
 
-/// `erase-replaced`: orders the erasure of an own record's replaced versions. A lower number than before changes nothing.
+/// `erase-replaced`: orders the erasure of an own record's replaced versions. A lower number than
+/// before changes nothing.
 pub(crate) fn replaced(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let mut order: EraseReplaced = decode_args(args)?;
     let context = host.context();
@@ -48,7 +50,8 @@ pub(crate) fn declare(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&())
 }
 
-/// `erase-copies`: orders the nodes of the author's member to erase their copies of another member's records.
+/// `erase-copies`: orders the nodes of the author's member to erase their copies of another
+/// member's records.
 pub(crate) fn copies(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let mut order: EraseCopies = decode_args(args)?;
     check_member("owner", &order.owner)?;

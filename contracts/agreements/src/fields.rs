@@ -18,8 +18,8 @@ pub const MAX_PARTIES: usize = 16;
 /// Fields that one agreement withholds of records of one type: more is another choice of records.
 pub const MAX_WITHHELD: usize = 64;
 
-/// Encoded terms, in bytes: with all parties and what they did, an agreement still fits into an event. Otherwise somebody could
-/// not suspend or leave it.
+/// Encoded terms, in bytes: with all parties and what they did, an agreement still fits into an
+/// event. Otherwise somebody could not suspend or leave it.
 pub const MAX_TERMS_BYTES: usize = 3 * 1024;
 
 /// The longest time for which received records are kept, in days: a century.

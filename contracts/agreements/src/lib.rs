@@ -1,4 +1,5 @@
-//! The contract `agreements`: sharing agreements, orders and declarations of erasure, and the roots of access reports.
+//! The contract `agreements`: sharing agreements, orders and declarations of erasure, and the roots
+//! of access reports.
 //!
 //! # Mental model
 //! An agreement has immutable terms, and a separate status for each party:
@@ -14,16 +15,18 @@
 //!                                         left   (final)
 //! ```
 //! An agreement is in force between two parties while both are *signed*, within its validity period
-//! ([`precinto_protocol::agreements::granted`]). So a multilateral agreement starts between the first two signers, and
-//! a party that suspends it does so towards all others. Every change stores the new state of the agreement, appends it
-//! to the record log and emits it as an event.
+//! ([`precinto_protocol::agreements::granted`]). So a multilateral agreement starts between the
+//! first two signers, and a party that suspends it does so towards all others. Every change stores
+//! the new state of the agreement, appends it to the record log and emits it as an event.
 //!
-//! If the terms require four-eyes approval, a party's first proposer or signer only *initials* the agreement. The party
-//! is bound when a second person signs within seven days. One person is always enough to suspend.
+//! If the terms require four-eyes approval, a party's first proposer or signer only *initials* the
+//! agreement. The party is bound when a second person signs within seven days. One person is always
+//! enough to suspend.
 //!
-//! Methods: `propose`, `sign`, `suspend`, `resume`, `leave`, `destroyed`, `erase-replaced`, `destroyed-replaced`,
-//! `erase-copies`, `reading`. Queries: `agreement`, `history`, `list`, `destructions`. Arguments and results are
-//! defined in [`precinto_protocol::agreements`], rejection codes in [`code`].
+//! Methods: `propose`, `sign`, `suspend`, `resume`, `leave`, `destroyed`, `erase-replaced`,
+//! `destroyed-replaced`, `erase-copies`, `reading`. Queries: `agreement`, `history`, `list`,
+//! `destructions`. Arguments and results are defined in [`precinto_protocol::agreements`],
+//! rejection codes in [`code`].
 //!
 //! # Invariants
 //! * A member changes only its own status. The transaction's author determines the member.

@@ -47,7 +47,8 @@ pub(crate) fn sign(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     write(host, what, &agreement)
 }
 
-/// Puts the author's name under an agreement, and tells what that came to: `signed` or `initialled`.
+/// Puts the author's name under an agreement, and tells what that came to: `signed` or
+/// `initialled`.
 fn sign_or_initial(host: &mut dyn Host, agreement: &mut Agreement) -> Result<&'static str> {
     let context = host.context();
     let author = author(&context)?;

@@ -1,7 +1,8 @@
-//! The contract `control-results`: commitments to the results of every member's customs inspections.
+//! The contract `control-results`: commitments to the results of every member's customs
+//! inspections.
 //!
-//! [`notary`] implements the versioning. A record's public facts are its [`ControlFacts`]. Methods: `notarize`,
-//! `correct`, `withdraw`. Queries: `record`, `history`, `tagged`, `list`.
+//! [`notary`] implements the versioning. A record's public facts are its [`ControlFacts`]. Methods:
+//! `notarize`, `correct`, `withdraw`. Queries: `record`, `history`, `tagged`, `list`.
 //!
 //! # What this crate must never depend on
 //! Anything but the contract SDK, the notary and the formats.

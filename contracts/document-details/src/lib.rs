@@ -1,8 +1,10 @@
-//! The contract `document-details`: commitments to the private content of documents, against which partners verify
-//! their copies. The status and the holder of a document are in the contract `documents`.
+//! The contract `document-details`: commitments to the private content of documents, against which
+//! partners verify their copies. The status and the holder of a document are in the contract
+//! `documents`.
 //!
-//! [`notary`] implements the versioning. A record's public data are its [`DocumentFacts`] and the consignment's lookup
-//! tags. Methods: `notarize`, `correct`, `withdraw`. Queries: `record`, `history`, `tagged`, `list`.
+//! [`notary`] implements the versioning. A record's public data are its [`DocumentFacts`] and the
+//! consignment's lookup tags. Methods: `notarize`, `correct`, `withdraw`. Queries: `record`,
+//! `history`, `tagged`, `list`.
 //!
 //! # What this crate must never depend on
 //! Anything but the contract SDK, the notary and the formats.

@@ -17,8 +17,8 @@ use precinto_protocol::{
 
 use crate::{code, keys, record};
 
-/// Items of a general list: a movement of all of them fits an event. Longer lists are split into several
-/// carnets, or their items grouped.
+/// Items of a general list: a movement of all of them fits an event. Longer lists are split into
+/// several carnets, or their items grouped.
 pub const MAX_ITEMS: usize = 400;
 
 /// All goods of a new carnet are at home.
@@ -87,7 +87,8 @@ pub(crate) fn movement(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&())
 }
 
-/// `cancel-movement`: returns the goods of a movement of the author's member, as of that movement's day.
+/// `cancel-movement`: returns the goods of a movement of the author's member, as of that movement's
+/// day.
 pub(crate) fn cancel(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let CancelMovement { carnet, number, .. } = decode_args(args)?;
     let mut newest = record::existing(host, &carnet)?;
@@ -140,8 +141,8 @@ fn notes(host: &dyn Host, carnet: &Hash) -> Result<Vec<MovementNote>> {
     log.iter().map(|entry| decode_stored(&entry.payload)).collect()
 }
 
-/// Refuses a voucher that the member has used for this kind of movement, and a crossing that equals an
-/// earlier one unless it names another voucher. Cancelled movements do not count.
+/// Refuses a voucher that the member has used for this kind of movement, and a crossing that equals
+/// an earlier one unless it names another voucher. Cancelled movements do not count.
 fn check_repetition(
     host: &dyn Host,
     carnet: &Document,
@@ -215,8 +216,8 @@ fn check(carnet: &Document, args: &Move, today: Date) -> Result<()> {
     Ok(())
 }
 
-/// Takes goods from one place to another. `shortage` builds the refusal from the item, the pieces to
-/// take and the pieces present.
+/// Takes goods from one place to another. `shortage` builds the refusal from the item, the pieces
+/// to take and the pieces present.
 fn take(
     host: &mut dyn Host,
     from: &str,
@@ -253,8 +254,8 @@ fn take(
     note(host, to, items, args, u32::wrapping_add)
 }
 
-/// Pieces of each item that can have left a place on the day of a movement: as many as were there at the end
-/// of that day and of each later one.
+/// Pieces of each item that can have left a place on the day of a movement: as many as were there
+/// at the end of that day and of each later one.
 fn free(host: &dyn Host, place: &str, stock: &Stock, args: &Move) -> Result<Vec<u32>> {
     let day = keys::change(&args.carnet, place, args.day);
     let changes = scan::all(host, &keys::changes(&args.carnet).with(place));
@@ -271,8 +272,8 @@ fn free(host: &dyn Host, place: &str, stock: &Stock, args: &Move) -> Result<Vec<
     Ok(free)
 }
 
-/// Notes how a movement changed the goods in a place on its day. What a day took away is kept modulo 2^32:
-/// no place ever has as many pieces.
+/// Notes how a movement changed the goods in a place on its day. What a day took away is kept
+/// modulo 2^32: no place ever has as many pieces.
 fn note(
     host: &mut dyn Host,
     place: &str,

@@ -1,5 +1,5 @@
-//! Rejection codes, in addition to the SDK's (`bad-arguments`, `unknown-method`, `corrupt-state`). Clients depend on
-//! them, so a code never changes its meaning.
+//! Rejection codes, in addition to the SDK's (`bad-arguments`, `unknown-method`, `corrupt-state`).
+//! Clients depend on them, so a code never changes its meaning.
 
 /// A document with this digest was issued before, by whichever member.
 pub const DOCUMENT_EXISTS: &str = "document-exists";
@@ -29,10 +29,11 @@ pub const TITLE_OUTSTANDING: &str = "title-outstanding";
 pub const NOT_A_CARNET: &str = "not-a-carnet";
 /// The general list has no item of this number.
 pub const UNKNOWN_ITEM: &str = "unknown-item";
-/// The day of the movement is before the carnet's first, or that of an export or import is after its last.
+/// The day of the movement is before the carnet's first, or that of an export or import is after
+/// its last.
 pub const OUTSIDE_VALIDITY: &str = "outside-validity";
-/// Goods are exported and re-imported by the member that issued the carnet, imported and re-exported by
-/// the others.
+/// Goods are exported and re-imported by the member that issued the carnet, imported and
+/// re-exported by the others.
 pub const WRONG_COUNTRY: &str = "wrong-country";
 /// More is exported than is at home.
 pub const EXPORT_EXCEEDS_LIST: &str = "export-exceeds-list";
@@ -44,8 +45,8 @@ pub const IMPORT_EXCEEDS_EXPORT: &str = "import-exceeds-export";
 pub const RE_EXPORT_BEFORE_IMPORT: &str = "re-export-before-import";
 /// More is re-exported than is in the member's country.
 pub const RE_EXPORT_EXCEEDS_IMPORT: &str = "re-export-exceeds-import";
-/// Nothing of the item was on its way back on that day: it was not exported, or not re-exported from
-/// where it was imported.
+/// Nothing of the item was on its way back on that day: it was not exported, or not re-exported
+/// from where it was imported.
 pub const RE_IMPORT_BEFORE_EXPORT: &str = "re-import-before-export";
 /// More is re-imported than is on its way back.
 pub const RE_IMPORT_EXCEEDS_EXPORT: &str = "re-import-exceeds-export";

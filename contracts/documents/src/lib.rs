@@ -1,7 +1,9 @@
-//! The contract `documents`: the status of trade documents, their holders, and the goods that move under them.
+//! The contract `documents`: the status of trade documents, their holders, and the goods that move
+//! under them.
 //!
 //! # Mental model
-//! A document is identified by the digest of its file. It has one issuer, and only the issuer revokes or replaces it:
+//! A document is identified by the digest of its file. It has one issuer, and only the issuer
+//! revokes or replaces it:
 //!
 //! ```text
 //!            issue            revoke
@@ -13,19 +15,21 @@
 //! ```
 //! Expiry is not recorded: it follows from the validity period and the time of the query.
 //!
-//! Two kinds of document have more state. A *title* (a bill of lading) has a holder, which is a trader's key. A
-//! transfer needs the signatures of that key and of the next holder. An *ATA carnet* lists goods, and each piece is in
-//! one place. A movement takes pieces from one place to another, and is rejected if the pieces are not there. A revoked
-//! carnet stays revoked, but can be replaced once, so that its goods can return.
+//! Two kinds of document have more state. A *title* (a bill of lading) has a holder, which is a
+//! trader's key. A transfer needs the signatures of that key and of the next holder. An *ATA
+//! carnet* lists goods, and each piece is in one place. A movement takes pieces from one place to
+//! another, and is rejected if the pieces are not there. A revoked carnet stays revoked, but can be
+//! replaced once, so that its goods can return.
 //!
-//! Methods: `issue`, `revoke`, `replace` (by the issuer); `transfer`, `surrender` (signed by the holder, submitted by
-//! any member); `move`, `cancel-movement` (by the member whose border the goods cross). Queries: `document`, `history`,
-//! `issued`, `held`, `carnet`, `movements`, `movement-notes`. Arguments and results are defined in
-//! [`precinto_protocol::documents`], rejection codes in [`code`].
+//! Methods: `issue`, `revoke`, `replace` (by the issuer); `transfer`, `surrender` (signed by the
+//! holder, submitted by any member); `move`, `cancel-movement` (by the member whose border the
+//! goods cross). Queries: `document`, `history`, `issued`, `held`, `carnet`, `movements`,
+//! `movement-notes`. Arguments and results are defined in [`precinto_protocol::documents`],
+//! rejection codes in [`code`].
 //!
 //! # Invariants
-//! * From its issue on, a title has exactly one holder: a key, or the issuer after the surrender. The issuer cannot
-//!   transfer the title, but only revoke it publicly.
+//! * From its issue on, a title has exactly one holder: a key, or the issuer after the surrender.
+//!   The issuer cannot transfer the title, but only revoke it publicly.
 //! * A holder's signature is valid only once, in one channel and for one document.
 //! * Movements never change the total number of pieces of an item.
 //! * The transaction's author determines the acting member; the arguments never do.

@@ -50,7 +50,8 @@ fn recorded_by(host: &dyn Host, digest: &Hash, time_ms: u64) -> Result<Option<Do
     last.map(|it| Ok(decode_stored::<DocumentChange>(&it.payload)?.document)).transpose()
 }
 
-/// `history`, `movements` and `movement-notes`: a page of one of a document's record logs, oldest first.
+/// `history`, `movements` and `movement-notes`: a page of one of a document's record logs, oldest
+/// first.
 pub(crate) fn log(host: &dyn Host, args: &[u8], key: fn(&Hash) -> Key) -> Result<Vec<u8>> {
     let HistoryQuery { document, from } = decode_args(args)?;
     encode_result(&scan::log_page(host, &key(&document), from, MAX_PAGE))

@@ -1,4 +1,5 @@
-//! Transfer and surrender of titles. The traders' signatures authorize them, whichever member submits the call.
+//! Transfer and surrender of titles. The traders' signatures authorize them, whichever member
+//! submits the call.
 
 use alloc::{format, vec::Vec};
 
@@ -83,7 +84,8 @@ fn check_accepted(host: &dyn Host, hand_over: &HandOver, acceptance: &[u8; 64]) 
     }
 }
 
-/// The title after a hand-over, in the index of its new holder and no longer in that of the old one.
+/// The title after a hand-over, in the index of its new holder and no longer in that of the old
+/// one.
 fn given(host: &mut dyn Host, hand_over: &HandOver) -> Title {
     let HandOver { document, from, to, number, .. } = hand_over;
     if *from != ISSUER {

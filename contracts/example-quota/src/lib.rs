@@ -1,7 +1,8 @@
-//! The example of docs/internals/CONTRACTS.md: tariff quotas from which all members draw, first come, first served.
+//! The example of docs/internals/CONTRACTS.md: tariff quotas from which all members draw, first
+//! come, first served.
 //!
-//! The methods `open` and `draw` take `[name, kilograms]`, and the query `balance` takes a name. All three
-//! return the balance in kilograms.
+//! The methods `open` and `draw` take `[name, kilograms]`, and the query `balance` takes a name.
+//! All three return the balance in kilograms.
 #![deny(clippy::float_arithmetic)]
 #![cfg_attr(target_arch = "wasm32", no_std)]
 

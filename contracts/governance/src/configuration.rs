@@ -22,7 +22,8 @@ pub(crate) fn read(host: &dyn Host) -> Configuration {
     configuration
 }
 
-/// Writes the difference between two configurations, with the events and identities of the nodes that changed.
+/// Writes the difference between two configurations, with the events and identities of the nodes
+/// that changed.
 pub(crate) fn write(
     host: &mut dyn Host,
     before: &Configuration,

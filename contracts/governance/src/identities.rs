@@ -51,8 +51,8 @@ pub(crate) fn index<'h>(
     Ok(entries.map(|(key, roles)| Ok((key_id(&key)?, decode_stored(&roles)?))))
 }
 
-/// Refuses to go on if `member` is left without an admin who can sign at `now_ms` and ever after: once the
-/// last admin's key has expired, nobody can enrol another.
+/// Refuses to go on if `member` is left without an admin who can sign at `now_ms` and ever after:
+/// once the last admin's key has expired, nobody can enrol another.
 pub(crate) fn require_admin(host: &dyn Host, member: &str, now_ms: u64) -> Result<()> {
     for entry in index(host, member, None)? {
         let (id, roles) = entry?;

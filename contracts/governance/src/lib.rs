@@ -1,33 +1,41 @@
 //! The contract `governance`: the members and nodes of a channel, and their keys.
 //!
 //! # Mental model
-//! The contract's state is the registry ([`precinto_protocol::registry`]), which execution, admission and clients read.
-//! The genesis fills it; afterwards only this contract writes it. Changes that concern all members need a proposal and
-//! ballots.
+//! The contract's state is the registry ([`precinto_protocol::registry`]), which execution,
+//! admission and clients read. The genesis fills it; afterwards only this contract writes it.
+//! Changes that concern all members need a proposal and ballots.
 //!
-//! Each member manages its own identities. An admin enrols a key, rotates it (the new key takes over the roles, and
-//! both are valid until the overlap ends) or revokes it. Every change stores the new
-//! [`Identity`](precinto_protocol::registry::Identity), appends it to the key's record log and emits
-//! `governance.identity`. A rotation does so for both keys (`rotate` for the old, `enrol` for the new).
+//! Each member manages its own identities. An admin enrols a key, rotates it (the new key takes
+//! over the roles, and both are valid until the overlap ends) or revokes it. Every change stores
+//! the new [`Identity`](precinto_protocol::registry::Identity), appends it to the key's record log
+//! and emits `governance.identity`. A rotation does so for both keys (`rotate` for the old, `enrol`
+//! for the new).
 //!
-//! Each member also replaces its own nodes: it retires one, registers the successor and, for a voter, promotes the
-//! successor once that has caught up. The *signer set*, whose attestations count, changes only when the current set has
-//! sealed the change. Evidence against a node is stored publicly; the members decide on the consequences.
+//! Each member also replaces its own nodes: it retires one, registers the successor and, for a
+//! voter, promotes the successor once that has caught up. The *signer set*, whose attestations
+//! count, changes only when the current set has sealed the change. Evidence against a node is
+//! stored publicly; the members decide on the consequences.
 //!
-//! `manifest.toml` lists the methods. Queries: `members`, `nodes`, `identities`, `contracts`, `parameters`. Arguments
-//! and results are defined in [`precinto_protocol::governance`].
+//! `manifest.toml` lists the methods. Queries: `members`, `nodes`, `identities`, `contracts`,
+//! `parameters`. Arguments and results are defined in [`precinto_protocol::governance`].
 //!
 //! # Invariants
-//! * A member changes only its own identities. The endorsement policy requires that the author is an admin.
-//! * A key belongs to one identity permanently: its member and roles never change, and it is never enrolled again.
-//! * No change is retroactive. Earlier times are raised to ledger time, so an existing signature never changes
-//!   validity.
-//! * A member always has an admin who can sign and whose key does not expire. Otherwise it would lock itself out.
+//! * A member changes only its own identities. The endorsement policy requires that the author is
+//!   an admin.
+//! * A key belongs to one identity permanently: its member and roles never change, and it is never
+//!   enrolled again.
+//! * No change is retroactive. Earlier times are raised to ledger time, so an existing signature
+//!   never changes validity.
+//! * A member always has an admin who can sign and whose key does not expire. Otherwise it would
+//!   lock itself out.
 //! * Enrolling a key requires proof of possession.
-//! * Only a proposal changes the number of voters. Node ids are never reused, and a retired node stays listed.
+//! * Only a proposal changes the number of voters. Node ids are never reused, and a retired node
+//!   stays listed.
 //! * A voter is replaced only if the other voters are a majority of the voter slots.
-//! * A new signer set comes into force only by a seal of the current one, and every seal is retained.
-//! * A new member becomes a signer only once its node runs, so an absent applicant cannot block a seal.
+//! * A new signer set comes into force only by a seal of the current one, and every seal is
+//!   retained.
+//! * A new member becomes a signer only once its node runs, so an absent applicant cannot block a
+//!   seal.
 //! * Node keys are not enrolled or rotated here: they are added and removed with their node.
 //!
 //! # What this crate must never depend on

@@ -84,8 +84,8 @@ pub(crate) fn enrol(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 }
 
 /// `rotate`: a new key, valid at once, takes over the roles of an old one, which ends at
-/// `old_until_ms`. Who takes over from an admin without end has none either, whatever was asked for:
-/// the member would be locked out on the day that the new key expires.
+/// `old_until_ms`. Who takes over from an admin without end has none either, whatever was asked
+/// for: the member would be locked out on the day that the new key expires.
 pub(crate) fn rotate(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let args: Rotate = decode_args(args)?;
     let context = host.context();

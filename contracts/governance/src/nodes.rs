@@ -1,8 +1,8 @@
 //! Methods that change nodes of the author's member.
 //!
-//! These methods store the desired roles. The Raft group follows one step at a time, and execution stores the actual
-//! [`Membership`]. Only a proposal changes the number of voters: a voter's successor is `joining` until its member
-//! promotes it.
+//! These methods store the desired roles. The Raft group follows one step at a time, and execution
+//! stores the actual [`Membership`]. Only a proposal changes the number of voters: a voter's
+//! successor is `joining` until its member promotes it.
 
 use alloc::{format, vec::Vec};
 

@@ -204,7 +204,8 @@ fn check_keys_are_new(host: &dyn Host, proposal: &Proposal) -> Result<()> {
     Ok(())
 }
 
-/// Refuses a node id or an address that a pending proposal would register. Otherwise one member could make that proposal fail.
+/// Refuses a node id or an address that a pending proposal would register. Otherwise one member
+/// could make that proposal fail.
 pub(crate) fn check_unclaimed(host: &dyn Host, node: NodeId, addresses: &[String]) -> Result<()> {
     for (id, _) in pending(host)? {
         for new in read(host, id)?.terms.actions.iter().flat_map(Action::new_nodes) {

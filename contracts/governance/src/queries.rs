@@ -44,8 +44,8 @@ pub(crate) fn parameters(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&parameters.collect::<Result<Vec<_>>>()?)
 }
 
-/// `identities`: a page of one member's identities, by key id; empty for an unknown member. A removed
-/// member's keys count as revoked.
+/// `identities`: a page of one member's identities, by key id; empty for an unknown member. A
+/// removed member's keys count as revoked.
 pub(crate) fn identities(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let IdentitiesQuery { member, after, limit } = decode_args(args)?;
     let limit = page_size(limit)?;

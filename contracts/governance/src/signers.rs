@@ -13,8 +13,8 @@ use precinto_protocol::{
 
 use crate::{configuration, methods::code};
 
-/// `seal`: puts the signer set in force that the registry asks for. Any node may bring the seal: what
-/// counts are the signatures in it, of more than half of the members of the set in force.
+/// `seal`: puts the signer set in force that the registry asks for. Any node may bring the seal:
+/// what counts are the signatures in it, of more than half of the members of the set in force.
 pub(crate) fn seal(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let seal: Seal = decode_args(args)?;
     let in_force = Key::from(&RegistryKey::signer_set());
@@ -74,8 +74,8 @@ fn change_awaited(host: &mut dyn Host, change: impl FnOnce(&mut Vec<MemberId>)) 
     Ok(())
 }
 
-/// Refuses to retire a node without which an earlier retirement could not be sealed. Members can always complete that seal
-/// first, with their root keys if necessary.
+/// Refuses to retire a node without which an earlier retirement could not be sealed. Members can
+/// always complete that seal first, with their root keys if necessary.
 pub(crate) fn check_sealable_without(host: &dyn Host, leaving: NodeId) -> Result<()> {
     let configuration = configuration::read(host);
     let signers = &configuration.signers;

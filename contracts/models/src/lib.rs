@@ -8,16 +8,20 @@
 //! (absent) ---------> candidate ----------> active ---------------------------------------> retired
 //!                                              ^--------------------- activate ---------------'
 //! ```
-//! A model that runs outside the nodes is never active: `approve` makes it a candidate with an approver.
+//! A model that runs outside the nodes is never active: `approve` makes it a candidate with an
+//! approver.
 //!
-//! Methods: `notarize`, `activate`, `approve`, `retire`, `withdraw`. Queries: `record`, `history`, `list`, `reason`.
+//! Methods: `notarize`, `activate`, `approve`, `retire`, `withdraw`. Queries: `record`, `history`,
+//! `list`, `reason`.
 //!
-//! An activation or an approval can have a reason, which the member's node has encrypted. The contract only stores the bytes.
+//! An activation or an approval can have a reason, which the member's node has encrypted. The
+//! contract only stores the bytes.
 //!
 //! # Invariants
 //! * The commitment of a model never changes, so an approval always refers to the same card.
 //! * A member has at most one active model, and that model is not withdrawn.
-//! * The person who activates or approves a model is not the person who registered it (four-eyes approval).
+//! * The person who activates or approves a model is not the person who registered it (four-eyes
+//!   approval).
 //!
 //! # What this crate must never depend on
 //! Anything but the contract SDK, the notary and the formats.

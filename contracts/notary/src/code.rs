@@ -1,5 +1,5 @@
-//! Rejection codes, in addition to the SDK's (`bad-arguments`, `no-author`, `unknown-method`, `corrupt-state`). Clients
-//! depend on them, so a code never changes its meaning.
+//! Rejection codes, in addition to the SDK's (`bad-arguments`, `no-author`, `unknown-method`,
+//! `corrupt-state`). Clients depend on them, so a code never changes its meaning.
 
 /// The newest version of the record is this very one: the call was made before.
 pub const ALREADY_NOTARIZED: &str = "already-notarized";

@@ -37,8 +37,8 @@ fn record<K: Kind>(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&host.read::<Version<K::Facts>>(&keys::record(&member, &id))?)
 }
 
-/// `history`: versions of one record from an index on, oldest first, at most [`MAX_PAGE`]; none from
-/// the end on, or if there is no such record.
+/// `history`: versions of one record from an index on, oldest first, at most [`MAX_PAGE`]; none
+/// from the end on, or if there is no such record.
 fn history(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let HistoryQuery { member, id, from } = decode_args(args)?;
     check_member("member", &member)?;

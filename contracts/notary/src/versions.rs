@@ -45,7 +45,8 @@ impl Change {
     }
 }
 
-/// Does what a call of a contract of notarized records asks for: `notarize`, `correct` or `withdraw`.
+/// Does what a call of a contract of notarized records asks for: `notarize`, `correct` or
+/// `withdraw`.
 ///
 /// # Errors
 /// [`Rejection::UNKNOWN_METHOD`], or what the method says.
@@ -101,12 +102,12 @@ fn correct<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     add::<K>(host, &context, Change::Corrected, version, Some(present))
 }
 
-/// `agree`: the author's member agrees with the newest version of another member's record. `mark` notes it in the
-/// facts.
+/// `agree`: the author's member agrees with the newest version of another member's record. `mark`
+/// notes it in the facts.
 ///
 /// # Errors
-/// [`code::OWN_RECORD`], [`code::UNKNOWN_RECORD`], [`code::RECORD_WITHDRAWN`], [`code::NOT_NEWEST`],
-/// [`code::ALREADY_AGREED`], or what `mark` says.
+/// [`code::OWN_RECORD`], [`code::UNKNOWN_RECORD`], [`code::RECORD_WITHDRAWN`],
+/// [`code::NOT_NEWEST`], [`code::ALREADY_AGREED`], or what `mark` says.
 pub fn agree<K: Kind>(
     host: &mut dyn Host,
     args: &[u8],
@@ -164,11 +165,12 @@ pub fn restate<K: Kind>(
     write::<K>(host, Change::Restated(event), &version)
 }
 
-/// `withdraw`: the record no longer counts. One that was withdrawn for another reason can still be taken back for
-/// [`WithdrawalReason::Rights`].
+/// `withdraw`: the record no longer counts. One that was withdrawn for another reason can still be
+/// taken back for [`WithdrawalReason::Rights`].
 ///
 /// # Errors
-/// [`code::UNKNOWN_RECORD`], [`code::RECORD_WITHDRAWN`], [`code::NOT_NEWEST`], [`code::SAME_PERSON`].
+/// [`code::UNKNOWN_RECORD`], [`code::RECORD_WITHDRAWN`], [`code::NOT_NEWEST`],
+/// [`code::SAME_PERSON`].
 fn withdraw<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let (Withdraw { id, reason, approved_by }, follows) = decode_withdrawal(args)?;
     let context = host.context();
@@ -198,7 +200,8 @@ fn withdraw<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     write::<K>(host, Change::Withdrawn, &withdrawn)
 }
 
-/// Decodes the arguments of `withdraw`, with the version that the withdrawal follows if they name one.
+/// Decodes the arguments of `withdraw`, with the version that the withdrawal follows if they name
+/// one.
 ///
 /// # Errors
 /// [`Rejection::BAD_ARGUMENTS`].

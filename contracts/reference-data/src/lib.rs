@@ -1,11 +1,12 @@
-//! The contract `reference-data`: commitments to images and spectra for training, with the reliability of their
-//! annotations.
+//! The contract `reference-data`: commitments to images and spectra for training, with the
+//! reliability of their annotations.
 //!
-//! [`notary`] implements the versioning. A record's public facts are its [`ReferenceFacts`]. Methods: `notarize`,
-//! `correct`, `agree`, `withdraw`. Queries: `record`, `history`, `tagged`, `list`.
+//! [`notary`] implements the versioning. A record's public facts are its [`ReferenceFacts`].
+//! Methods: `notarize`, `correct`, `agree`, `withdraw`. Queries: `record`, `history`, `tagged`,
+//! `list`.
 //!
-//! An owner cannot declare its annotations *agreed*. Only `agree` does that, called by an annotator of another member
-//! who has seen them. Any later correction removes that status.
+//! An owner cannot declare its annotations *agreed*. Only `agree` does that, called by an annotator
+//! of another member who has seen them. Any later correction removes that status.
 //!
 //! # What this crate must never depend on
 //! Anything but the contract SDK, the notary and the formats.

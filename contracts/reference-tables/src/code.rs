@@ -1,5 +1,5 @@
-//! Rejection codes, in addition to the SDK's (`bad-arguments`, `unknown-method`, `corrupt-state`). Clients depend on
-//! them, so a code never changes its meaning.
+//! Rejection codes, in addition to the SDK's (`bad-arguments`, `unknown-method`, `corrupt-state`).
+//! Clients depend on them, so a code never changes its meaning.
 
 /// The table was made for another purpose.
 pub const KIND_DIFFERS: &str = "kind-differs";

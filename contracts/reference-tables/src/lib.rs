@@ -1,23 +1,26 @@
-//! The contract `reference-tables`: the versions of reference tables, and the days on which each is in force.
+//! The contract `reference-tables`: the versions of reference tables, and the days on which each is
+//! in force.
 //!
 //! # Mental model
-//! A table is a sequence of versions. Each is in force from its first day until the first day of a later one. Queries
-//! are bitemporal: they name a *day* and a recorded time, because a version may be published late, corrected or
-//! withdrawn after decisions were based on it. Nothing is overwritten: a correction is a new version with the same
-//! first day.
+//! A table is a sequence of versions. Each is in force from its first day until the first day of a
+//! later one. Queries are bitemporal: they name a *day* and a recorded time, because a version may
+//! be published late, corrected or withdrawn after decisions were based on it. Nothing is
+//! overwritten: a correction is a new version with the same first day.
 //!
 //! ```text
 //! published:  #0 from 1 January,  #1 from 1 March,  #2 from 1 January (corrects #0)
 //! in force:   January, February: #2 (before it was published: #0);  since March: #1
 //! ```
 //!
-//! Methods: `publish`, `withdraw` (tables of the caller's member), `publish-common`, `withdraw-common` (tables of all
-//! members). Queries: `in-force`, `versions`, `digest`, `history`, `list`. Arguments and results are defined in
-//! [`precinto_protocol::tables`], rejection codes in [`code`].
+//! Methods: `publish`, `withdraw` (tables of the caller's member), `publish-common`,
+//! `withdraw-common` (tables of all members). Queries: `in-force`, `versions`, `digest`, `history`,
+//! `list`. Arguments and results are defined in [`precinto_protocol::tables`], rejection codes in
+//! [`code`].
 //!
 //! # Invariants
-//! * A member publishes only under its own id, which comes from the author, never from the arguments. Common tables
-//!   have no member id; the endorsement policy determines whose signatures they need.
+//! * A member publishes only under its own id, which comes from the author, never from the
+//!   arguments. Common tables have no member id; the endorsement policy determines whose signatures
+//!   they need.
 //! * A member's publications never raise the cost of a query about another member's table.
 //!
 //! # What this crate must never depend on

@@ -15,13 +15,14 @@ use precinto_protocol::{
 
 use crate::{code, fields, keys};
 
-/// Versions that are looked at for the one in force, the latest day first: two thirds of a call's fuel.
-/// Only those are passed over that were withdrawn, or published after the time whose knowledge is asked
-/// for: a daily table can so be asked what it said about today more than two years ago.
+/// Versions that are looked at for the one in force, the latest day first: two thirds of a call's
+/// fuel. Only those are passed over that were withdrawn, or published after the time whose
+/// knowledge is asked for: a daily table can so be asked what it said about today more than two
+/// years ago.
 pub const MAX_LOOKED_AT: usize = 1_000;
 
-/// Versions that are read at a time: every one that is asked for costs, and the first is nearly always
-/// the right one.
+/// Versions that are read at a time: every one that is asked for costs, and the first is nearly
+/// always the right one.
 const STEP: u32 = 4;
 
 /// `in-force`: the version that counts on a day.

@@ -1,8 +1,9 @@
-//! The contract `table-details`: commitments to the descriptions of table versions, through which partners get the
-//! tables' files. The contract `reference-tables` determines which version is in force.
+//! The contract `table-details`: commitments to the descriptions of table versions, through which
+//! partners get the tables' files. The contract `reference-tables` determines which version is in
+//! force.
 //!
-//! [`notary`] implements the versioning. A record's public facts are its [`TableFacts`]. Methods: `notarize`,
-//! `correct`, `withdraw`. Queries: `record`, `history`, `tagged`, `list`.
+//! [`notary`] implements the versioning. A record's public facts are its [`TableFacts`]. Methods:
+//! `notarize`, `correct`, `withdraw`. Queries: `record`, `history`, `tagged`, `list`.
 //!
 //! # What this crate must never depend on
 //! Anything but the contract SDK, the notary and the formats.

@@ -39,7 +39,8 @@ pub fn on_both<C: Contract + 'static>(name: &'static str, test: impl Fn(MockLedg
 
 /// Creates two tests from each named function of a ledger: one on `native()`, and one on `wasm()`.
 ///
-/// The list starts with `in crate::module;`, the module that defines these two functions. The default is the crate's root.
+/// The list starts with `in crate::module;`, the module that defines these two functions. The
+/// default is the crate's root.
 #[macro_export]
 #[allow(clippy::crate_in_macro_def, reason = "the two functions are the calling crate's")]
 macro_rules! native_and_wasm {
@@ -128,8 +129,8 @@ impl Built {
         self.fuel(ledger.host().next_call(context, true), precinto_vm::Entry::Query, input)
     }
 
-    /// Fuel that a call by `signers` would use on the ledger as it stands after at least one call. It
-    /// leaves nothing.
+    /// Fuel that a call by `signers` would use on the ledger as it stands after at least one call.
+    /// It leaves nothing.
     ///
     /// # Panics
     /// If the call fails.

@@ -26,7 +26,9 @@ const BATCH_MS = 500;
 const REOPEN_MS = 3_000;
 /** A row can enter a list without an event: a partner's record arrives late, or a scheduled change takes effect. */
 const LIST_MS = 600_000;
-/** The pauses before each look for a record that a query awaits. A stream of events causes one look in `ARRIVALS_MS`. */
+/**
+ * The pauses before each look for a record that a query awaits. A stream of events causes one look in `ARRIVALS_MS`.
+ */
 const [LOOKS_MS, ARRIVALS_MS] = [[2_000, 10_000, 60_000], 10_000];
 
 interface Reading {
@@ -136,7 +138,9 @@ export function follow(height: number): () => void {
       stream.addEventListener("closed", resume);
     }
   }
-  /** A node that is cut off ends the stream every 15 seconds. The browser's own pause would count as an interruption. */
+  /**
+   * A node that is cut off ends the stream every 15 seconds. The browser's own pause would count as an interruption.
+   */
   function resume({ data }: MessageEvent<string>): void {
     const closed = JSON.parse(data) as { code: string; resume: string };
     if (closed.code !== "cut-off") return;

@@ -12,7 +12,9 @@ export interface Source {
   concerns: Concerns;
   /** Whether the query is refetched unasked. Not for a list whose rows would move, or for reads of many records. */
   follows?: boolean;
-  /** The events after which a partner's record may arrive, which no event announces. Only for a query that reads none. */
+  /**
+   * The events after which a partner's record may arrive, which no event announces. Only for a query that reads none.
+   */
   awaits?: Concerns;
 }
 

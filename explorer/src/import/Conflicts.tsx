@@ -18,7 +18,9 @@ const DECISIONS = ["keep_suspended", "reinstate"] as const;
 
 const numberOf = (row: ReadRow): string => row.understood?.number ?? "";
 
-/** The rows without a date that would end a suspension which a person made. A decided row stays, so that it can change. */
+/**
+ * The rows without a date that would end a suspension which a person made. A decided row stays, so that it can change.
+ */
 export function Undated(props: {
   rows: ReadRow[];
   answers: Answers;

@@ -77,7 +77,9 @@ const planRows = (rows: ReadRow[], restore: boolean): Task[] =>
     };
   });
 
-/** Closes the open requests that a new comparison finds on the ledger. The others still follow the previewed version. */
+/**
+ * Closes the open requests that a new comparison finds on the ledger. The others still follow the previewed version.
+ */
 export function compare(tasks: Task[], { rows, problem, absence }: Reading): void {
   if (problem) throw new ApiError(problem.code, problem.detail, problem.hint);
   for (const [at, task] of tasks.entries()) {

@@ -1,4 +1,6 @@
-/** The list of the control results that this node holds. Only `subjects`, or a search in private fields, reports reads. */
+/**
+ * The list of the control results that this node holds. Only `subjects`, or a search in private fields, reports reads.
+ */
 import { skipToken, useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { Link } from "wouter";

@@ -22,7 +22,9 @@ export const pending = (type: string, query: { cursor?: string; limit?: number }
 export const allPending = (type: string): Promise<Schemas["WaitingProposal"][]> =>
   allPages((cursor) => pending(type, { cursor, limit: 100 }).then((page) => ({ rows: page.pending, next: page.next })));
 
-/** Whether a proposal has this reference. Authors may replace their own proposals, which a new entry does not intend. */
+/**
+ * Whether a proposal has this reference. Authors may replace their own proposals, which a new entry does not intend.
+ */
 export async function isProposed(type: string, reference: string): Promise<boolean> {
   return (await allPending(type)).some((it) => it.record?.reference === reference);
 }

@@ -1,4 +1,6 @@
-/** The groups of fields that the agreement form offers. They cover every field; the command line accepts single ones. */
+/**
+ * The groups of fields that the agreement form offers. They cover every field; the command line accepts single ones.
+ */
 import { steps } from "../records/json";
 
 export interface Group {

@@ -30,7 +30,10 @@ export function useWithholdings(filters: {
   });
 }
 
-/** Returns a function that gives a decision's reason class and reference. A printed sheet goes to outsiders, and has none. */
+/**
+ * Returns a function that gives a decision's reason class and reference. A printed sheet goes to outsiders, and has
+ * none.
+ */
 export function useGrounds(): (of: Decision) => string {
   const t = useText("withholding", "operators");
   const { member } = useSession();

@@ -1,4 +1,7 @@
-/** An area on which a file is dropped, and which opens the file chooser. `onFile` gets each file, and `onFiles` the whole choice. */
+/**
+ * An area on which a file is dropped, and which opens the file chooser. `onFile` gets each file, and `onFiles` the
+ * whole choice.
+ */
 import { type ComponentProps, type ReactElement, useState } from "react";
 import css from "./drop.module.css";
 

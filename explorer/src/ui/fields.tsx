@@ -148,8 +148,8 @@ function TextInput({ label, hint, error, optional, onChange, ...props }: Props<"
 }
 
 /**
- * A filter by day or month, which takes effect once it is complete. A browser reports the year 0002 while the user types
- * 2026, and one without a control for months reports every keystroke.
+ * A filter by day or month, which takes effect once it is complete. A browser reports the year 0002 while the user
+ * types 2026, and one without a control for months reports every keystroke.
  */
 export function DayInput({
   type = "date",

@@ -1,8 +1,8 @@
 //! Checks and repairs the data of a stopped node.
 //!
-//! The storage crate checks its tables. This module also executes the blocks again, and rebuilds a damaged ledger that
-//! way. Only the ledger is repaired: the Raft log holds this node's own votes and acknowledgements, which no peer can
-//! restore. The vault is checked against the ledger.
+//! The storage crate checks its tables. This module also executes the blocks again, and rebuilds a
+//! damaged ledger that way. Only the ledger is repaired: the Raft log holds this node's own votes
+//! and acknowledgements, which no peer can restore. The vault is checked against the ledger.
 
 mod vault;
 
@@ -178,7 +178,8 @@ impl Stopped {
         Ok(self.directory.reindex(&identity)?)
     }
 
-    /// Lets a vault whose write-ahead log is damaged open again, without the writes from the damage on.
+    /// Lets a vault whose write-ahead log is damaged open again, without the writes from the damage
+    /// on.
     ///
     /// # Errors
     /// If the vault has another kind of damage; nothing is changed then.
@@ -197,8 +198,8 @@ impl Stopped {
         let mut examination = self.open()?;
         // Tells how far the ledger came, and what was committed.
         examination.run(Check::RaftLog);
-        // No further: of newer blocks no root is known by which to find the Raft group that was in force. The node
-        // applies them itself, with the changes of the group between them.
+        // No further: of newer blocks no root is known by which to find the Raft group that was in
+        // force. The node applies them itself, with the changes of the group between them.
         let height = examination.height().or_else(|| examination.ends_at()).unwrap_or(0);
         let rebuild = self.execute(&examination, height)?;
         let reached = rebuild.ledger().head().map_or(0, |head| head.block.height);

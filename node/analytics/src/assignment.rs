@@ -57,7 +57,8 @@ impl Assignment {
         self.results.is_empty()
     }
 
-    /// Encodes the assignment for [`Assignment::decode`], in parts that share the memory of the history's results.
+    /// Encodes the assignment for [`Assignment::decode`], in parts that share the memory of the
+    /// history's results.
     ///
     /// # Panics
     /// Never: writing to memory cannot fail.

@@ -1,4 +1,5 @@
-//! The models that a review tests: built-in ones, which it runs, and external ones, whose scores the results have.
+//! The models that a review tests: built-in ones, which it runs, and external ones, whose scores
+//! the results have.
 
 use precinto_protocol::aeo::Date;
 use serde::{Deserialize, Serialize};
@@ -10,8 +11,8 @@ use crate::{Model, ModelError, card::Card};
 pub struct External {
     /// The name under which the results have the model's scores.
     pub name: String,
-    /// The day after the newest control in the model's manifest, as days since 1970. Every case with a training record begins
-    /// before that day.
+    /// The day after the newest control in the model's manifest, as days since 1970. Every case
+    /// with a training record begins before that day.
     pub unseen_from: u32,
     /// The verdict counts only the controls from this time on, Unix time in milliseconds.
     pub judged_from_ms: u64,

@@ -193,7 +193,8 @@ pub struct Evaluation {
     /// The model on the random controls among the test cases; `None` if the basis is `truth`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub random: Option<RandomControls>,
-    /// The recovered duties and taxes by ranking; `None` without a head for revenue or without such amounts.
+    /// The recovered duties and taxes by ranking; `None` without a head for revenue or without such
+    /// amounts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub money: Option<Recovered>,
 }
@@ -215,7 +216,8 @@ pub struct RandomControls {
 /// The recovered duties and taxes of the test cases.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Recovered {
-    /// The currency in which the amounts are compared. Amounts without an exchange rate are left out.
+    /// The currency in which the amounts are compared. Amounts without an exchange rate are left
+    /// out.
     pub currency: Currency,
     /// Test cases with a recovered amount.
     pub findings: u64,

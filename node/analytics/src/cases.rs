@@ -1,7 +1,8 @@
 //! Cases: a member's results about one consignment count as one control.
 //!
-//! A scan, the examination that follows it and a later audit are three results. A declaration at the border never sees any of
-//! them, and they show one irregularity. The case is therefore the first control, with the findings of all.
+//! A scan, the examination that follows it and a later audit are three results. A declaration at
+//! the border never sees any of them, and they show one irregularity. The case is therefore the
+//! first control, with the findings of all.
 
 use std::{
     borrow::Cow,
@@ -21,7 +22,8 @@ use crate::{
 /// Days after which a container is taken to carry another consignment.
 const CONTAINER_DAYS: u64 = 14;
 
-/// Most results of one case. More come from a placeholder or from a fleet of containers, and stay separate.
+/// Most results of one case. More come from a placeholder or from a fleet of containers, and stay
+/// separate.
 const MAX_RESULTS: usize = 20;
 
 /// Most results among which an identifier is looked up. One that occurs more often links nothing.
@@ -59,7 +61,8 @@ pub(crate) struct Results {
     by_identifier: BTreeMap<(Key, Fingerprint), Day>,
 }
 
-/// The day of a control (UTC), which spares unpacking the many results about other journeys of a container.
+/// The day of a control (UTC), which spares unpacking the many results about other journeys of a
+/// container.
 type Day = u16;
 
 fn day(result: &ControlResult) -> Day {
@@ -74,7 +77,8 @@ type Records = Vec<Fingerprint>;
 struct Search {
     /// The record that counts as absent.
     without: Option<Fingerprint>,
-    /// Records that are known to be linked with more than [`MAX_RESULTS`]. A link to one of them ends a search.
+    /// Records that are known to be linked with more than [`MAX_RESULTS`]. A link to one of them
+    /// ends a search.
     crowded: BTreeSet<Fingerprint>,
 }
 
@@ -120,7 +124,8 @@ impl Results {
         })
     }
 
-    /// Returns the cases to uncount (-1) and then to count (1) as a record comes, or with the `sign` -1 as it goes.
+    /// Returns the cases to uncount (-1) and then to count (1) as a record comes, or with the
+    /// `sign` -1 as it goes.
     pub(crate) fn changes<'a>(
         &self,
         record: Fingerprint,
@@ -224,7 +229,8 @@ impl Results {
         case
     }
 
-    /// Only a finding leads to further controls, so their kinds and details would give the outcome away.
+    /// Only a finding leads to further controls, so their kinds and details would give the outcome
+    /// away.
     fn joined(&self, records: &[Fingerprint]) -> (Fingerprint, ControlResult) {
         let mut results: Vec<_> = records.iter().map(|it| (*it, self.unpacked(*it))).collect();
         results.sort_by_key(|(_, it)| (it.controlled_ms, it.known_ms, it.seed));
@@ -255,7 +261,8 @@ impl Results {
     }
 }
 
-/// Returns the cases of results in the order of their first controls' indices, each with that index.
+/// Returns the cases of results in the order of their first controls' indices, each with that
+/// index.
 pub(crate) fn cases<'a>(
     results: impl Iterator<Item = &'a PackedResult>,
 ) -> Vec<(usize, PackedResult)> {
@@ -272,7 +279,8 @@ fn identifiers(result: &ControlResult) -> &[Identifier] {
     if result.label().is_some() { &result.identifiers } else { &[] }
 }
 
-/// Whether two results about one container are about one consignment. A container is used again, and may hold several.
+/// Whether two results about one container are about one consignment. A container is used again,
+/// and may hold several.
 fn is_one_journey(a: &ControlResult, b: &ControlResult) -> bool {
     let is_in_both = |own: &Identifier| {
         own.scheme != ConsignmentScheme::Container

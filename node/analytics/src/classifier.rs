@@ -1,6 +1,7 @@
 //! The card of an image classifier, and reading a card of any kind.
 //!
-//! `schemas/records/model/4.json` is the schema. The Python SDK trains the classifier; a node only registers it.
+//! `schemas/records/model/4.json` is the schema. The Python SDK trains the classifier; a node only
+//! registers it.
 
 use serde::{Deserialize, Serialize, de::IgnoredAny};
 
@@ -43,7 +44,8 @@ pub struct Classifier {
     pub labels: Vec<Label>,
     /// Results on validation images.
     pub results: Vec<Validation>,
-    /// The federated run that trained the classifier. The manifest then lists only the member's own scans.
+    /// The federated run that trained the classifier. The manifest then lists only the member's own
+    /// scans.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub federation: Option<Federation>,
 }
@@ -131,7 +133,8 @@ pub struct Label {
 /// The result of one method on a part of the validation images.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Validation {
-    /// `pooled` (the classifier), `local` (trained on own images only) or `histogram` (a baseline on grey values).
+    /// `pooled` (the classifier), `local` (trained on own images only) or `histogram` (a baseline
+    /// on grey values).
     pub method: String,
     /// Owners of the images: `all` or `own`.
     pub owner: String,
@@ -149,7 +152,8 @@ pub struct Validation {
 }
 
 impl Classifier {
-    /// Returns the classifier's mean AUC over the labels on all validation images, if it was evaluated.
+    /// Returns the classifier's mean AUC over the labels on all validation images, if it was
+    /// evaluated.
     pub fn auc(&self) -> Option<Estimate> {
         let mut means = self.results.iter().filter(|it| it.label.is_none());
         let owner = if self.federation.is_some() { "own" } else { "all" };
@@ -158,7 +162,8 @@ impl Classifier {
         overall.map(|it| it.auc)
     }
 
-    /// Returns the number of images in the sources: for training and, unless the run was federated, for validation.
+    /// Returns the number of images in the sources: for training and, unless the run was federated,
+    /// for validation.
     pub fn images(&self) -> u64 {
         let counts = self.sources.iter().flat_map(|it| [it.real, it.staged, it.synthetic]);
         counts.fold(0, u64::saturating_add)

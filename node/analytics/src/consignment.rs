@@ -54,7 +54,8 @@ pub struct Consignment {
 /// An operator in one role.
 #[derive(Clone, Debug, Encode, Decode)]
 struct Operator {
-    /// The canonical identifier of the firm. Aliases come and go, so they are looked up when the operator is counted.
+    /// The canonical identifier of the firm. Aliases come and go, so they are looked up when the
+    /// operator is counted.
     #[cbor(n(0), with = "crate::assignment::text")]
     firm: Arc<str>,
     #[n(1)]
@@ -113,7 +114,8 @@ impl Consignment {
             lines.push(Line::read(&Value::Null));
         }
         Consignment {
-            // Without a zone, this is the latest instant that is certainly not after the local midnight.
+            // Without a zone, this is the latest instant that is certainly not after the local
+            // midnight.
             day_ms: time.and_then(start_of_day).unwrap_or(latest_ms.saturating_sub(DAY_MS)),
             day: time.and_then(|it| Date::parse(it.get(..10)?)).unwrap_or(Date::of_ms(latest_ms)),
             direction: document["direction"].as_str().map(key),
@@ -133,7 +135,8 @@ impl Consignment {
         self.day
     }
 
-    /// Returns the canonical identifiers of the operators, which [`References::with_aliases`] must know.
+    /// Returns the canonical identifiers of the operators, which [`References::with_aliases`] must
+    /// know.
     pub fn firms(&self) -> impl Iterator<Item = (Scheme, Arc<str>)> + use<> {
         let operators = [&self.importer, &self.exporter, &self.declarant].map(Clone::clone);
         operators.into_iter().flatten().map(|it| (it.scheme, it.firm))

@@ -25,7 +25,8 @@ const HALF_LIFE_DAYS: f64 = 30.0;
 /// The day with the weight 1, in 2060. An `f64` holds the weights of 80 years before and after it.
 const EPOCH: Date = Date(32_872);
 
-/// Largest share of the value that counts as recovered, so that one wrong amount does not rule all others.
+/// Largest share of the value that counts as recovered, so that one wrong amount does not rule all
+/// others.
 const MAX_RECOVERED: f64 = 10.0;
 
 /// Statistics of a set of labelled control results.
@@ -41,7 +42,8 @@ pub(crate) struct Counts {
     pub(crate) medians: Medians,
     /// For the group of a declared HS subheading, the codes that controls found instead.
     pub(crate) found_codes: HashMap<Key, BTreeMap<Hs, i64>>,
-    /// By [`recovering`] goods: the findings that recovered an amount, and the sum of its shares of their value.
+    /// By [`recovering`] goods: the findings that recovered an amount, and the sum of its shares of
+    /// their value.
     pub(crate) recovered: HashMap<Key, (i64, f64)>,
     /// Results by the start of their day.
     days_ms: BTreeMap<u64, i64>,
@@ -96,7 +98,8 @@ pub(crate) fn weight(day_ms: u64) -> f64 {
     (days / HALF_LIFE_DAYS).clamp(-980.0, 980.0).exp2()
 }
 
-/// Returns the direction with which a kind of group is compared. A direction itself is compared with all results.
+/// Returns the direction with which a kind of group is compared. A direction itself is compared
+/// with all results.
 pub(crate) fn compared(of: &Consignment, group: usize) -> Option<Key> {
     of.direction.filter(|_| group != Group::Direction as usize)
 }
@@ -106,7 +109,8 @@ pub(crate) fn peers(hs6: Key, currency: Option<Currency>) -> Key {
     key((hs6, currency))
 }
 
-/// Returns the group in which a member's recovered amounts are compared: one HS subheading and origin, or all goods.
+/// Returns the group in which a member's recovered amounts are compared: one HS subheading and
+/// origin, or all goods.
 pub(crate) fn recovering(member: usize, goods: Option<Key>) -> Key {
     key((member, goods))
 }
@@ -140,7 +144,8 @@ impl Counts {
         let shares = found.then(|| std::array::from_fn::<_, HEADS, _>(|head| result.shares(head)));
         let revenue = shares.as_ref().map_or(&[][..], |it| &it[Threat::Revenue.head()]);
         let mut recovering_goods = BTreeSet::from([None]);
-        // `None` is the total of a kind of group. It has each line once, however many successors its code has.
+        // `None` is the total of a kind of group. It has each line once, however many successors
+        // its code has.
         let mut parts: BTreeMap<(usize, Option<Key>), Part> = BTreeMap::new();
         let operators = consignment.operators(self.version, references);
         for (at, line) in consignment.lines.iter().enumerate() {
@@ -228,7 +233,8 @@ impl Counts {
     }
 }
 
-/// Returns the recovered amount as a share of the value of the lines that have a share in the finding.
+/// Returns the recovered amount as a share of the value of the lines that have a share in the
+/// finding.
 fn recovered_share(result: &ControlResult, shares: &[f64], references: &References) -> Option<f64> {
     let recovered = result.recovered?;
     let consignment = &result.consignment;
@@ -292,7 +298,8 @@ impl Sum {
     fn count(&mut self, share: f64, weight: f64, sign: i64) {
         self.results += sign;
         let sign = sign as f64;
-        // Rounding leaves a trace of removed results, which must not outlast the last one or turn a sum negative.
+        // Rounding leaves a trace of removed results, which must not outlast the last one or turn a
+        // sum negative.
         let added = |sum: f64, more: f64| {
             if self.results == 0 { 0.0 } else { (sum + sign * more).max(0.0) }
         };

@@ -1,6 +1,7 @@
 //! Evaluation in time: each test case is scored with the results that were known before its day.
 //!
-//! Training tests a model of the earlier results on the member's last quarter. `review.rs` tests registered models later.
+//! Training tests a model of the earlier results on the member's last quarter. `review.rs` tests
+//! registered models later.
 
 use std::{
     cmp::Reverse,
@@ -73,9 +74,10 @@ pub(crate) struct Test<'a> {
 }
 
 impl TrainingSet {
-    /// Evaluates `holdout`, which was fitted to [`Part::BeforeTest`], against its baselines, and stores it in `model` with the
-    /// profile of the test period. The test cases are the member's own ones of that period, or else the declarations of
-    /// `truth`. `None` without `holdout`, or unless the test cases have both outcomes.
+    /// Evaluates `holdout`, which was fitted to [`Part::BeforeTest`], against its baselines, and
+    /// stores it in `model` with the profile of the test period. The test cases are the member's
+    /// own ones of that period, or else the declarations of `truth`. `None` without `holdout`, or
+    /// unless the test cases have both outcomes.
     pub(crate) fn test(
         &self,
         model: &mut Model,
@@ -133,8 +135,8 @@ impl TrainingSet {
 }
 
 impl Test<'_> {
-    /// Evaluates a model's scores against the baselines, and against those of a `local` model. `None` unless the cases have
-    /// both outcomes.
+    /// Evaluates a model's scores against the baselines, and against those of a `local` model.
+    /// `None` unless the cases have both outcomes.
     pub(crate) fn evaluate(
         &self,
         model: &Model,
@@ -184,7 +186,8 @@ impl Test<'_> {
         Some((evaluation, model.threats.iter().filter_map(|it| of_threat(it.0)).collect()))
     }
 
-    /// Returns what each model makes of each case, with those of `results` that were known before the case's day.
+    /// Returns what each model makes of each case, with those of `results` that were known before
+    /// the case's day.
     pub(crate) fn rank<'r>(
         &self,
         models: &[&Model],

@@ -1,4 +1,5 @@
-//! The card of an external model: a file that a team trained and runs itself, and that the node never parses.
+//! The card of an external model: a file that a team trained and runs itself, and that the node
+//! never parses.
 //!
 //! `schemas/records/model/5.json` is the schema.
 

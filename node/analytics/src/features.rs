@@ -127,7 +127,8 @@ pub struct Feature {
 }
 
 impl Feature {
-    /// Returns the features of a version, which are the first of [`FEATURES`]; `None` for an unknown version.
+    /// Returns the features of a version, which are the first of [`FEATURES`]; `None` for an
+    /// unknown version.
     pub fn of_version(version: u64) -> Option<&'static [Feature]> {
         match version {
             1 => Some(&FEATURES[..20]),

@@ -1,9 +1,10 @@
-//! The optional fields of a consignment, and whether a member fills them in regardless of the outcome.
+//! The optional fields of a consignment, and whether a member fills them in regardless of the
+//! outcome.
 
 use crate::{Consignment, ControlResult, metrics::split_mix, threat::OVERALL};
 
-/// Difference between the shares of findings and of clean results that state a field, from which the
-/// field is ignored.
+/// Difference between the shares of findings and of clean results that state a field, from which
+/// the field is ignored.
 const WIDE_DIFFERENCE: f64 = 0.25;
 
 /// Standard errors by which the two shares must differ as well.
@@ -119,7 +120,8 @@ impl Presence {
     }
 
     /// Returns a result's consignment without the fields whose presence would hint at the outcome,
-    /// and with each field hidden in the share `blanked` of the results. An HS code is hidden by cutting it to its heading.
+    /// and with each field hidden in the share `blanked` of the results. An HS code is hidden by
+    /// cutting it to its heading.
     pub(crate) fn shown(&self, result: &ControlResult, blanked: f64) -> Consignment {
         let found = result.has_finding(OVERALL);
         let mut state = result.seed;

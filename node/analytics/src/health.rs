@@ -1,4 +1,5 @@
-//! Detects changes since a model's training: training data that is no longer available, and members that have joined.
+//! Detects changes since a model's training: training data that is no longer available, and members
+//! that have joined.
 
 use std::collections::BTreeMap;
 
@@ -28,7 +29,8 @@ pub struct Health {
 }
 
 impl TrainedOn {
-    /// Reads an encoded [`Manifest`](precinto_protocol::proof::trace::Manifest), one record at a time.
+    /// Reads an encoded [`Manifest`](precinto_protocol::proof::trace::Manifest), one record at a
+    /// time.
     ///
     /// # Errors
     /// If the file is no manifest.

@@ -92,7 +92,8 @@ impl History {
         self.counts.members.iter().map(|it| (&*it.id, it.presence.results())).filter(|it| it.1 > 0)
     }
 
-    /// Returns the hit rates by member, month and model. Within a month, the random controls come first.
+    /// Returns the hit rates by member, month and model. Within a month, the random controls come
+    /// first.
     pub fn hit_rates(&self) -> impl Iterator<Item = (&str, &HitRate)> {
         self.hit_rates.rates()
     }
@@ -138,8 +139,9 @@ impl History {
         })
     }
 
-    /// Adds `results` in time order, and returns what `see` makes of each day's cases with the results
-    /// that were known before that day. `see` gets the indices of the cases, and returns a value for each.
+    /// Adds `results` in time order, and returns what `see` makes of each day's cases with the
+    /// results that were known before that day. `see` gets the indices of the cases, and returns a
+    /// value for each.
     pub fn replay<'a, T>(
         mut self,
         results: impl Iterator<Item = (Fingerprint, &'a PackedResult)>,

@@ -1,5 +1,5 @@
-//! Checks the holdout model of an imported model. The card shows the holdout model's metrics instead of the model's
-//! own.
+//! Checks the holdout model of an imported model. The card shows the holdout model's metrics
+//! instead of the model's own.
 
 use crate::{History, Input, Model, ModelError, Row, TrainingSet, threat::OVERALL};
 
@@ -7,7 +7,8 @@ use crate::{History, Input, Model, ModelError, Row, TrainingSet, threat::OVERALL
 const MIN_CORRELATION: f64 = 0.4;
 
 impl TrainingSet {
-    /// Checks that `holdout` can be `model` without the test period, and returns the correlation of their log-odds.
+    /// Checks that `holdout` can be `model` without the test period, and returns the correlation of
+    /// their log-odds.
     ///
     /// # Errors
     /// If the two are the same, if `holdout` was trained on all rows, or if their scores disagree.

@@ -25,8 +25,9 @@ const CONSIDERED_SATISFACTORY: &str = "A2";
 /// Days between a control and its entry beyond which the entry may be the import of a history.
 pub(crate) const LATE_DAYS: u64 = 30;
 
-/// The late entries of one day are an import from this number on, if they are also [`IMPORTED_SHARE`] of the member's results
-/// and their controls span [`IMPORTED_DAYS`]. A laboratory's monthly batch spans fewer.
+/// The late entries of one day are an import from this number on, if they are also
+/// [`IMPORTED_SHARE`] of the member's results and their controls span [`IMPORTED_DAYS`]. A
+/// laboratory's monthly batch spans fewer.
 const IMPORTED_RESULTS: usize = 20;
 const IMPORTED_SHARE: f64 = 0.05;
 const IMPORTED_DAYS: u64 = 45;
@@ -46,7 +47,8 @@ pub struct ControlResult {
     /// The time from which the result was known, Unix time in milliseconds.
     #[n(4)]
     pub(crate) known_ms: u64,
-    /// Whether `known_ms` is the time of the control, because the result is part of an imported history.
+    /// Whether `known_ms` is the time of the control, because the result is part of an imported
+    /// history.
     #[n(5)]
     pub(crate) is_entry_assumed: bool,
     #[n(6)]
@@ -209,13 +211,15 @@ impl ControlResult {
         (self.outcome != Outcome::Unknown).then_some(self.outcome == Outcome::Found)
     }
 
-    /// Whether the result is a finding for a head. A finding whose irregularities are withheld belongs to no threat.
+    /// Whether the result is a finding for a head. A finding whose irregularities are withheld
+    /// belongs to no threat.
     pub(crate) fn has_finding(&self, head: usize) -> bool {
         self.outcome == Outcome::Found
             && (head == OVERALL || self.irregularities.iter().any(|it| it.heads.has(head)))
     }
 
-    /// Returns each line's share in the finding of a head. The shares add up to 1, or to 0 without a finding.
+    /// Returns each line's share in the finding of a head. The shares add up to 1, or to 0 without
+    /// a finding.
     pub(crate) fn shares(&self, head: usize) -> Vec<f64> {
         let mut shares = vec![0.0; self.consignment.lines.len()];
         if !self.has_finding(head) {
@@ -236,9 +240,11 @@ impl ControlResult {
     }
 }
 
-/// Lets the results of an imported history count as known from their controls. Every other time of entry holds.
+/// Lets the results of an imported history count as known from their controls. Every other time of
+/// entry holds.
 ///
-/// One result cannot show whether it was imported or came late from a laboratory, so `results` are all that the member may use.
+/// One result cannot show whether it was imported or came late from a laboratory, so `results` are
+/// all that the member may use.
 pub fn date_imported<'a>(results: impl Iterator<Item = &'a mut PackedResult>) {
     let mut all: HashMap<Arc<str>, usize> = HashMap::new();
     let mut late: HashMap<_, Vec<(u64, &mut PackedResult)>> = HashMap::new();

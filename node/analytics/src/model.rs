@@ -46,7 +46,8 @@ pub struct ModelError(pub(crate) String);
 pub struct Model {
     /// The version of the features that the model was trained on.
     pub(crate) version: u64,
-    /// Whether `version` follows only from the names of the features, because other software wrote the file.
+    /// Whether `version` follows only from the names of the features, because other software wrote
+    /// the file.
     pub(crate) is_version_assumed: bool,
     /// The currency of the amounts that the model was trained on.
     pub(crate) currency: Option<Currency>,
@@ -58,7 +59,8 @@ pub struct Model {
     pub(crate) fields: Fields,
     /// The input and the scores of the test period.
     pub(crate) profile: Option<Profile>,
-    /// The model that the card tested, and the first day of that test. It has only the overall head.
+    /// The model that the card tested, and the first day of that test. It has only the overall
+    /// head.
     pub(crate) holdout: Option<(Box<Model>, Date)>,
 }
 
@@ -76,7 +78,8 @@ impl Model {
     /// Reads a model in XGBoost's JSON format.
     ///
     /// # Errors
-    /// If the file is damaged, is not a binary classifier on the features of a version, or exceeds a limit.
+    /// If the file is damaged, is not a binary classifier on the features of a version, or exceeds
+    /// a limit.
     pub fn read(file: &[u8]) -> Result<Model, ModelError> {
         xgboost::read(file)
     }
@@ -111,7 +114,8 @@ impl Model {
         Model::new(crate::FEATURE_VERSION, None, Head(GradientBooster::default()), Vec::new())
     }
 
-    /// Refuses a file of other software with a key that this release does not know, because the key may change the scores.
+    /// Refuses a file of other software with a key that this release does not know, because the key
+    /// may change the scores.
     ///
     /// # Errors
     /// With the first such key.
@@ -125,7 +129,8 @@ impl Model {
         Model { currency: self.currency.or(currency), ..self }
     }
 
-    /// Sets the feature version of a model whose file states none, if that version has the model's columns.
+    /// Sets the feature version of a model whose file states none, if that version has the model's
+    /// columns.
     #[must_use]
     pub fn or_of_version(self, version: u64) -> Model {
         let columns = |version| Feature::of_version(version).map(<[Feature]>::len);
@@ -135,7 +140,8 @@ impl Model {
         }
     }
 
-    /// Whether the file states no feature version, so that the model has the first version with its columns.
+    /// Whether the file states no feature version, so that the model has the first version with its
+    /// columns.
     pub fn is_version_assumed(&self) -> bool {
         self.is_version_assumed
     }
@@ -158,7 +164,8 @@ impl Model {
 }
 
 impl Head {
-    /// Trains a head. One thread does the work, which leaves the other cores to a node on the same machine.
+    /// Trains a head. One thread does the work, which leaves the other cores to a node on the same
+    /// machine.
     pub(crate) fn fit(rows: &[Example<'_>], parameters: Parameters) -> Result<Head, ModelError> {
         // More findings in a group must never lower the score. forust keeps that promise only below
         // splits on constrained columns, so each amount is offered twice: rising and falling.
@@ -167,7 +174,8 @@ impl Head {
             (0..FEATURES.len()).filter(|at| !matches!(FEATURES[*at].kind, Kind::Rate(..)));
         let falling = amounts.map(|at| (at, Constraint::Negative));
         let (features, constraints): (Vec<_>, Vec<_>) = rising.chain(falling).unzip();
-        // Row by row: the rows are scattered in memory, and a pass for each column would miss the cache for each value.
+        // Row by row: the rows are scattered in memory, and a pass for each column would miss the
+        // cache for each value.
         let mut columns = vec![0.0; features.len() * rows.len()];
         for (at, row) in rows.iter().enumerate() {
             for (column, feature) in features.iter().enumerate() {
@@ -225,8 +233,8 @@ impl Head {
         gains.map(|gain| gain / total.max(f64::MIN_POSITIVE))
     }
 
-    /// Returns the total weight of the rows that the head was trained on. Before the first tree, every
-    /// row has the base score, and so the same Hessian.
+    /// Returns the total weight of the rows that the head was trained on. Before the first tree,
+    /// every row has the base score, and so the same Hessian.
     pub(crate) fn trained_weight(&self) -> f64 {
         let base = logistic(self.0.base_score);
         f64::from(self.0.trees[0].nodes[0].hessian_sum) / (base * (1.0 - base))

@@ -1,5 +1,5 @@
-//! Hit rates of the cases that models selected, beside those of random controls. A finding belongs to the method that
-//! selected its consignment's first control.
+//! Hit rates of the cases that models selected, beside those of random controls. A finding belongs
+//! to the method that selected its consignment's first control.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -54,7 +54,8 @@ impl HitRates {
         }
     }
 
-    /// Returns the rates by member, month and model. Within a month, the random controls come first.
+    /// Returns the rates by member, month and model. Within a month, the random controls come
+    /// first.
     pub(crate) fn rates(&self) -> impl Iterator<Item = (&str, &HitRate)> {
         self.0.iter().map(|(key, rate)| (&*key.0, rate))
     }

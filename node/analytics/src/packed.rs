@@ -6,7 +6,8 @@ use minicbor::{Decoder, decode};
 
 use crate::ControlResult;
 
-/// A [`ControlResult`] in one shared allocation, which takes about a third of its memory. The encoding is never stored.
+/// A [`ControlResult`] in one shared allocation, which takes about a third of its memory. The
+/// encoding is never stored.
 #[derive(Clone, Debug)]
 pub struct PackedResult(Arc<[u8]>);
 

@@ -1,8 +1,8 @@
 //! Detects input drift: declarations that differ from those on which the model was tested.
 //!
-//! For example, an export that drops the leading zeros of identifiers is still valid, but every operator in it looks
-//! new and average. Only a large number of declarations reveals that. The margins are wide, because controls are a
-//! biased sample of all declarations.
+//! For example, an export that drops the leading zeros of identifiers is still valid, but every
+//! operator in it looks new and average. Only a large number of declarations reveals that. The
+//! margins are wide, because controls are a biased sample of all declarations.
 
 use std::collections::BTreeMap;
 
@@ -77,7 +77,8 @@ impl Band {
         (if self.is_above { measure - end } else { end - measure }) > 1e-4 * end.abs()
     }
 
-    /// Whether selected controls resemble all declarations in this band. They have higher scores, and often higher values.
+    /// Whether selected controls resemble all declarations in this band. They have higher scores,
+    /// and often higher values.
     fn survives_selection(&self) -> bool {
         self.amount.is_some_and(|at| AMOUNTS[at] != VALUE)
     }
@@ -99,7 +100,8 @@ const REMEMBERED: u64 = 300;
 /// The input of one declaration, as far as it is compared.
 #[derive(Clone, Copy, PartialEq, Debug, Default)]
 pub struct Known {
-    /// For each compared field, whether an earlier control had the value; `None` if the declaration has none.
+    /// For each compared field, whether an earlier control had the value; `None` if the declaration
+    /// has none.
     pub(crate) values: [Option<bool>; COMPARED.len()],
     /// Those of the first line that has each.
     pub(crate) amounts: [Option<f32>; AMOUNTS.len()],

@@ -1,8 +1,9 @@
 //! The features of a line, computed from the counts at one moment.
 //!
-//! A rate compares a group's findings with the findings that its controls would have if each had the
-//! hit rate of its stratum: its member and its kind of check, in its direction. A partner that selects
-//! better, or a kind of check that finds less, therefore does not change the rate of the goods that it controls.
+//! A rate compares a group's findings with the findings that its controls would have if each had
+//! the hit rate of its stratum: its member and its kind of check, in its direction. A partner that
+//! selects better, or a kind of check that finds less, therefore does not change the rate of the
+//! goods that it controls.
 
 use std::{
     array,
@@ -20,10 +21,12 @@ use crate::{
     threat::HEADS,
 };
 
-/// Findings that are added to those found and to those expected, which draws small groups towards 1.
+/// Findings that are added to those found and to those expected, which draws small groups
+/// towards 1.
 const SMOOTHING: f64 = 1.0;
 
-/// Ratio between neighbouring values of a rate. An average group has exactly 1, so its rate cannot serve as a clock.
+/// Ratio between neighbouring values of a rate. An average group has exactly 1, so its rate cannot
+/// serve as a clock.
 const STEP: f64 = 1.2;
 
 /// Most codes that a score lists as found under the declared one.
@@ -40,7 +43,8 @@ pub(crate) struct Rates<'a> {
     hit_rates: BTreeMap<Option<Key>, HitRates>,
     /// By member: the fields that are ignored because their presence depends on the outcome.
     ignored: Vec<Fields>,
-    /// Weight of the newest control's day. Results age as newer ones arrive, so a pause changes no score.
+    /// Weight of the newest control's day. Results age as newer ones arrive, so a pause changes no
+    /// score.
     newest: f64,
 }
 
@@ -62,7 +66,8 @@ impl<'a> Rates<'a> {
         Rates { counts, references, hit_rates, ignored, newest }
     }
 
-    /// Ignores the fields that `ignored` returns for each member, instead of those that the counts show.
+    /// Ignores the fields that `ignored` returns for each member, instead of those that the counts
+    /// show.
     pub(crate) fn ignoring(self, ignored: impl Fn(&str) -> Fields) -> Rates<'a> {
         Rates { ignored: self.counts.members.iter().map(|it| ignored(&it.id)).collect(), ..self }
     }
@@ -104,7 +109,8 @@ impl<'a> Rates<'a> {
         array::from_fn(|head| array::from_fn(|at| columns[at][head]))
     }
 
-    /// Compares the value per kilogram with the median, in the currency that has the most earlier prices.
+    /// Compares the value per kilogram with the median, in the currency that has the most earlier
+    /// prices.
     fn value_vs_median(&self, of: &Subject<'_>, hs6: Key, converted: Option<Money>) -> Option<f32> {
         let value = of.line.value?;
         let medians = &self.counts.medians;
@@ -114,8 +120,8 @@ impl<'a> Rates<'a> {
         Some(of.line.log_per_kg(value)? - medians.of(group)?)
     }
 
-    /// Returns a group's findings over the expected ones, for each head. A line that lacks the group's
-    /// fields gets the rate of a wider group, or else 1 like an unknown group.
+    /// Returns a group's findings over the expected ones, for each head. A line that lacks the
+    /// group's fields gets the rate of a wider group, or else 1 like an unknown group.
     fn rate(&self, of: &Subject<'_>, group: Group, scope: Scope) -> [f32; HEADS] {
         if of.keys[group as usize].is_none() {
             return group.wider().map_or([1.0; HEADS], |wider| self.rate(of, wider, scope));
@@ -148,7 +154,8 @@ impl<'a> Rates<'a> {
         })
     }
 
-    /// Returns the index of the feature that explains the feature `at`: that of the wider group if one stands in.
+    /// Returns the index of the feature that explains the feature `at`: that of the wider group if
+    /// one stands in.
     pub(crate) fn source(of: &Subject<'_>, at: usize) -> usize {
         let Kind::Rate(group, scope) = FEATURES[at].kind else { return at };
         let mut groups = std::iter::successors(Some(group), |it| it.wider());
@@ -195,8 +202,9 @@ impl<'a> Rates<'a> {
         Some(evidence)
     }
 
-    /// Returns the share of a line's value that the member's revenue findings recovered: that of the same goods, drawn
-    /// towards that of all goods by one finding. It is 1 if no finding states an amount.
+    /// Returns the share of a line's value that the member's revenue findings recovered: that of
+    /// the same goods, drawn towards that of all goods by one finding. It is 1 if no finding states
+    /// an amount.
     pub(crate) fn recovered_share(&self, of: &Subject<'_>) -> f64 {
         let sums = |goods| self.counts.recovered.get(&recovering(of.member?, goods)).copied();
         let known = sums(None).filter(|_| self.counts.version.estimates_recovery());

@@ -36,7 +36,8 @@ pub struct Reason {
 }
 
 impl Reason {
-    /// Creates a reason. `is_stated` tells whether the line has the feature's fields, even if it has no `value`.
+    /// Creates a reason. `is_stated` tells whether the line has the feature's fields, even if it
+    /// has no `value`.
     pub(crate) fn new(
         (feature, threat): (&Feature, Option<Threat>),
         contribution: f64,
@@ -117,7 +118,8 @@ impl Reason {
     }
 }
 
-/// Formats a positive number with this many significant digits, or as a whole number if it has more.
+/// Formats a positive number with this many significant digits, or as a whole number if it has
+/// more.
 fn amount(number: f64, digits: u8) -> String {
     // A number just below a power of ten is rounded up to it, and then needs one decimal less.
     let magnitude = (number * (1.0 + 0.5 * 0.1_f64.powi(digits.into()))).log10().floor();

@@ -142,7 +142,8 @@ pub struct ExchangeRates {
     pub from: String,
     /// The currency in which the rates are stated.
     pub base: Option<String>,
-    /// The value of one unit of each currency in `base`. Empty if the version cannot be used, so that no older rate applies.
+    /// The value of one unit of each currency in `base`. Empty if the version cannot be used, so
+    /// that no older rate applies.
     pub in_base: BTreeMap<String, f64>,
 }
 
@@ -189,8 +190,8 @@ impl References {
         references
     }
 
-    /// Adds the declared aliases. `aliases` returns one id for all canonical identifiers that declarations link, and `None`
-    /// for any other. Its results must not change.
+    /// Adds the declared aliases. `aliases` returns one id for all canonical identifiers that
+    /// declarations link, and `None` for any other. Its results must not change.
     #[must_use]
     pub fn with_aliases(
         self,
@@ -256,7 +257,8 @@ impl References {
         (hs, self.path(edition).find(|(_, (_, it))| it.contains_key(&hs)).map(|it| *it.0))
     }
 
-    /// Returns the codes under which a result counts: its own, and their successors in later editions.
+    /// Returns the codes under which a result counts: its own, and their successors in later
+    /// editions.
     pub(crate) fn lineage(&self, hs: Hs, edition: Option<u16>) -> Vec<Code> {
         let mut codes = vec![self.code(hs, edition)];
         let mut next = 0;

@@ -1,7 +1,8 @@
 //! The evaluation of trained models on a period of the member's own results.
 //!
-//! All models of a review are tested on the same cases, which follow the training data of each. A model that was just trained has
-//! no such cases. Its holdout model, which its card tested, then stands in for it.
+//! All models of a review are tested on the same cases, which follow the training data of each. A
+//! model that was just trained has no such cases. Its holdout model, which its card tested, then
+//! stands in for it.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -130,7 +131,8 @@ fn outlines<'a>(member: &str, cases: &'a [(usize, PackedResult)]) -> (Vec<Outlin
     (own, presence)
 }
 
-/// Tests models at the border of `member`. `results` are all that the member may use, after [`date_imported`](crate::date_imported).
+/// Tests models at the border of `member`. `results` are all that the member may use, after
+/// [`date_imported`](crate::date_imported).
 pub fn review(
     member: &str,
     (results, references): (&[PackedResult], &Arc<References>),
@@ -263,12 +265,14 @@ fn take_scores(test: &mut Test<'_>, ranked: &mut [Vec<Ranked>], candidates: &[Ca
     test.from = test.cases.first().map_or(test.from, |it| it.consignment.day);
 }
 
-/// Whether holdout models may stand in. A model's test since its training would otherwise only repeat its card.
+/// Whether holdout models may stand in. A model's test since its training would otherwise only
+/// repeat its card.
 pub(crate) fn allows_holdouts(models: usize, period: Period) -> bool {
     models > 1 || period != Period::default()
 }
 
-/// Returns the first day of the test, and for each candidate the built-in model that has not seen the cases from that day on.
+/// Returns the first day of the test, and for each candidate the built-in model that has not seen
+/// the cases from that day on.
 fn fair_start<'a>(
     own: &[Outline<'_>],
     candidates: &'a [Candidate],

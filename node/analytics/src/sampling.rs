@@ -1,4 +1,5 @@
-//! The bound on the rows of training and of a test. The rates behind the rows' features always count all results.
+//! The bound on the rows of training and of a test. The rates behind the rows' features always
+//! count all results.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +12,8 @@ use crate::{
 /// The rows, or lines of cases, that `model train` fits and that a test scores.
 pub const MAX_ROWS: usize = 200_000;
 
-/// Cases that are sampled at one rate. A rare threat, a small member and its random controls each have strata of their own.
+/// Cases that are sampled at one rate. A rare threat, a small member and its random controls each
+/// have strata of their own.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Stratum {
     findings: [bool; HEADS],
@@ -43,10 +45,12 @@ impl<'a> Strata<'a> {
         }
     }
 
-    /// Returns a function that gets each counted case once, and returns its weight if the case is in the sample.
+    /// Returns a function that gets each counted case once, and returns its weight if the case is
+    /// in the sample.
     ///
-    /// Findings and clean results share `max_rows` equally, as do the strata of each. The function takes a stratum's cases at
-    /// even intervals, so their order must be unrelated to their content, as that of record ids is.
+    /// Findings and clean results share `max_rows` equally, as do the strata of each. The function
+    /// takes a stratum's cases at even intervals, so their order must be unrelated to their
+    /// content, as that of record ids is.
     pub(crate) fn sampler(self, max_rows: usize) -> impl FnMut(&ControlResult) -> Option<f64> {
         let outcomes = [false, true].map(|found| {
             let strata = self.rows.iter().filter(|it| it.0.findings[OVERALL] == found);
@@ -90,7 +94,8 @@ fn divide(mut total: usize, needs: &[usize]) -> Vec<usize> {
     parts
 }
 
-/// Returns the index of the first of the newest cases that have at most `max_rows` together. `rows` has each case's, in time order.
+/// Returns the index of the first of the newest cases that have at most `max_rows` together. `rows`
+/// has each case's, in time order.
 pub(crate) fn newest(rows: impl DoubleEndedIterator<Item = usize>, max_rows: usize) -> usize {
     let mut sum = 0;
     let older = rows.rev().skip_while(|rows| {

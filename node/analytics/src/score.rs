@@ -55,7 +55,8 @@ pub struct ThreatScore {
     pub found_codes: Vec<String>,
 }
 
-/// The sum over the lines of the score for revenue, times the value, times the share of the value that findings recovered.
+/// The sum over the lines of the score for revenue, times the value, times the share of the value
+/// that findings recovered.
 #[derive(Clone, PartialEq, Debug, Serialize)]
 pub struct AtStake {
     /// The amount, as a decimal number with two decimals.
@@ -94,7 +95,8 @@ impl History {
         self.features(model.version, model.currency, member)
     }
 
-    /// Prepares to compute the features of a version. Amounts are in `currency`, or else in the member's usual one.
+    /// Prepares to compute the features of a version. Amounts are in `currency`, or else in the
+    /// member's usual one.
     pub fn features<'a>(
         &'a self,
         version: u64,
@@ -200,13 +202,15 @@ impl Scorer<'_> {
         }
     }
 
-    /// Whether a control's day began a day or more after the declaration's. Members' zones differ by less.
+    /// Whether a control's day began a day or more after the declaration's. Members' zones differ
+    /// by less.
     fn has_later_results(&self, declaration: &Consignment) -> bool {
         let next_ms = declaration.day_ms + precinto_protocol::aeo::DAY_MS;
         self.history.counts.newest_day_ms().is_some_and(|it| it >= next_ms)
     }
 
-    /// Returns the money at stake with these scores for revenue. Scoring and the card's test both use this formula.
+    /// Returns the money at stake with these scores for revenue. Scoring and the card's test both
+    /// use this formula.
     pub(crate) fn at_stake(
         &self,
         of: &Consignment,

@@ -12,7 +12,8 @@ use crate::{
     verdict::{MAX_AGE_DAYS, RECENT_DAYS, Scored, age},
 };
 
-/// The ratio of the hit rates that a model is taken to promise is that on its card, within these bounds.
+/// The ratio of the hit rates that a model is taken to promise is that on its card, within these
+/// bounds.
 const LIFTS: (f64, f64) = (2.0, 4.0);
 
 /// Cases of each kind below which the interval of the ratio is unreliable.
@@ -37,7 +38,8 @@ pub struct Selections {
 }
 
 impl Selections {
-    /// Returns the verdict of the hit rates; `None` if their ratio may be 1 as well as that which the model promised.
+    /// Returns the verdict of the hit rates; `None` if their ratio may be 1 as well as that which
+    /// the model promised.
     pub(crate) fn judge(cases: &[Scored<'_>], model: &Candidate) -> Option<(Verdict, Selections)> {
         let count = |days: u32, selection: &Selection| {
             let is_in = |it: &&Case<'_>| {
@@ -71,7 +73,8 @@ impl Selections {
         compare(RECENT_DAYS, random).or_else(|| compare(MAX_AGE_DAYS, random)).or_else(by_card)
     }
 
-    /// Returns the 95 % interval of the ratio of the hit rates, by its logarithm, with a half added to each count.
+    /// Returns the 95 % interval of the ratio of the hit rates, by its logarithm, with a half added
+    /// to each count.
     fn interval(&self) -> Option<(f64, f64)> {
         let [selected, hits, controls, findings] =
             [self.selected, self.hits, self.controls, self.findings].map(|it| it as f64 + 0.5);

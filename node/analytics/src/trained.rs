@@ -38,7 +38,8 @@ pub struct Trained {
     pub evaluation: Option<Evaluation>,
     /// The heads for threats.
     pub threats: Vec<ThreatCard>,
-    /// Warnings about the run, besides those of [`Evaluation::warnings`] and [`TrainingSet::warnings`].
+    /// Warnings about the run, besides those of [`Evaluation::warnings`] and
+    /// [`TrainingSet::warnings`].
     pub warnings: Vec<Warning>,
 }
 
@@ -61,8 +62,8 @@ impl TrainingSet {
         2 * (1 + self.threats.len()) + 1
     }
 
-    /// Trains a model on all results, and evaluates one that was trained on those before the test period.
-    /// Calls `step` after each head.
+    /// Trains a model on all results, and evaluates one that was trained on those before the test
+    /// period. Calls `step` after each head.
     ///
     /// # Errors
     /// If the model would learn nothing, or the parameters are invalid.
@@ -110,8 +111,9 @@ impl TrainingSet {
         Ok(Trained { file: xgboost::write(&model), calibration, evaluation, threats, warnings })
     }
 
-    /// Calibrates and tests a model that other software has trained on these rows, as [`train`](Self::train) does its own.
-    /// `model` was read from `file`, and `holdout` was trained on the rows before the test period.
+    /// Calibrates and tests a model that other software has trained on these rows, as
+    /// [`train`](Self::train) does its own. `model` was read from `file`, and `holdout` was trained
+    /// on the rows before the test period.
     ///
     /// # Errors
     /// If the model of own data cannot be trained in the holdout model's size.
@@ -187,7 +189,8 @@ impl TrainingSet {
         }
     }
 
-    /// Returns the warnings about sampling, and about tables that the data needs. [`Data::warnings`] has the others about the data.
+    /// Returns the warnings about sampling, and about tables that the data needs.
+    /// [`Data::warnings`] has the others about the data.
     pub fn warnings(&self) -> Vec<Warning> {
         [self.sampled(), self.mixed_editions(), self.unconverted()].into_iter().flatten().collect()
     }

@@ -23,8 +23,9 @@ pub(crate) const FEW_FINDINGS: u64 = 50;
 /// Findings among random controls below which they neither calibrate nor evaluate a model.
 pub(crate) const FEW_RANDOM_FINDINGS: u64 = 20;
 
-/// Share of the results in which training hides each optional field, so that the model learns what an omission means.
-/// A larger share costs recall on complete declarations, and gains nothing on incomplete ones.
+/// Share of the results in which training hides each optional field, so that the model learns what
+/// an omission means. A larger share costs recall on complete declarations, and gains nothing on
+/// incomplete ones.
 const BLANKED: f64 = 0.03;
 
 /// Controls by which the member's own hit rate is drawn towards that of all results.
@@ -83,7 +84,8 @@ pub struct Row<'a> {
     pub holdout: bool,
     /// Whether the line had a finding.
     pub label: bool,
-    /// The weight with which each result counts once, and all members and kinds of checks have the same hit rate.
+    /// The weight with which each result counts once, and all members and kinds of checks have the
+    /// same hit rate.
     pub weight: f64,
     /// The features.
     pub features: &'a Features,
@@ -117,14 +119,16 @@ pub struct TrainingSet {
     pub(crate) presence: BTreeMap<Arc<str>, Presence>,
     /// The threats with enough findings.
     pub(crate) threats: Vec<Threat>,
-    /// Start and first day of the test period: the last quarter of the member's own results, or their newest `max_rows`.
+    /// Start and first day of the test period: the last quarter of the member's own results, or
+    /// their newest `max_rows`.
     pub(crate) test: Option<(u64, Date)>,
     pub(crate) unlabelled: u64,
     pub(crate) findings_only: u64,
 }
 
 impl TrainingSet {
-    /// Computes the rows of `member`'s training set. Beyond about `max_rows`, the rows are a weighted sample.
+    /// Computes the rows of `member`'s training set. Beyond about `max_rows`, the rows are a
+    /// weighted sample.
     ///
     /// # Errors
     /// If there are no labels, or labels of one class only.
@@ -254,8 +258,8 @@ impl TrainingSet {
         has(false) && has(true)
     }
 
-    /// Trains the overall head of a part that has both outcomes, and the heads of `threats` that can learn
-    /// something. Calls `step` after each head.
+    /// Trains the overall head of a part that has both outcomes, and the heads of `threats` that
+    /// can learn something. Calls `step` after each head.
     pub(crate) fn fit(
         &self,
         part: Part,

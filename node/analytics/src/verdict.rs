@@ -1,4 +1,5 @@
-//! Decides whether a model performs well enough: on its card, and on the newest controls since its training.
+//! Decides whether a model performs well enough: on its card, and on the newest controls since its
+//! training.
 
 use std::fmt;
 
@@ -15,7 +16,8 @@ use crate::{
     threat::OVERALL,
 };
 
-/// The newest cases are those of this many days, and as many earlier ones as give [`RECENT_FINDINGS`].
+/// The newest cases are those of this many days, and as many earlier ones as give
+/// [`RECENT_FINDINGS`].
 pub(crate) const RECENT_DAYS: u32 = 90;
 const RECENT_FINDINGS: u64 = 100;
 
@@ -25,7 +27,8 @@ pub(crate) const MAX_AGE_DAYS: u32 = 365;
 /// Days after a model's selection during which that model counts as in use.
 const IN_USE_DAYS: u32 = 30;
 
-/// Share of either outcome's cases that may lack a score. More could be the cases that the model got wrong.
+/// Share of either outcome's cases that may lack a score. More could be the cases that the model
+/// got wrong.
 const MAX_UNSCORED: f64 = 0.05;
 
 /// The AUC and the recall that a model without figures on its card is taken to promise.
@@ -37,7 +40,8 @@ const BUDGET: u8 = 5;
 /// Cases from which that share has ten, and so can be told from chance.
 const MIN_RANKED: u64 = 200;
 
-/// A model is clearly worse than its card if its AUC has fallen by this much, and by [`STANDARD_ERRORS`] of the difference.
+/// A model is clearly worse than its card if its AUC has fallen by this much, and by
+/// [`STANDARD_ERRORS`] of the difference.
 const MIN_LOSS: f64 = 0.05;
 const STANDARD_ERRORS: f64 = 2.58;
 
@@ -77,7 +81,8 @@ pub struct Recent {
     pub from: String,
     /// Day of the last.
     pub until: String,
-    /// Whether they are random controls. Otherwise they are all controls of the days on which no model was in use.
+    /// Whether they are random controls. Otherwise they are all controls of the days on which no
+    /// model was in use.
     pub random: bool,
     /// Their number.
     pub cases: u64,
@@ -105,10 +110,12 @@ pub struct Judgement {
 }
 
 impl Recent {
-    /// Takes the newest of `cases`, which are sorted by day. Unless `any_age` is set, they must be current.
+    /// Takes the newest of `cases`, which are sorted by day. Unless `any_age` is set, they must be
+    /// current.
     fn new(cases: &[Scored<'_>], random: bool, any_age: bool) -> Recent {
-        // A model in use filters all controls but the random ones. Its selections all score high, and the officers choose
-        // among the cases that it left over, so even a good model ranks neither.
+        // A model in use filters all controls but the random ones. Its selections all score high,
+        // and the officers choose among the cases that it left over, so even a good model ranks
+        // neither.
         let selected = cases.iter().filter_map(|it| it.0.result);
         let selected = selected.filter(|it| matches!(it.selection, Selection::Model(_)));
         let in_use: Vec<u32> = selected.map(|it| it.consignment.day.0).collect();
@@ -170,7 +177,8 @@ impl Judgement {
     pub(crate) fn new(cases: &[Scored<'_>], model: &Candidate, today: Date) -> Judgement {
         let judge = |any_age| Judgement::of_ranking(cases, model, any_age);
         let mut judgement = judge(false);
-        // Old controls cannot show that a model works now, but one that failed does not recover during a gap.
+        // Old controls cannot show that a model works now, but one that failed does not recover
+        // during a gap.
         if judgement.recent.metrics.is_none() {
             judgement = Some(judge(true)).filter(|it| !it.warnings.is_empty()).unwrap_or(judgement);
         }
@@ -214,7 +222,8 @@ impl Judgement {
     fn of_ranking(cases: &[Scored<'_>], model: &Candidate, any_age: bool) -> Judgement {
         let card = model.card().and_then(|it| it.evaluation.as_ref());
         let [random, all] = [true, false].map(|random| Recent::new(cases, random, any_age));
-        // Selected controls differ from random ones, so each kind is compared with its like on the card.
+        // Selected controls differ from random ones, so each kind is compared with its like on the
+        // card.
         let loss = [&random, &all].into_iter().find_map(|recent| {
             Some((recent, recent.metrics.as_ref()?.auc, card?.metrics(recent.random)?.auc))
         });
@@ -249,7 +258,8 @@ impl Judgement {
                 warnings: Vec::new(),
             };
         };
-        // A card usually has more cases. An interval that reaches from random choice to the card contradicts neither.
+        // A card usually has more cases. An interval that reaches from random choice to the card
+        // contradicts neither.
         let promised =
             card.filter(|it| it.findings >= FEW_TEST_FINDINGS && it.weakness().is_none());
         let promised =
@@ -288,7 +298,8 @@ pub(crate) fn age(case: &Case<'_>, cases: &[Scored<'_>]) -> u32 {
 }
 
 impl Evaluation {
-    /// Returns the model's metrics on cases that resemble all declarations, or else on the member's controls.
+    /// Returns the model's metrics on cases that resemble all declarations, or else on the member's
+    /// controls.
     pub(crate) fn metrics(&self, random: bool) -> Option<&Metrics> {
         match &self.random {
             Some(controls) if random => controls.metrics.as_ref(),
@@ -297,7 +308,8 @@ impl Evaluation {
         }
     }
 
-    /// Returns the warning for a model that was not clearly better than random choice in a test with enough findings.
+    /// Returns the warning for a model that was not clearly better than random choice in a test
+    /// with enough findings.
     pub fn weakness(&self) -> Option<Warning> {
         let metrics =
             &self.of(Method::Pooled).filter(|_| self.findings >= FEW_TEST_FINDINGS)?.metrics;
@@ -305,7 +317,8 @@ impl Evaluation {
     }
 }
 
-/// Returns the figures in which a model must beat random choice, each with the figure of random choice.
+/// Returns the figures in which a model must beat random choice, each with the figure of random
+/// choice.
 fn tested(metrics: &Metrics, cases: u64) -> impl Iterator<Item = (Estimate, f64)> {
     let recall = metrics
         .at(BUDGET)

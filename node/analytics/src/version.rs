@@ -1,8 +1,9 @@
 //! The feature versions, and the rules in which they differ.
 //!
-//! A model scores with the version that it was trained on, so the rules of a released version never change. A changed rule
-//! is a method of [`Version`], which the code that counts or computes asks. Version 1 has its own code in `version1.rs`,
-//! and `history.rs` counts single results instead of cases for versions 1 and 2.
+//! A model scores with the version that it was trained on, so the rules of a released version never
+//! change. A changed rule is a method of [`Version`], which the code that counts or computes asks.
+//! Version 1 has its own code in `version1.rs`, and `history.rs` counts single results instead of
+//! cases for versions 1 and 2.
 
 /// Version of the definitions with which models are trained.
 pub const FEATURE_VERSION: u64 = 3;

@@ -1,4 +1,5 @@
-//! The features of version 1, with which earlier models keep their scores. These definitions must not change.
+//! The features of version 1, with which earlier models keep their scores. These definitions must
+//! not change.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -50,7 +51,8 @@ fn groups(consignment: &Consignment, line: &Line, member: &str) -> [Option<Key>;
     })
 }
 
-/// Returns the logarithms of the mass and of the value per kilogram, each with the group in which it is comparable.
+/// Returns the logarithms of the mass and of the value per kilogram, each with the group in which
+/// it is comparable.
 fn amounts(line: &Line) -> [Option<(Key, f32)>; 2] {
     let hs6 = line.hs.and_then(|it| it.first(6));
     let value = |value| Some((key((hs6?, line.value?.currency)), line.log_per_kg(value)?));
@@ -100,7 +102,8 @@ impl Counts {
         }
     }
 
-    /// Computes the features of a line at the border of `member`. The columns of later versions are missing.
+    /// Computes the features of a line at the border of `member`. The columns of later versions are
+    /// missing.
     pub(crate) fn features(&self, of: &Consignment, line: &Line, member: &str) -> Features {
         let mut features = [f32::NAN; FEATURES.len()];
         let rates = groups(of, line, member).map(|key| Some(self.relative_rate(key?)));

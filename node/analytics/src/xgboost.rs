@@ -1,7 +1,8 @@
 //! The model file: XGBoost's JSON format (`gbtree`, `binary:logistic`, numeric splits).
 //!
-//! The file is the model of the overall score. The heads for threats are complete XGBoost models under
-//! the additional key `threats`, which XGBoost ignores. So is the model that the card tested, under `holdout`.
+//! The file is the model of the overall score. The heads for threats are complete XGBoost models
+//! under the additional key `threats`, which XGBoost ignores. So is the model that the card tested,
+//! under `holdout`.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +26,8 @@ const CHECKSUM: &str = "precinto_sha256";
 /// Attribute with the currency of the amounts.
 const CURRENCY: &str = "precinto_currency";
 
-/// Attribute with the feature version. Files of versions 1 and 2 lack it, and differ in their columns.
+/// Attribute with the feature version. Files of versions 1 and 2 lack it, and differ in their
+/// columns.
 const VERSION: &str = "precinto_feature_version";
 
 /// Attribute with the input and the scores of the test period, as JSON.
@@ -42,8 +44,9 @@ const MIN_COVER: f32 = 1e-9;
 /// Largest cover of a node, and largest absolute leaf value.
 const MAX_MAGNITUDE: f32 = 1e12;
 
-/// Most quotes and opening brackets in a file; a tree has about 65. Texts and lists take far more memory than their
-/// JSON. With this limit, only numbers (8 bytes for at least 2) and nodes (72 for at least 16) grow with the file.
+/// Most quotes and opening brackets in a file; a tree has about 65. Texts and lists take far more
+/// memory than their JSON. With this limit, only numbers (8 bytes for at least 2) and nodes (72 for
+/// at least 16) grow with the file.
 const MAX_DELIMITERS: usize = 200 * MAX_TREES;
 
 /// XGBoost's index for "no child".
@@ -194,7 +197,8 @@ fn read_head(learner: Learner, version: u64) -> Result<Head, ModelError> {
         let values = nodes.split_conditions.iter_mut().zip(&nodes.left_children);
         values.filter(|it| *it.1 == NO_CHILD).for_each(|it| *it.0 *= weight);
     }
-    // Early stopping leaves the later trees in the file. Models of version 1 have always scored with them.
+    // Early stopping leaves the later trees in the file. Models of version 1 have always scored
+    // with them.
     if let Some(best) = learner.attributes.get("best_iteration").filter(|_| version > 1) {
         let parallel = gbtree_model_param.get("num_parallel_tree").and_then(Value::as_str);
         let counts = best.parse::<u16>().ok().zip(parallel.unwrap_or("1").parse::<u16>().ok());
@@ -281,8 +285,8 @@ pub(crate) fn write(model: &Model) -> Vec<u8> {
     finish(file, model)
 }
 
-/// Writes an imported file again, with the calibration and the test of `model`, which was read from it. The trees and all
-/// unknown keys stay as they are.
+/// Writes an imported file again, with the calibration and the test of `model`, which was read from
+/// it. The trees and all unknown keys stay as they are.
 pub(crate) fn amend(imported: &[u8], model: &Model) -> Result<Vec<u8>, ModelError> {
     let mut file: Value =
         serde_json::from_slice(imported).map_err(|it| ModelError(it.to_string()))?;

@@ -1,4 +1,5 @@
-//! The node's wall clock, for ages, defaults and local expiry (such as of tokens). Contracts use ledger time instead.
+//! The node's wall clock, for ages, defaults and local expiry (such as of tokens). Contracts use
+//! ledger time instead.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 

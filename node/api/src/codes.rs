@@ -1,6 +1,8 @@
-//! All error codes that a client can receive, each on one line with its HTTP status, title and hint.
+//! All error codes that a client can receive, each on one line with its HTTP status, title and
+//! hint.
 //!
-//! Contracts can add their own codes. A rejection with an unlisted code is returned as 422 with the contract's message.
+//! Contracts can add their own codes. A rejection with an unlisted code is returned as 422 with the
+//! contract's message.
 
 /// What a code means to a client.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

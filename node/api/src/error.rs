@@ -44,8 +44,8 @@ pub(crate) struct ApiError {
     cause: Option<Cause>,
 }
 
-/// The reason why a field or parameter is invalid, for clients that translate errors. The names are stable, and
-/// [`Problem::cause`] lists them.
+/// The reason why a field or parameter is invalid, for clients that translate errors. The names are
+/// stable, and [`Problem::cause`] lists them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Cause {
@@ -126,7 +126,8 @@ impl ApiError {
         ApiError { retryable: true, retry_after_s, ..self }
     }
 
-    /// Logs that a contract's result could not be decoded as `what`, and returns an internal error: this is a defect.
+    /// Logs that a contract's result could not be decoded as `what`, and returns an internal error:
+    /// this is a defect.
     pub(crate) fn undecodable(what: &str, error: impl std::fmt::Display) -> ApiError {
         tracing::error!(%error, "failed to decode {what} from the contract's response");
         ApiError::new(
@@ -135,7 +136,8 @@ impl ApiError {
         )
     }
 
-    /// Returns the error of a rejected or expired transaction; `None` if it has committed or may still commit.
+    /// Returns the error of a rejected or expired transaction; `None` if it has committed or may
+    /// still commit.
     pub(crate) fn of_transaction(view: &TransactionView) -> Option<ApiError> {
         let error = match (view.status, &view.outcome) {
             (Status::Expired, _) => {
@@ -150,8 +152,8 @@ impl ApiError {
         Some(ApiError { transaction: Some(view.id.to_string().into()), ..error })
     }
 
-    /// Explains the refusal of a published identifier that the node has validated: the network's `aeo`
-    /// contract is then older than the node. Returns any other error unchanged.
+    /// Explains the refusal of a published identifier that the node has validated: the network's
+    /// `aeo` contract is then older than the node. Returns any other error unchanged.
     pub(crate) fn explain_older_contract(self) -> ApiError {
         if self.code != "bad-arguments" || !self.detail.starts_with("identifier.value") {
             return self;
@@ -257,13 +259,16 @@ impl IntoResponse for ApiError {
     }
 }
 
-/// The option that settles an error of an import. Show it as the flag or the form field that your client has for it.
+/// The option that settles an error of an import. Show it as the flag or the form field that your
+/// client has for it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 pub(crate) struct RemedyAnswer {
-    /// Key of the option in the mapping or in the request. `fields` and `defaults` ask for a source of the fields in `values`.
+    /// Key of the option in the mapping or in the request. `fields` and `defaults` ask for a source
+    /// of the fields in `values`.
     #[schema(example = "days")]
     option: String,
-    /// The values to choose from; with `all`, the entries to add. Empty if the user supplies the value.
+    /// The values to choose from; with `all`, the entries to add. Empty if the user supplies the
+    /// value.
     values: Vec<String>,
     /// Whether the option is a list or a table that takes all `values`.
     all: bool,
@@ -301,13 +306,14 @@ pub(crate) struct Problem {
     /// Id of the transaction, if the transaction was executed and refused, or expired.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) transaction: Option<String>,
-    /// With `invalid-field` and `invalid-parameter`: the name of the field or parameter, if the error concerns one.
+    /// With `invalid-field` and `invalid-parameter`: the name of the field or parameter, if the
+    /// error concerns one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) field: Option<String>,
-    /// With `field`: a stable name of the mistake, if it is a common one. One of `required`, `too-long`,
-    /// `out-of-range`, `unknown-value`, `bad-identifier`, `wrong-check-digit`, `irregular-rfc`,
-    /// `bad-authorization-number`, `bad-hs-code`, `bad-date`, `bad-time` and `ends-before-start`. Later releases may
-    /// add causes.
+    /// With `field`: a stable name of the mistake, if it is a common one. One of `required`,
+    /// `too-long`, `out-of-range`, `unknown-value`, `bad-identifier`, `wrong-check-digit`,
+    /// `irregular-rfc`, `bad-authorization-number`, `bad-hs-code`, `bad-date`, `bad-time` and
+    /// `ends-before-start`. Later releases may add causes.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub(crate) cause: Option<Cause>,

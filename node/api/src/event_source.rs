@@ -1,4 +1,5 @@
-//! Ordered events for event streams and webhooks: those of the ledger, or the arrivals of partners' records.
+//! Ordered events for event streams and webhooks: those of the ledger, or the arrivals of partners'
+//! records.
 
 use std::sync::Arc;
 
@@ -18,7 +19,8 @@ pub(crate) enum Feed {
     Received(Arc<dyn RecordsPort>),
 }
 
-/// Whether an event is of a topic such as `aeo.suspended`, or of one that begins so, if this ends with a full stop: `aeo.`.
+/// Whether an event is of a topic such as `aeo.suspended`, or of one that begins so, if this ends
+/// with a full stop: `aeo.`.
 pub(crate) fn is_of_topic(event: &EventView, topic: &str) -> bool {
     let found = &event.event.topic;
     if topic.ends_with('.') { found.starts_with(topic) } else { found == topic }

@@ -1,8 +1,9 @@
-//! The only source of the [`Removals`] from which the node answers, and the task that records the extensions of the member's
-//! withholdings ([`precinto_register::Extensions`]).
+//! The only source of the [`Removals`] from which the node answers, and the task that records the
+//! extensions of the member's withholdings ([`precinto_register::Extensions`]).
 //!
-//! An answer counts an extension as soon as the node knows the link. A request that meets a missing extension first tries to
-//! record it, so that the answer can be proven. That fails while the node is cut off, or the channel has an earlier contract.
+//! An answer counts an extension as soon as the node knows the link. A request that meets a missing
+//! extension first tries to record it, so that the answer can be proven. That fails while the node
+//! is cut off, or the channel has an earlier contract.
 
 use std::{
     sync::{
@@ -61,8 +62,8 @@ pub(crate) enum Naming {
     Unneeded,
 }
 
-/// The register at one state of the ledger, with the removals that apply to it. The indexes wait for this to be dropped before
-/// they follow the ledger.
+/// The register at one state of the ledger, with the removals that apply to it. The indexes wait
+/// for this to be dropped before they follow the ledger.
 pub(crate) struct Snapshot {
     /// Present also if only the extensions needed them, whatever the caller may read.
     pub(crate) names: Option<Held<NameIndex>>,
@@ -76,7 +77,8 @@ pub(crate) struct Extender {
     node: Arc<dyn NodePort>,
     search: Arc<dyn SearchPort>,
     grounds: Arc<Grounds>,
-    /// Whether the member has ever withheld. Until then, no answer needs the names for an extension.
+    /// Whether the member has ever withheld. Until then, no answer needs the names for an
+    /// extension.
     has_decided: AtomicBool,
     extensions: Arc<Mutex<Extensions>>,
     /// The calls of the last [`PAUSE`], with their times. The lock is held during an attempt.
@@ -118,8 +120,9 @@ impl Extender {
         extender
     }
 
-    /// Returns the removals of members and the withholdings, with the member's own grounds and extensions. Read them after the
-    /// data that they apply to, so that none is missed. The caller must hold neither the register nor the names.
+    /// Returns the removals of members and the withholdings, with the member's own grounds and
+    /// extensions. Read them after the data that they apply to, so that none is missed. The caller
+    /// must hold neither the register nor the names.
     pub(crate) async fn removals(&self) -> Result<Removals, ApiError> {
         let recorded = self.recorded().await?;
         match self.has_decided.load(Ordering::Relaxed) {
@@ -141,7 +144,8 @@ impl Extender {
         Ok(Removals::new(former).with_withholdings(all))
     }
 
-    /// Returns the register with its removals, after a short attempt to record the missing extensions.
+    /// Returns the register with its removals, after a short attempt to record the missing
+    /// extensions.
     pub(crate) async fn snapshot(&self, naming: Naming) -> Result<Snapshot, ApiError> {
         let snapshot = self.read(naming).await?;
         if !self.can_record(&snapshot.extended).await? {
@@ -152,12 +156,14 @@ impl Extender {
         self.read(naming).await
     }
 
-    /// Tries for a short time to record the missing extensions. The task repeats and reports what fails here.
+    /// Tries for a short time to record the missing extensions. The task repeats and reports what
+    /// fails here.
     pub(crate) async fn settle(&self) {
         timeout(RECORD_WAIT, self.record()).await.ok();
     }
 
-    /// Lets the extensions [`learn`](Extensions::learn) from a question. Returns whether that may change an answer.
+    /// Lets the extensions [`learn`](Extensions::learn) from a question. Returns whether that may
+    /// change an answer.
     pub(crate) async fn learn(&self, learn: impl FnOnce(&mut Extensions) -> bool) -> bool {
         learn(&mut *self.extensions.lock().await) && self.has_decided.load(Ordering::Relaxed)
     }
@@ -172,7 +178,8 @@ impl Extender {
             if has_decided {
                 return self.extend(snapshot).await;
             }
-            // The member's first decision makes the names necessary, and they must be locked before the register.
+            // The member's first decision makes the names necessary, and they must be locked before
+            // the register.
             if !self.has_decided.load(Ordering::Relaxed) {
                 return Ok(snapshot);
             }
@@ -182,7 +189,8 @@ impl Extender {
     async fn names(&self, naming: Naming) -> Result<Option<Held<NameIndex>>, ApiError> {
         match naming {
             Naming::Required => match self.search.names(INDEX_WAIT).await {
-                // After a restart without a quorum, identifiers and numbers must still find their operators.
+                // After a restart without a quorum, identifiers and numbers must still find their
+                // operators.
                 Err(it) if it.code == codes::NOT_CAUGHT_UP && self.node.cut_off().is_some() => {
                     Ok(None)
                 }
@@ -224,7 +232,8 @@ impl Extender {
             && revision(&*self.node).await? >= EXTENDING_REVISION)
     }
 
-    /// Submits the missing extensions, and waits for their outcomes. The contract refuses what another node was first to record.
+    /// Submits the missing extensions, and waits for their outcomes. The contract refuses what
+    /// another node was first to record.
     async fn record(&self) -> Result<(), ApiError> {
         let mut submitted = self.submitted.lock().await;
         self.recorded().await?;

@@ -1,4 +1,5 @@
-//! The encryption of a node's secret files, whose key comes from outside the node. See docs/assurance/FORMATS.md.
+//! The encryption of a node's secret files, whose key comes from outside the node. See
+//! docs/assurance/FORMATS.md.
 
 use chacha20poly1305::{KeyInit, XChaCha20Poly1305, XNonce, aead::Aead};
 use precinto_protocol::hash::tagged;

@@ -1,8 +1,9 @@
 //! The grounds of the member's withholdings: the reason, the reference and the control result.
 //!
-//! Blocks and proofs are permanent, and a proof goes to traders and banks. A ledger entry therefore has a placeholder, and this
-//! node keeps the grounds in a file, from which a supervisor can erase them. The placeholder ends in a random number, which
-//! ties the grounds to exactly one entry even if two supervisors decide at the same moment.
+//! Blocks and proofs are permanent, and a proof goes to traders and banks. A ledger entry therefore
+//! has a placeholder, and this node keeps the grounds in a file, from which a supervisor can erase
+//! them. The placeholder ends in a random number, which ties the grounds to exactly one entry even
+//! if two supervisors decide at the same moment.
 
 use std::{
     collections::BTreeMap,
@@ -32,7 +33,8 @@ use crate::{access::accounts::random_bytes, codes, error::ApiError, json_file};
 /// The start of a placeholder's reference.
 const NOT_PUBLISHED: &str = "not-published";
 
-/// Precedes a reference that [`Grounds::restore`] has put in. No reference on the ledger can have a colon.
+/// Precedes a reference that [`Grounds::restore`] has put in. No reference on the ledger can have a
+/// colon.
 const RESTORED: &str = "private:";
 
 /// Decisions whose grounds one channel keeps.
@@ -102,7 +104,8 @@ impl Kept {
 /// The grounds of one channel.
 pub(crate) struct Grounds {
     directory: PathBuf,
-    /// The last result of [`Grounds::restore`]. The lock is also held from reading the file to replacing it.
+    /// The last result of [`Grounds::restore`]. The lock is also held from reading the file to
+    /// replacing it.
     restored: Mutex<Option<Arc<Withholdings>>>,
 }
 
@@ -111,7 +114,8 @@ impl Grounds {
         Grounds { directory, restored: Mutex::default() }
     }
 
-    /// Stores the grounds of a decision that is about to be submitted, and returns the reference of its placeholder.
+    /// Stores the grounds of a decision that is about to be submitted, and returns the reference of
+    /// its placeholder.
     pub(crate) fn keep(
         &self,
         operator: Hash,
@@ -158,13 +162,15 @@ impl Grounds {
     /// Returns the ledger's decisions with the grounds that this node keeps for those of `party`.
     pub(crate) fn restore(&self, ledger: Arc<Withholdings>, party: &str) -> Arc<Withholdings> {
         let mut restored = self.lock();
-        // The ledger's list only grows, so a longer one from a concurrent request is at least as new.
+        // The ledger's list only grows, so a longer one from a concurrent request is at least as
+        // new.
         if let Some(known) =
             restored.as_ref().filter(|it| it.recorded().len() >= ledger.recorded().len())
         {
             return known.clone();
         }
-        // The decisions must hold even if the file is damaged. The failure is logged, and each later request tries again.
+        // The decisions must hold even if the file is damaged. The failure is logged, and each
+        // later request tries again.
         let Ok(all) = self.read() else { return ledger };
         let with_grounds = |entry: &RecordedWithholding| {
             let it = &entry.decision;
@@ -179,7 +185,8 @@ impl Grounds {
         restored.insert(Arc::new(entries.into_iter().collect())).clone()
     }
 
-    /// Applies a change to the grounds by placeholder, and returns its result once the file is on disk.
+    /// Applies a change to the grounds by placeholder, and returns its result once the file is on
+    /// disk.
     fn change<T>(
         &self,
         change: impl FnOnce(&mut BTreeMap<String, Kept>) -> Result<T, ApiError>,

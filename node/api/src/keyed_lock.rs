@@ -38,7 +38,8 @@ impl Held {
 }
 
 impl KeyedLock {
-    /// Waits until all `keys` are free, and takes them in one step, so that two callers cannot deadlock.
+    /// Waits until all `keys` are free, and takes them in one step, so that two callers cannot
+    /// deadlock.
     pub async fn lock(&self, keys: Vec<Hash>) -> KeyGuard {
         loop {
             // Created before the attempt, so that no release is missed.

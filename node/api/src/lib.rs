@@ -1,29 +1,36 @@
 //! The HTTP API of a node: REST, server-sent events, OpenAPI and accounts.
 //!
 //! # Mental model
-//! [`router`] builds an axum router over the *ports*: traits such as [`NodePort`] and [`RecordsPort`], which the server
-//! implements. [`serve`] runs the router on a socket. A request passes, in this order: the connection limit and header
-//! timeout, metrics, authentication, load shedding (bulk writes only), the concurrency limit and deadline, the
-//! idempotency key, strict extractors, a handler, and a port. Every failure becomes an `ApiError`, and is returned as a
+//! [`router`] builds an axum router over the *ports*: traits such as [`NodePort`] and
+//! [`RecordsPort`], which the server implements. [`serve`] runs the router on a socket. A request
+//! passes, in this order: the connection limit and header timeout, metrics, authentication, load
+//! shedding (bulk writes only), the concurrency limit and deadline, the idempotency key, strict
+//! extractors, a handler, and a port. Every failure becomes an `ApiError`, and is returned as a
 //! problem document (RFC 9457) with a code from [`codes`].
 //!
 //! # Modules
-//! * `http` is the transport and the middleware. `access` has accounts, authentication and the [`audit`] trail.
-//! * `routes` has the handlers, and `ports` the traits that they call. To follow a record, start at `routes::records`.
+//! * `http` is the transport and the middleware. `access` has accounts, authentication and the
+//!   [`audit`] trail.
+//! * `routes` has the handlers, and `ports` the traits that they call. To follow a record, start at
+//!   `routes::records`.
 //! * `idempotency` handles repeated writes. `training` runs training jobs as child processes.
-//! * `feed` reports the present state of what changed, and `event_source` reads events in order. `webhooks` posts both.
+//! * `feed` reports the present state of what changed, and `event_source` reads events in order.
+//!   `webhooks` posts both.
 //!
 //! # Invariants
-//! * Default deny: only `/livez`, `/readyz`, static pages and login need no token, unless the operator opens `/metrics`
-//!   or `/tlog/`. A write on behalf of a person requires the matching role, such as `officer`.
+//! * Default deny: only `/livez`, `/readyz`, static pages and login need no token, unless the
+//!   operator opens `/metrics` or `/tlog/`. A write on behalf of a person requires the matching
+//!   role, such as `officer`.
 //! * A response contains records only after the read was added to the audit trail.
 //! * No client input can make a handler panic, or use memory beyond the [`limits`].
-//! * A response about the ledger's state includes the height and the ledger time at which it is true.
-//! * A timeout while waiting for a transaction is never reported as a failure: the status stays `pending`.
+//! * A response about the ledger's state includes the height and the ledger time at which it is
+//!   true.
+//! * A timeout while waiting for a transaction is never reported as a failure: the status stays
+//!   `pending`.
 //! * A test checks that `schemas/openapi.json` equals the document that the code serves.
 //!
-//! This crate must never depend on a workspace crate that stores data, connects to peers or executes contracts. It
-//! reaches storage, execution and consensus only through the ports.
+//! This crate must never depend on a workspace crate that stores data, connects to peers or
+//! executes contracts. It reaches storage, execution and consensus only through the ports.
 #![forbid(unsafe_code)]
 #![allow(unused_qualifications, reason = "utoipa's macros qualify the types they are given")]
 

@@ -1,5 +1,5 @@
-//! JSON types that several endpoints share. Hashes, keys and encoded bytes are lower-case hex, times are Unix time in
-//! milliseconds, and dates are `YYYY-MM-DD`.
+//! JSON types that several endpoints share. Hashes, keys and encoded bytes are lower-case hex,
+//! times are Unix time in milliseconds, and dates are `YYYY-MM-DD`.
 
 use std::time::Duration;
 
@@ -27,12 +27,12 @@ pub(crate) struct TransactionAnswer {
     /// Status of the transaction: `unknown`, `pending`, `committed`, `rejected` or `expired`.
     #[schema(example = "committed")]
     status: String,
-    /// Whether the number of members that the channel requires have signed a history that includes the
-    /// transaction. Present after execution.
+    /// Whether the number of members that the channel requires have signed a history that includes
+    /// the transaction. Present after execution.
     #[serde(skip_serializing_if = "Option::is_none")]
     attested: Option<bool>,
-    /// Error code, if the transaction was rejected. With the status `unknown`, `history-not-held` says that the
-    /// transaction may be in an earlier block that this node lacks.
+    /// Error code, if the transaction was rejected. With the status `unknown`, `history-not-held`
+    /// says that the transaction may be in an earlier block that this node lacks.
     #[serde(skip_serializing_if = "Option::is_none")]
     code: Option<String>,
     /// The contract's message about the rejection, or the explanation of `history-not-held`.
@@ -234,8 +234,8 @@ pub(crate) struct AsOf {
     pub(crate) height: u64,
     /// Ledger time of that height, Unix time in milliseconds.
     pub(crate) time_ms: u64,
-    /// Age of that state by this node's clock, in milliseconds. An idle ledger writes a block at least
-    /// every minute.
+    /// Age of that state by this node's clock, in milliseconds. An idle ledger writes a block at
+    /// least every minute.
     pub(crate) age_ms: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) cut_off: Option<CutOff>,
@@ -247,7 +247,8 @@ impl AsOf {
         AsOf { height, time_ms, age_ms: now_ms().saturating_sub(time_ms), cut_off: node.cut_off() }
     }
 
-    /// Returns the time that a query means by "now": the ledger's, which stands still while the node is cut off.
+    /// Returns the time that a query means by "now": the ledger's, which stands still while the
+    /// node is cut off.
     pub(crate) fn now_ms(self) -> u64 {
         self.cut_off.map_or(self.time_ms, |it| it.now_ms.max(self.time_ms))
     }

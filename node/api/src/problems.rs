@@ -1,4 +1,5 @@
-//! The kinds of problems that a node lists. docs/operating/OPERATIONS.md has a table that is generated from this file.
+//! The kinds of problems that a node lists. docs/operating/OPERATIONS.md has a table that is
+//! generated from this file.
 
 /// How urgent a problem is.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

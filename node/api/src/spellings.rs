@@ -1,7 +1,8 @@
-//! The spellings that officers have confirmed. All accounts share one file, which leaves the node only in its backups.
+//! The spellings that officers have confirmed. All accounts share one file, which leaves the node
+//! only in its backups.
 //!
-//! No erasure reaches the file, so it holds names only as keyed hashes. Every use drops the decisions whose legal name has
-//! changed or is gone.
+//! No erasure reaches the file, so it holds names only as keyed hashes. Every use drops the
+//! decisions whose legal name has changed or is gone.
 
 use std::{
     collections::BTreeMap,
@@ -61,7 +62,8 @@ impl Spellings {
         current.map_or_else(|| stored.map(|()| Decisions::new()), Ok)
     }
 
-    /// Applies `change` to the decisions that still hold, and returns its result once they are on disk.
+    /// Applies `change` to the decisions that still hold, and returns its result once they are on
+    /// disk.
     pub(crate) fn change<T>(
         &self,
         checker: &Checker<'_>,

@@ -20,12 +20,14 @@ pub struct TrustFile {
     pub channel: String,
     /// The genesis parameter `attest-members`.
     pub attest_members: Option<u64>,
-    /// The first signer set: the nodes of the genesis and, if the genesis has protocol version 2, their members' root keys.
+    /// The first signer set: the nodes of the genesis and, if the genesis has protocol version 2,
+    /// their members' root keys.
     pub signers: Vec<SignerEntry>,
     /// Number of members that must have signed; more than half of them if absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub members: Option<usize>,
-    /// Ids of the contracts by name. A node lists the current contracts, including those installed after the genesis.
+    /// Ids of the contracts by name. A node lists the current contracts, including those installed
+    /// after the genesis.
     #[serde(default)]
     pub contracts: BTreeMap<String, u32>,
     /// The state that an earlier proof established.

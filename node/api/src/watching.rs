@@ -1,7 +1,9 @@
-//! Each account's watch list and dismissed changes. They never leave the node, except in its backups.
+//! Each account's watch list and dismissed changes. They never leave the node, except in its
+//! backups.
 //!
-//! An account has one file in the directory. The files name operators only by lookup tag, because no erasure reaches them. The
-//! identifier that an officer types to watch a firm is encrypted, and stays only while the firm is watched.
+//! An account has one file in the directory. The files name operators only by lookup tag, because
+//! no erasure reaches them. The identifier that an officer types to watch a firm is encrypted, and
+//! stays only while the firm is watched.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -20,24 +22,27 @@ use crate::{error::ApiError, json_file};
 pub(crate) struct Watch {
     /// Lookup tags of the watched operators, in hexadecimal.
     pub(crate) operators: BTreeSet<String>,
-    /// The encrypted identifiers of the operators that were added by identifier, in hexadecimal, by lookup tag.
+    /// The encrypted identifiers of the operators that were added by identifier, in hexadecimal, by
+    /// lookup tag.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) firms: BTreeMap<String, String>,
     /// The ledger time up to which all changes are dismissed; absent until the account first looks.
     pub(crate) seen_ms: Option<u64>,
-    /// The times of later changes that are dismissed, by `member/number` or `cause:member/number`; those of arrangements by `mra:id/partner`.
+    /// The times of later changes that are dismissed, by `member/number` or `cause:member/number`;
+    /// those of arrangements by `mra:id/partner`.
     pub(crate) dismissed: BTreeMap<String, u64>,
-    /// The recording times of the dismissed findings, by `member/id`. `seen_ms` does not cover findings, because a record
-    /// can arrive long after its recording. The notices of agreements are here too, by `agreement:id/partner`, and the
-    /// dismissals that apply only to the list `findings`, by `findings:member/id`.
+    /// The recording times of the dismissed findings, by `member/id`. `seen_ms` does not cover
+    /// findings, because a record can arrive long after its recording. The notices of agreements
+    /// are here too, by `agreement:id/partner`, and the dismissals that apply only to the list
+    /// `findings`, by `findings:member/id`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) findings: BTreeMap<String, u64>,
-    /// The recording times of the findings that the account was shown, by `member/id`. The account is told of their end even
-    /// if the node can no longer read them.
+    /// The recording times of the findings that the account was shown, by `member/id`. The account
+    /// is told of their end even if the node can no longer read them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) told: BTreeMap<String, u64>,
-    /// The recording times of the dismissed decisions of partners, by `party/operator`. `seen_ms` does not cover them, so
-    /// that a client which does not show them cannot dismiss them.
+    /// The recording times of the dismissed decisions of partners, by `party/operator`. `seen_ms`
+    /// does not cover them, so that a client which does not show them cannot dismiss them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) withholdings: BTreeMap<String, u64>,
 }

@@ -42,7 +42,8 @@ impl Needed<'_> {
         Ok(report)
     }
 
-    /// Waits while missing records arrive. With `incomplete`, only prints a notice about them, as it does for lost records.
+    /// Waits while missing records arrive. With `incomplete`, only prints a notice about them, as
+    /// it does for lost records.
     ///
     /// # Errors
     /// `incomplete` if records are missing and none has arrived for a while.

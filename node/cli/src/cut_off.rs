@@ -33,7 +33,8 @@ fn seen() -> Option<CutOff> {
     *SEEN.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Awaits calls of a client, and records the marks of their responses. A spawned task needs its own call.
+/// Awaits calls of a client, and records the marks of their responses. A spawned task needs its own
+/// call.
 pub(crate) fn observed<F: Future>(calls: F) -> impl Future<Output = F::Output> {
     on_cut_off(|it| *SEEN.lock().unwrap_or_else(PoisonError::into_inner) = Some(it), calls)
 }
@@ -72,7 +73,8 @@ pub(crate) fn since() -> Option<String> {
     seen().map(|it| rfc_3339(it.since_ms))
 }
 
-/// Returns a JSON result with [`COLUMN`] in its object, or in each object of its array, if the node is cut off.
+/// Returns a JSON result with [`COLUMN`] in its object, or in each object of its array, if the node
+/// is cut off.
 pub(crate) fn marked(result: &impl Serialize) -> Option<Value> {
     let since = since()?;
     let mut value = serde_json::to_value(result).expect("our own types serialize");

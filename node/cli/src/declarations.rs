@@ -32,8 +32,8 @@ pub(crate) struct TableOptions {
     /// Currency of the amounts, such as USD
     #[arg(long, value_name = "CODE")]
     currency: Option<String>,
-    /// Scheme of the operators' identifiers, as in your control results: uy-rut for all roles, or exporter=br-cnpj for
-    /// one; may be repeated
+    /// Scheme of the operators' identifiers, as in your control results: uy-rut for all roles, or
+    /// exporter=br-cnpj for one; may be repeated
     #[arg(long, value_name = "[ROLE=]SCHEME")]
     operator_scheme: Vec<String>,
     #[command(flatten)]
@@ -49,8 +49,8 @@ pub(crate) struct Declarations {
 }
 
 impl TableOptions {
-    /// Reads a file as JSON documents, unless it is a table or any option is specified. Reports the reading of a table on
-    /// standard error.
+    /// Reads a file as JSON documents, unless it is a table or any option is specified. Reports the
+    /// reading of a table on standard error.
     ///
     /// # Errors
     /// If the file cannot be read, its columns do not fit, or it has no declarations.
@@ -133,7 +133,8 @@ impl TableOptions {
     }
 }
 
-/// Describes an error of the declaration that begins at `first`. In a table, the column takes the place of the pointer.
+/// Describes an error of the declaration that begins at `first`. In a table, the column takes the
+/// place of the pointer.
 fn fault(first: Place, error: RowError) -> Fault {
     let row = (error.place() != first).then(|| format!("on line {}:", error.place()));
     let RowError { field, value, reason, hint, remedy, .. } = error;

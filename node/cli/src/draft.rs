@@ -46,8 +46,8 @@ A row whose value in one of these columns changes becomes a new record. Keep the
 /// The option with which a user asks for a draft.
 #[derive(Debug, Default, clap::Args)]
 pub struct Drafting {
-    /// Only write a draft mapping to this new file; it completes --mapping [default: FILE.mapping.toml, if an import
-    /// without a mapping needs one]
+    /// Only write a draft mapping to this new file; it completes --mapping [default:
+    /// FILE.mapping.toml, if an import without a mapping needs one]
     #[arg(long, value_name = "FILE", help_heading = "Reading the file")]
     draft: Option<PathBuf>,
 }
@@ -87,8 +87,8 @@ impl Drafted<'_> {
             .map_err(|it| reading::failure(self.path, it))
     }
 
-    /// Helps after an import has refused the table. Without a mapping, writes a draft beside the table if that saves further
-    /// runs; with one, prints all that the mapping leaves open.
+    /// Helps after an import has refused the table. Without a mapping, writes a draft beside the
+    /// table if that saves further runs; with one, prints all that the mapping leaves open.
     pub fn offer(&self, has_mapping: bool) {
         let Ok(draft) = self.draft() else { return };
         if has_mapping {
@@ -192,7 +192,8 @@ fn summary(draft: &Draft, name: &str) -> String {
     )
 }
 
-/// Returns a value as TOML on one line. JSON has the same escapes, except that it leaves DEL as it is.
+/// Returns a value as TOML on one line. JSON has the same escapes, except that it leaves DEL as it
+/// is.
 fn toml(value: &Value) -> String {
     match value {
         Value::Array(all) => format!("[{}]", all.iter().map(toml).collect::<Vec<_>>().join(", ")),
@@ -254,7 +255,8 @@ fn text(draft: &Draft) -> String {
     out
 }
 
-/// Writes the values of a column that is not read, and the codes that it needs if the user assigns it.
+/// Writes the values of a column that is not read, and the codes that it needs if the user assigns
+/// it.
 fn unread_column(out: &mut String, column: &DraftColumn) {
     let has_codes = column.codes.iter().any(|it| it.1.is_some());
     let is_complete = !has_codes && !column.codes.is_empty();
@@ -276,7 +278,8 @@ fn is_for_one_run(option: &str) -> bool {
     option.starts_with("typed_")
 }
 
-/// Writes a decision. A list has one line, with the entries of all its questions and those that the user has given.
+/// Writes a decision. A list has one line, with the entries of all its questions and those that the
+/// user has given.
 fn ask(out: &mut String, question: &Question, all: &[Question], options: &mut Value) {
     let Question { detail, hint, remedy, .. } = question;
     out.push('\n');

@@ -16,7 +16,8 @@ use super::output::{self, Table};
 /// Name and content of each module and manifest; `build.rs` writes the list.
 static CONTRACTS: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/contracts.rs"));
 
-/// The network file that takes precedence over the template `dev`, relative to the working directory.
+/// The network file that takes precedence over the template `dev`, relative to the working
+/// directory.
 const LOCAL_CONFIG: &str = "network-configs/dev.toml";
 
 const DEV: &str = include_str!("../../../network-configs/dev.toml");
@@ -94,7 +95,8 @@ pub(crate) fn export_contracts(dir: &Path, json: bool) -> anyhow::Result<()> {
 /// The network file and the contracts from which a network is created.
 #[derive(Debug, clap::Args)]
 pub struct Sources {
-    /// Network configuration file; default: network-configs/dev.toml if that file exists, otherwise the template `dev`
+    /// Network configuration file; default: network-configs/dev.toml if that file exists, otherwise
+    /// the template `dev`
     #[arg(long)]
     config: Option<PathBuf>,
     /// Directory with the built contract modules; default: the contracts in this binary
@@ -108,7 +110,8 @@ impl Sources {
         self.config.as_deref().or_else(|| Some(Path::new(LOCAL_CONFIG)).filter(|it| it.exists()))
     }
 
-    /// Calls `create` with the network file and the directory of contracts. Embedded files exist only during the call.
+    /// Calls `create` with the network file and the directory of contracts. Embedded files exist
+    /// only during the call.
     pub(crate) fn with<T>(
         &self,
         create: impl FnOnce(&Path, &Path) -> anyhow::Result<T>,

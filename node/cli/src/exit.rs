@@ -66,7 +66,8 @@ impl Failure {
         Failure { message: message.into(), code, hint: hint.into(), exit: Exit::Retry, cause: None }
     }
 
-    /// There is no session at the node with this address. The code is the node's for a session that has ended.
+    /// There is no session at the node with this address. The code is the node's for a session that
+    /// has ended.
     pub(crate) fn not_logged_in(url: &str) -> Self {
         let failed =
             Self::failed("unauthorized", format!("not logged in at {url}"), "run `precinto login`");

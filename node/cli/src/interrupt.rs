@@ -9,7 +9,8 @@ use signal_hook::{
     low_level::emulate_default_handler,
 };
 
-/// Starts the thread that removes the files. The process still ends by the signal, as shells and systemd expect.
+/// Starts the thread that removes the files. The process still ends by the signal, as shells and
+/// systemd expect.
 pub(crate) fn clean_up_on_signals() -> io::Result<()> {
     // A command under `nohup` must keep ignoring SIGHUP.
     let status = fs::read_to_string("/proc/self/status").unwrap_or_default();

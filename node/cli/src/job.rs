@@ -1,4 +1,5 @@
-//! This process as the training job of a node. `node/api/src/training/child.rs` describes the streams between the two.
+//! This process as the training job of a node. `node/api/src/training/child.rs` describes the
+//! streams between the two.
 
 use std::{env, io, process, sync::OnceLock, thread};
 
@@ -16,7 +17,8 @@ const NICENESS: i32 = 10;
 
 static CLIENT: OnceLock<Client> = OnceLock::new();
 
-/// If a node started this process, lowers its priority, reads its credential, and makes it end with the node.
+/// If a node started this process, lowers its priority, reads its credential, and makes it end with
+/// the node.
 ///
 /// Call this before any thread starts: on Linux, only later threads inherit the priority.
 ///
@@ -29,7 +31,8 @@ pub fn adopt() -> anyhow::Result<()> {
     rustix::process::nice(NICENESS).context("failed to lower the priority of the job")?;
     #[cfg(target_os = "linux")]
     {
-        // A host without free memory then kills the job, and not the node. Some containers forbid the write.
+        // A host without free memory then kills the job, and not the node. Some containers forbid
+        // the write.
         let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
         // A core dump would hold the token and partners' records.
         rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::NotDumpable)?;

@@ -1,8 +1,9 @@
 //! The `precinto` command line.
 //!
-//! clap parses the arguments into [`Cli`], which runs one module of [`commands`]. Commands reach the running node that
-//! [`target`] selects only through `precinto-client`, and work on directories through `precinto-admin`. `node run`
-//! starts `precinto-server`. [`exit`] maps errors to exit codes, and [`output`] prints results as text or as JSON.
+//! clap parses the arguments into [`Cli`], which runs one module of [`commands`]. Commands reach
+//! the running node that [`target`] selects only through `precinto-client`, and work on directories
+//! through `precinto-admin`. `node run` starts `precinto-server`. [`exit`] maps errors to exit
+//! codes, and [`output`] prints results as text or as JSON.
 //!
 //! This crate must never depend on a crate of `tests/` or `benches/`.
 #![forbid(unsafe_code)]
@@ -53,8 +54,8 @@ const WAIT: Duration = Duration::from_secs(20);
 pub struct Cli {
     #[command(flatten)]
     target: TargetArgs,
-    /// Print one JSON document (one per line for streams), and print errors as JSON on standard error. `network run`,
-    /// `node run` and `completions` always print text
+    /// Print one JSON document (one per line for streams), and print errors as JSON on standard
+    /// error. `network run`, `node run` and `completions` always print text
     #[arg(long, global = true)]
     json: bool,
     /// Log format of `node run`; default: the setting in node.toml
@@ -69,7 +70,8 @@ enum Command {
     /// Create, found or join a network, run it on this machine, or show its details
     #[command(subcommand)]
     Network(network::NetworkCommand),
-    /// Create, list and leave channels that only some members share; other commands select a channel with --channel
+    /// Create, list and leave channels that only some members share; other commands select a
+    /// channel with --channel
     #[command(subcommand)]
     Channel(channel::ChannelCommand),
     /// Run, inspect, back up, move or replace a node
@@ -78,7 +80,8 @@ enum Command {
     /// Write out this binary's contract modules, or examine those of a proposal before voting
     #[command(subcommand)]
     Contract(contract::ContractCommand),
-    /// Use the members' root keys: enable or repair governance, complete a seal, recover a channel, or replace a root or admin key
+    /// Use the members' root keys: enable or repair governance, complete a seal, recover a channel,
+    /// or replace a root or admin key
     #[command(subcommand)]
     Root(root::RootCommand),
     /// Propose changes to members, nodes, parameters and contracts, and vote on them
@@ -86,7 +89,8 @@ enum Command {
     Proposal(proposal::ProposalCommand),
     /// Verify a proof offline and show what it proves
     Verify(verify::Verify),
-    /// Write or update the current trust file, with which `verify` accepts short proofs and detects replaced signers
+    /// Write or update the current trust file, with which `verify` accepts short proofs and detects
+    /// replaced signers
     Trust(verify::current::TrustArgs),
     /// List the evidence of node misconduct that the target node holds
     Evidence(evidence::EvidenceArgs),
@@ -101,8 +105,8 @@ enum Command {
     /// Look up and manage Authorized Economic Operators (AEOs)
     #[command(subcommand)]
     Aeo(aeo::AeoCommand),
-    /// Manage private records, such as control results, reference data and operator details. Records are stored at your
-    /// administration and notarized on the ledger
+    /// Manage private records, such as control results, reference data and operator details.
+    /// Records are stored at your administration and notarized on the ledger
     #[command(subcommand)]
     Record(record::RecordCommand),
     /// Manage the agreements that define which members share which records
@@ -119,7 +123,8 @@ enum Command {
     Model(model::ModelCommand),
     /// Score declarations with a risk model, and show the reasons for each score
     Score(score::ScoreArgs),
-    /// Issue certificates, carnets and bills of lading, and verify their authenticity, status and holder
+    /// Issue certificates, carnets and bills of lading, and verify their authenticity, status and
+    /// holder
     #[command(subcommand)]
     Document(document::DocumentCommand),
     /// Publish reference tables, show the version in force on a date, and compare versions
@@ -149,8 +154,8 @@ enum Command {
     /// Manage the accounts of a node
     #[command(subcommand)]
     User(user::UserCommand),
-    /// Re-execute a whole ledger and compare the result with what its members signed, or inspect a node's audit trail
-    /// of reads
+    /// Re-execute a whole ledger and compare the result with what its members signed, or inspect a
+    /// node's audit trail of reads
     Audit(audit::AuditArgs),
     /// Manage the webhooks to which the node posts events
     #[command(subcommand)]

@@ -5,12 +5,14 @@ mod version;
 use std::process::ExitCode;
 
 /// A node makes and frees millions of small pieces on several threads: with the system's allocator
-/// it spends an eighth more CPU time on each transaction, and keeps more memory. RocksDB uses it too.
+/// it spends an eighth more CPU time on each transaction, and keeps more memory. RocksDB uses it
+/// too.
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
-/// Options that jemalloc reads at start; `MALLOC_CONF` overrides them. Without a background thread, jemalloc returns freed
-/// pages only while the process allocates, so an idle node would retain its peak. Few arenas limit fragmentation.
+/// Options that jemalloc reads at start; `MALLOC_CONF` overrides them. Without a background thread,
+/// jemalloc returns freed pages only while the process allocates, so an idle node would retain its
+/// peak. Few arenas limit fragmentation.
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 #[used]
 #[unsafe(export_name = "malloc_conf")]

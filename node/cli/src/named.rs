@@ -1,4 +1,5 @@
-//! Arguments with a fixed set of values, which the help lists, shells complete, and errors suggest after a typo.
+//! Arguments with a fixed set of values, which the help lists, shells complete, and errors suggest
+//! after a typo.
 
 use std::ffi::OsStr;
 

@@ -88,7 +88,8 @@ pub fn json_line<T: serde::Serialize>(value: &T) {
     line(format_args!("{}", text.expect("our own types serialize")));
 }
 
-/// Replaces the characters with which another member's text could control the terminal or reorder a line.
+/// Replaces the characters with which another member's text could control the terminal or reorder a
+/// line.
 pub fn plain(text: &str) -> String {
     let reorders = |it: char| matches!(it, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
     text.replace(|it: char| it.is_control() || reorders(it), " ")
@@ -120,8 +121,8 @@ pub fn counted(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
-/// Returns the time at which an authorization's status began. An authorization that is not yet valid shows none,
-/// because a reader would take the time of its recording for its first day.
+/// Returns the time at which an authorization's status began. An authorization that is not yet
+/// valid shows none, because a reader would take the time of its recording for its first day.
 pub fn status_since(standing: &str, since_ms: u64) -> String {
     if standing == precinto_protocol::aeo::Standing::NotYetValid.name() {
         "-".into()

@@ -1,7 +1,8 @@
 //! The body of `main`.
 //!
-//! An optimized build compiles an `async fn` in the crate that polls it. This function is not `async`, so the commands are
-//! compiled in the library, and a new commit recompiles only the few lines of the binary.
+//! An optimized build compiles an `async fn` in the crate that polls it. This function is not
+//! `async`, so the commands are compiled in the library, and a new commit recompiles only the few
+//! lines of the binary.
 
 use std::process::ExitCode;
 

@@ -27,11 +27,12 @@ pub struct ProofArgs {
     /// Write a proof of the result to this file, which `precinto verify` checks offline
     #[arg(long, value_name = "FILE")]
     pub proof: Option<PathBuf>,
-    /// Also write the proof as a QR code (an SVG image); `precinto verify` reads the scanned text. If the whole proof does
-    /// not fit, the code holds the short proof
+    /// Also write the proof as a QR code (an SVG image); `precinto verify` reads the scanned text.
+    /// If the whole proof does not fit, the code holds the short proof
     #[arg(long, value_name = "FILE", requires = "proof")]
     pub qr: Option<PathBuf>,
-    /// Write a short proof, which omits the changes of signers; the verifier needs the file from `precinto trust`
+    /// Write a short proof, which omits the changes of signers; the verifier needs the file from
+    /// `precinto trust`
     #[arg(long, requires = "proof")]
     pub short: bool,
     /// Write a proof without the question and the operator's name, for verifiers before release 0.4
@@ -40,7 +41,8 @@ pub struct ProofArgs {
 }
 
 impl ProofArgs {
-    /// Returns the ledger time before a query whose result states none, or 0 if no proof is requested.
+    /// Returns the ledger time before a query whose result states none, or 0 if no proof is
+    /// requested.
     pub async fn start(&self, client: &Client) -> anyhow::Result<u64> {
         Ok(if self.proof.is_some() { client.status().await?.as_of.time_ms } else { 0 })
     }
@@ -55,7 +57,8 @@ impl ProofArgs {
         self.write_with(client, of, answered_ms, None).await
     }
 
-    /// Writes a proof, if requested, that stores its question with the effective and recorded `times`.
+    /// Writes a proof, if requested, that stores its question with the effective and recorded
+    /// `times`.
     pub async fn write_at(
         &self,
         client: &Client,
@@ -144,8 +147,8 @@ fn check_unchanged(bundle: &ProofBundle, answered_ms: u64) -> Result<(), Failure
     Ok(())
 }
 
-/// Returns a proof of the node's present state. If members do not sign in time, returns an older proof with the same
-/// results and prints a notice, or fails.
+/// Returns a proof of the node's present state. If members do not sign in time, returns an older
+/// proof with the same results and prints a notice, or fails.
 pub async fn fetch(client: &Client, of: ProofOf<'_>) -> anyhow::Result<ProofBundle> {
     Ok(fetch_with(client, of, &ProofOptions::default()).await?.bundle)
 }
@@ -187,7 +190,8 @@ async fn fetch_with(
     Ok(older)
 }
 
-/// Whether the node is known to refuse outdated proofs. It does since the release that added the current trust file.
+/// Whether the node is known to refuse outdated proofs. It does since the release that added the
+/// current trust file.
 async fn refuses_outdated_proofs(client: &Client) -> bool {
     current::fetch(client).await.is_ok()
 }

@@ -20,7 +20,8 @@ const MAX_MAPPING_BYTES: u64 = 1024 * 1024;
 #[derive(Debug, Default, PartialEq, clap::Args)]
 #[command(next_help_heading = "Reading the file")]
 pub struct Reading {
-    /// Mapping file (TOML) with the field of each column, constants, code translations and the options below
+    /// Mapping file (TOML) with the field of each column, constants, code translations and the
+    /// options below
     #[arg(long, value_name = "FILE")]
     mapping: Option<PathBuf>,
     /// Character encoding, such as windows-1252, macroman, cp850 or euc-kr [default: detected]
@@ -47,10 +48,12 @@ pub struct Reading {
     /// Decimal sign of numbers such as 24.000
     #[arg(long, value_name = "SIGN", value_parser = by_name::<DecimalSign>(&["point", "comma"]))]
     decimal: Option<DecimalSign>,
-    /// Keep the typed dates of a workbook, or swap day and month back where a spreadsheet converted only some dates
+    /// Keep the typed dates of a workbook, or swap day and month back where a spreadsheet converted
+    /// only some dates
     #[arg(long, value_name = "DECISION", value_parser = by_name::<TypedDates>(&["keep", "swap"]))]
     typed_dates: Option<TypedDates>,
-    /// Keep the typed numbers of a workbook, or read 24.5 as 24500 where a spreadsheet converted only some numbers
+    /// Keep the typed numbers of a workbook, or read 24.5 as 24500 where a spreadsheet converted
+    /// only some numbers
     #[arg(long, value_name = "DECISION", value_parser = by_name::<TypedNumbers>(&["keep", "thousands"]))]
     typed_numbers: Option<TypedNumbers>,
     /// Read or skip the rows that the sheet hides [default: they are invalid]
@@ -68,7 +71,8 @@ pub struct Reading {
     /// Do not read this column, named by its heading or by a position such as '#7'; may be repeated
     #[arg(long, value_name = "NAME")]
     ignore_column: Vec<String>,
-    /// Declare that the title, note, subheading or comment with this text says nothing about the rows; may be repeated
+    /// Declare that the title, note, subheading or comment with this text says nothing about the
+    /// rows; may be repeated
     #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
     harmless: Vec<String>,
 }
@@ -131,8 +135,8 @@ fn read_mapping(file: &Path) -> anyhow::Result<Mapping> {
     })
 }
 
-/// Opens a table. Standard input (`-`) and pipes are copied to an unnamed temporary file, because a table is read
-/// several times.
+/// Opens a table. Standard input (`-`) and pipes are copied to an unnamed temporary file, because a
+/// table is read several times.
 ///
 /// # Errors
 /// If the file cannot be read, or a pipe exceeds the size limit.

@@ -1,4 +1,5 @@
-//! Contract calls that the user signs with their own key, instead of the node signing on their behalf.
+//! Contract calls that the user signs with their own key, instead of the node signing on their
+//! behalf.
 
 use precinto_admin::member_key::MemberKey;
 use precinto_client::{Client, types::TransactionAnswer};

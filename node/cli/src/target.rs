@@ -31,8 +31,8 @@ pub struct TargetArgs {
     /// Channel of the target node to use (see `precinto channel list`)
     #[arg(long, global = true, env = "PRECINTO_CHANNEL", value_name = "NAME", default_value = MAIN_CHANNEL, value_parser = channel_name)]
     pub channel: String,
-    /// Account whose token file to use; default: the session of `precinto login`, or the account officer if there is no
-    /// session
+    /// Account whose token file to use; default: the session of `precinto login`, or the account
+    /// officer if there is no session
     #[arg(long, global = true)]
     pub account: Option<String>,
     /// Address of a remote node (https://host:port); log in first, or specify --token-file
@@ -41,11 +41,12 @@ pub struct TargetArgs {
     /// File with a bearer token for --url
     #[arg(long, global = true, env = "PRECINTO_TOKEN_FILE")]
     pub token_file: Option<PathBuf>,
-    /// PEM file with the CA certificates to trust for the node's TLS certificate; default: the system's
+    /// PEM file with the CA certificates to trust for the node's TLS certificate; default: the
+    /// system's
     #[arg(long, global = true, env = CA_FILE_VARIABLE, value_name = "FILE")]
     pub ca_file: Option<PathBuf>,
-    /// Accept the answers of a node that has been cut off for less than this, such as 30m, 12h or 3d, and refuse older ones;
-    /// default: any age, but --check needs the node's configured age
+    /// Accept the answers of a node that has been cut off for less than this, such as 30m, 12h or
+    /// 3d, and refuse older ones; default: any age, but --check needs the node's configured age
     #[arg(long, global = true, env = "PRECINTO_MAX_AGE", value_name = "AGE", value_parser = crate::cut_off::age)]
     pub max_age: Option<Duration>,
 }
@@ -71,7 +72,8 @@ impl TargetArgs {
         self.at.as_ref().map_or(Ok(first.id), |at| node_named(&nodes, at))
     }
 
-    /// The genesis of the channel on this machine, and the directory with a node's keys for it. They may be absent.
+    /// The genesis of the channel on this machine, and the directory with a node's keys for it.
+    /// They may be absent.
     pub fn genesis_and_keys(&self) -> (PathBuf, PathBuf) {
         let nodes = local_nodes(&self.dir).unwrap_or_default();
         let mut dirs = nodes.iter().map(|node| channel_dir(&self.dir, node.id, &self.channel));
@@ -122,7 +124,8 @@ impl Target {
         Ok(if use_session { Target { token_file: session, ..target } } else { target })
     }
 
-    /// Returns the node at an address, with the token of `--token-file`, else the session of `precinto login`.
+    /// Returns the node at an address, with the token of `--token-file`, else the session of
+    /// `precinto login`.
     pub fn elsewhere(url: &str, args: &TargetArgs) -> anyhow::Result<Target> {
         Ok(Target {
             url: url.to_owned(),

@@ -1,10 +1,12 @@
-//! The text of `precinto --version`. It is part of the binary, so that a new commit does not recompile the library.
+//! The text of `precinto --version`. It is part of the binary, so that a new commit does not
+//! recompile the library.
 
 use std::sync::LazyLock;
 
 use precinto_protocol::limits::{NEWEST_VERSION, PROTOCOL_VERSION};
 
-/// Returns the release, the commit, the supported protocol versions, the storage formats that this build writes, and its profile.
+/// Returns the release, the commit, the supported protocol versions, the storage formats that this
+/// build writes, and its profile.
 pub(crate) fn text() -> &'static str {
     static TEXT: LazyLock<String> = LazyLock::new(|| {
         format!(

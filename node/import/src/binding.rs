@@ -18,7 +18,8 @@ use crate::{
     steps::{Class, Steps},
 };
 
-/// Heading of the column that the exports of a node that is cut off gain. Every import ignores the column.
+/// Heading of the column that the exports of a node that is cut off gain. Every import ignores the
+/// column.
 pub const CUT_OFF_COLUMN: &str = "node_cut_off_since";
 
 /// Problems with columns that one message lists.
@@ -72,8 +73,9 @@ enum Origin {
 }
 
 impl Mapping {
-    /// Binds the mapping to a file's headings. `field` returns the exact name of the field that a heading or a key of
-    /// the mapping stands for. Columns that the mapping does not name are matched by their headings.
+    /// Binds the mapping to a file's headings. `field` returns the exact name of the field that a
+    /// heading or a key of the mapping stands for. Columns that the mapping does not name are
+    /// matched by their headings.
     ///
     /// # Errors
     /// `bad-columns`, with every problem.
@@ -334,7 +336,8 @@ impl Binding {
         !self.mapping.harmless.is_empty() && is_remark(row) && self.mapping.is_harmless(&row.text())
     }
 
-    /// Decides about the columns that a spreadsheet may have converted in part, after the first pass.
+    /// Decides about the columns that a spreadsheet may have converted in part, after the first
+    /// pass.
     ///
     /// # Errors
     /// If the user must decide.
@@ -357,7 +360,8 @@ impl Binding {
         Ok(original.flatten().map_or(Cow::Borrowed(&row.cells[at]), Cow::Owned))
     }
 
-    /// Returns a cell in a form that does not depend on the file's format: dates and numbers as they are understood.
+    /// Returns a cell in a form that does not depend on the file's format: dates and numbers as
+    /// they are understood.
     pub(crate) fn canonical(&self, row: &Row, at: usize) -> String {
         let cell = self.original(row, at).unwrap_or(Cow::Borrowed(&row.cells[at]));
         let number = self.spelling.decimal(&cell).ok().map(|number| match number.contains('.') {
@@ -399,7 +403,8 @@ impl Binding {
     /// Returns the value of each field in a row.
     ///
     /// # Errors
-    /// If the row is malformed or needs a decision, a cell holds no value, or a step of the mapping fails.
+    /// If the row is malformed or needs a decision, a cell holds no value, or a step of the mapping
+    /// fails.
     pub(crate) fn cells(&self, row: &Row) -> Result<Vec<Cell>, Vec<RowError>> {
         if let Some(objection) = self.objection(row) {
             return Err(vec![RowError::of_cell(self.place(row), "", "", objection)]);

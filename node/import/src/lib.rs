@@ -1,17 +1,20 @@
-//! Interprets tables as authorizations, records, declarations and reference tables, for the CLI and the API alike.
+//! Interprets tables as authorizations, records, declarations and reference tables, for the CLI and
+//! the API alike.
 //!
 //! # Mental model
-//! `precinto-tabular` turns a file into headings and rows of cells. A [`Mapping`] binds the columns to the fields of
-//! an import, and reports all problems with columns once. [`aeo`], [`records`] and [`tables`] then give each cell
-//! the meaning of its field. Lists and records are read twice: the first pass decides what only a whole column or file
-//! can show, such as the decimal sign. [`entries`] reads lists of operators to check, which need no mapping.
-//! [`draft`] proposes a mapping for an unknown file.
+//! `precinto-tabular` turns a file into headings and rows of cells. A [`Mapping`] binds the columns
+//! to the fields of an import, and reports all problems with columns once. [`aeo`], [`records`] and
+//! [`tables`] then give each cell the meaning of its field. Lists and records are read twice: the
+//! first pass decides what only a whole column or file can show, such as the decimal sign.
+//! [`entries`] reads lists of operators to check, which need no mapping. [`draft`] proposes a
+//! mapping for an unknown file.
 //!
 //! # Invariants
 //! * An ambiguous value is refused, with the option that resolves it.
 //! * No row is dropped silently: each row is part of a result, a [`RowError`] or a [`Notice`].
 //! * A [`Place`] identifies a row. A line number alone does not.
-//! * No hint names a CLI flag. A [`Remedy`] names the option, and each client shows it in its own way.
+//! * No hint names a CLI flag. A [`Remedy`] names the option, and each client shows it in its own
+//!   way.
 //! * Time is linear in the size of the file.
 //!
 //! # What this crate must never depend on

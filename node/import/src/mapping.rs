@@ -1,4 +1,5 @@
-//! The mapping file: how to read a table, and the source of each field. docs/using/IMPORT.md describes the format.
+//! The mapping file: how to read a table, and the source of each field. docs/using/IMPORT.md
+//! describes the format.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -12,11 +13,13 @@ use serde::{
 };
 use serde_json::Value;
 
-/// The options of an import. The default detects the file's form and matches columns to fields by their headings.
+/// The options of an import. The default detects the file's form and matches columns to fields by
+/// their headings.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Mapping {
-    /// Whether the mapping is a draft that the user has not confirmed. No import takes such a mapping.
+    /// Whether the mapping is a draft that the user has not confirmed. No import takes such a
+    /// mapping.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub draft: bool,
     /// Character encoding of a text file.
@@ -94,7 +97,8 @@ impl Decision {
 #[serde(transparent)]
 pub struct Source(pub Rule);
 
-/// A column or a constant, and the steps that turn a cell into the field's value, in the order of these fields.
+/// A column or a constant, and the steps that turn a cell into the field's value, in the order of
+/// these fields.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Rule {
@@ -204,7 +208,8 @@ impl Mapping {
         self.ignore.iter().any(names)
     }
 
-    /// Whether the user declared a remark harmless. Case, spaces, accents and punctuation do not count.
+    /// Whether the user declared a remark harmless. Case, spaces, accents and punctuation do not
+    /// count.
     pub(crate) fn is_harmless(&self, remark: &str) -> bool {
         self.harmless.iter().any(|it| is_same(it, remark))
     }
@@ -233,7 +238,8 @@ pub(crate) fn is_same(one: &str, other: &str) -> bool {
     one == other || (!folded.is_empty() && folded == fold(other))
 }
 
-/// Returns the form in which coded values are compared. Punctuation between digits counts, so `4.0` is 4 and not 40.
+/// Returns the form in which coded values are compared. Punctuation between digits counts, so `4.0`
+/// is 4 and not 40.
 pub(crate) fn code_key(text: &str) -> String {
     let text = &*ascii(text);
     let whole = text.strip_suffix(".0").unwrap_or(text);

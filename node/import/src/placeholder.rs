@@ -16,7 +16,8 @@ const WORDS: &str = "null none undefined unknown missing pending tbd tba tbc not
     pendente desconhecido nenhum semnumero naoinformado naoseaplica inconnu aucun neant enattente encours sansobjet \
     unbekannt keine sconosciuto bilinmiyor нет нетданных неизвестно отсутствует لايوجد غيرمتوفر 无 無 暂无 未知 待定 不明 なし 未定 없음 미정";
 
-/// Abbreviations for a missing value. Without punctuation they are codes: `NA` is Namibia, and `SN` is Senegal.
+/// Abbreviations for a missing value. Without punctuation they are codes: `NA` is Namibia, and `SN`
+/// is Senegal.
 const ABBREVIATIONS: [&str; 9] = ["n/a", "n.a", "n/d", "n.d", "s/n", "s/d", "k.a", "б/н", "н/д"];
 
 /// Whether a program wrote the text in place of a value.

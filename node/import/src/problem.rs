@@ -153,7 +153,8 @@ impl RowError {
         RowError { line, position, field, value, reason, hint, code: code.into(), remedy }
     }
 
-    /// Returns the error for a validation error of `document`, at the row and the column of its value.
+    /// Returns the error for a validation error of `document`, at the row and the column of its
+    /// value.
     pub fn of_fault(
         (place, column): (Place, String),
         fault: Problem,

@@ -34,8 +34,8 @@ pub(crate) fn notice(head: &Head) -> Option<Notice> {
     Some(Notice { value: Some(others), ..Notice::new("other-sheets", detail).with(choice(head)) })
 }
 
-/// Stops a command that writes, unless the user chose the sheet or the other sheets have only prose. `matters` says
-/// whether the name or a sentence of such a sheet may concern the rows.
+/// Stops a command that writes, unless the user chose the sheet or the other sheets have only
+/// prose. `matters` says whether the name or a sentence of such a sheet may concern the rows.
 ///
 /// # Errors
 /// `other-sheets`, with the sheets to choose from.

@@ -63,7 +63,8 @@ impl Class {
 pub(crate) struct Steps {
     pub rule: Rule,
     pub class: Class,
-    /// Translations by [`code_key`]; `None` if several codes with different translations have that key.
+    /// Translations by [`code_key`]; `None` if several codes with different translations have that
+    /// key.
     by_key: BTreeMap<String, Option<String>>,
     /// Present if a step would hide a lost zero.
     lengths: Option<Lengths>,
@@ -172,7 +173,8 @@ impl Steps {
         Ok(cell.clone())
     }
 
-    /// Removes what is not part of the value: a per cent sign, a shown prefix, and the script of the digits.
+    /// Removes what is not part of the value: a per cent sign, a shown prefix, and the script of
+    /// the digits.
     fn plain(&self, cell: Cell) -> Cell {
         match (cell, self.class) {
             (Cell::Shown(it), Class::Percentage) if it.scale == 2 => Cell::Number(it.scaled()),

@@ -1,4 +1,5 @@
-//! The two passes over a file. The first decides what no single row can show, and the second yields the rows.
+//! The two passes over a file. The first decides what no single row can show, and the second yields
+//! the rows.
 
 use std::{
     collections::BTreeSet,

@@ -47,7 +47,8 @@ impl Lengths {
         let alike = self.counts[code.len()];
         let longer = self.counts[code.len() + 1];
         match self.is_commodity {
-            // Most tariffs have an even number of digits, but Japan's has nine and Argentina's eleven.
+            // Most tariffs have an even number of digits, but Japan's has nine and Argentina's
+            // eleven.
             true => fits_after_zero(code) && alike == 0 && (longer > 0 || code.len() % 2 == 1),
             false => !self.keeps_zeros && longer >= alike.max(1),
         }

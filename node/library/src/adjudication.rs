@@ -76,7 +76,8 @@ fn votes(document: &Value) -> impl Iterator<Item = &Value> {
     entries(&document["annotations"]).filter(|it| !is_final(document, it))
 }
 
-/// Makes the adjudicator's shapes the consensus. `others` are the named ones of the `count` other annotators.
+/// Makes the adjudicator's shapes the consensus. `others` are the named ones of the `count` other
+/// annotators.
 fn with_shapes(
     source: &Value,
     decision: &Decision<'_>,

@@ -67,13 +67,15 @@ pub struct ScanOutline {
     pub licence: &'static str,
     /// Categories of the irregularities, such as `narcotics`.
     pub threats: Vec<&'static str>,
-    /// Whether the scan is known to show no threat. Without `threats`, `false` means that this is not known.
+    /// Whether the scan is known to show no threat. Without `threats`, `false` means that this is
+    /// not known.
     pub clean: bool,
     /// Maker and model of the scanner.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub scanner: Option<String>,
-    /// Labels of the annotations that were not rejected. A label that differs from the member's own label with that code,
-    /// or has none there, also names its table: `T1 (pe-sunat/cargo-labels 1)`.
+    /// Labels of the annotations that were not rejected. A label that differs from the member's own
+    /// label with that code, or has none there, also names its table:
+    /// `T1 (pe-sunat/cargo-labels 1)`.
     pub labels: Vec<String>,
     /// Progress of the annotation.
     pub review: ReviewState,
@@ -204,7 +206,8 @@ pub(crate) struct LabelUse {
 
 /// A scan in the catalogue.
 pub(crate) struct Scan {
-    /// The outline, with the bare codes of its labels. The names of their classes change when a table is published.
+    /// The outline, with the bare codes of its labels. The names of their classes change when a
+    /// table is published.
     pub(crate) outline: ScanOutline,
     pub(crate) labelling: Labelling,
     /// Pseudonyms of the annotators.
@@ -231,8 +234,8 @@ pub struct Catalogue {
 }
 
 impl Catalogue {
-    /// Adds a record whose document was filed at `filed_ms`, and returns its key; `None` if the record is not a scan.
-    /// The document lacks the `withheld` fields.
+    /// Adds a record whose document was filed at `filed_ms`, and returns its key; `None` if the
+    /// record is not a scan. The document lacks the `withheld` fields.
     pub fn add(
         &mut self,
         version: &Version<Facts>,

@@ -67,10 +67,11 @@ pub enum EditError {
     HasFinalShapes,
 }
 
-/// Replaces the answer of `author`, and computes agreement, reviews and consensus again. No shapes are the answer that
-/// there is nothing. An unchanged answer changes only the table of labels.
+/// Replaces the answer of `author`, and computes agreement, reviews and consensus again. No shapes
+/// are the answer that there is nothing. An unchanged answer changes only the table of labels.
 ///
-/// A changed answer ends an adjudication. The adjudicator's shapes then count as one more answer, so that no object is lost.
+/// A changed answer ends an adjudication. The adjudicator's shapes then count as one more answer,
+/// so that no object is lost.
 ///
 /// # Errors
 /// If the record has no images, the taxonomy is missing, or a limit is exceeded.
@@ -93,7 +94,8 @@ pub fn annotate(
     for annotation in annotations.iter_mut().filter(|it| is_final(source, it)) {
         annotation["id"] = ids.next().into();
     }
-    // A record without a list of answers only counts the people who saw nothing. A new annotator may be one of them.
+    // A record without a list of answers only counts the people who saw nothing. A new annotator
+    // may be one of them.
     let count = annotators.len().max(stated_annotators(source));
     set_answers(&mut document, annotations, &annotators, count)?;
     Ok(document)
@@ -122,8 +124,8 @@ fn drawing_adjudicator(document: &Value) -> Option<&str> {
     document["adjudication"]["by"].as_str().filter(|_| entries(&document["consensus"]).all(is_own))
 }
 
-/// Returns the annotations of the other authors, and those of `author`. An unchanged annotation keeps
-/// its position, id, method and confidence. The id of a new one begins with `prefix`.
+/// Returns the annotations of the other authors, and those of `author`. An unchanged annotation
+/// keeps its position, id, method and confidence. The id of a new one begins with `prefix`.
 pub(crate) fn replace(
     before: &[&Value],
     author: &str,
@@ -182,7 +184,8 @@ pub(crate) fn set_answers(
         document["annotations"] = annotations.into();
         needs_list |= count > 1 && compare(document, count)?;
     }
-    // Without the list, the record fits an older schema, and nodes of earlier releases can receive it.
+    // Without the list, the record fits an older schema, and nodes of earlier releases can receive
+    // it.
     if needs_list {
         let answer = |author| json!({ "author": author, "review": "proposed" });
         document["answers"] = annotators.iter().map(answer).collect();
@@ -190,7 +193,8 @@ pub(crate) fn set_answers(
     Ok(())
 }
 
-/// Sorts annotations by their content. The comparison breaks ties by position, which must not depend on who answered first.
+/// Sorts annotations by their content. The comparison breaks ties by position, which must not
+/// depend on who answered first.
 fn sort(annotations: &mut [Value]) {
     annotations.sort_by_cached_key(|it| {
         let left = Shape::read(&it["shape"]).map(|shape| shape.left() as u64);
@@ -199,8 +203,8 @@ fn sort(annotations: &mut [Value]) {
     });
 }
 
-/// Adds the agreement and the consensus of several annotators, and accepts the unanimous objects. Returns whether a
-/// minority drew an object.
+/// Adds the agreement and the consensus of several annotators, and accepts the unanimous objects.
+/// Returns whether a minority drew an object.
 fn compare(document: &mut Value, annotators: usize) -> Result<bool, EditError> {
     document["agreement"] = json!({ "measure": "mean-iou", "annotators": annotators });
     let source = document.clone();

@@ -1,7 +1,8 @@
 //! The published tables of labels, and the one rule for whether two labels are the same class.
 //!
-//! Two labels share a class if their codes and their *meanings* are equal. A label's meaning is its description. Without a
-//! description, or without the table's file, the meaning names the table's digest, so that only equal tables pool.
+//! Two labels share a class if their codes and their *meanings* are equal. A label's meaning is its
+//! description. Without a description, or without the table's file, the meaning names the table's
+//! digest, so that only equal tables pool.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -42,7 +43,8 @@ pub struct LabelTable {
     pub sha256: String,
     /// The description of each label that has one.
     pub descriptions: BTreeMap<String, String>,
-    /// The meaning of each label. Two labels are the same class if their codes and their meanings are equal.
+    /// The meaning of each label. Two labels are the same class if their codes and their meanings
+    /// are equal.
     pub meanings: BTreeMap<String, String>,
 }
 
@@ -59,19 +61,22 @@ pub struct ScanTable {
     pub version: String,
     /// SHA-256 of the file.
     pub sha256: String,
-    /// Whether this node has the file. Without it, the labels pool only with those of a table with the same digest.
+    /// Whether this node has the file. Without it, the labels pool only with those of a table with
+    /// the same digest.
     pub held: bool,
 }
 
 /// The labels of a scan's annotations.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct ScanLabels {
-    /// The table that the record's `taxonomy` denoted when the record was filed; absent if none is published.
+    /// The table that the record's `taxonomy` denoted when the record was filed; absent if none is
+    /// published.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub table: Option<ScanTable>,
     /// The description of each label that has one.
     pub descriptions: BTreeMap<String, String>,
-    /// The meaning of each label. Two labels are the same class if their codes and their meanings are equal.
+    /// The meaning of each label. Two labels are the same class if their codes and their meanings
+    /// are equal.
     pub meanings: BTreeMap<String, String>,
 }
 
@@ -113,7 +118,8 @@ pub struct Labelling {
     owner: String,
     /// The record's `taxonomy`, unless it is absent or withheld.
     taxonomy: Option<LabelTableName>,
-    /// Time at which the document was filed. A later publication does not change what its labels mean.
+    /// Time at which the document was filed. A later publication does not change what its labels
+    /// mean.
     filed_ms: u64,
 }
 
@@ -129,7 +135,8 @@ impl Labelling {
 #[derive(Debug, Default)]
 pub struct LabelTables {
     member: String,
-    /// The member's own tables, then the common ones, then those of partners. Each has its newest version first.
+    /// The member's own tables, then the common ones, then those of partners. Each has its newest
+    /// version first.
     tables: Vec<PublishedLabels>,
     /// Positions in `tables`, sorted by [`PublishedLabels::key`].
     by_name: Vec<usize>,
@@ -138,7 +145,8 @@ pub struct LabelTables {
 }
 
 impl LabelTables {
-    /// Creates the view of `member`. The versions of a table must follow each other, the newest first.
+    /// Creates the view of `member`. The versions of a table must follow each other, the newest
+    /// first.
     pub fn new(member: &str, mut tables: Vec<PublishedLabels>) -> LabelTables {
         tables.sort_by_key(|it| (it.version.owner != member, it.version.owner != COMMON));
         let mut by_name = Vec::from_iter(0..tables.len());
@@ -147,7 +155,8 @@ impl LabelTables {
         LabelTables { member: member.into(), tables, by_name, undescribed }
     }
 
-    /// Returns each version that a new record can name, with its names. The first name is the shortest.
+    /// Returns each version that a new record can name, with its names. The first name is the
+    /// shortest.
     pub fn usable(&self) -> impl Iterator<Item = (Vec<String>, &PublishedLabels)> {
         let usable = (0..self.tables.len()).filter(|at| self.is_usable(*at));
         usable.map(|at| {
@@ -234,7 +243,8 @@ impl LabelTables {
         self.tables[self.find(labelling)?].descriptions.get(label).map(String::as_str)
     }
 
-    /// Returns the name of a label's class: the code alone if the member's own or common table means the same by it.
+    /// Returns the name of a label's class: the code alone if the member's own or common table
+    /// means the same by it.
     pub(crate) fn class(&self, labelling: &Labelling, label: &str) -> String {
         let own = self.own(label);
         let Some(found) = self.find(labelling) else {
@@ -253,7 +263,8 @@ impl LabelTables {
         format!("{label} ({})", self.title(first))
     }
 
-    /// Whether a filter's text means a scan's label. A code that the member's tables lack means that code in any table.
+    /// Whether a filter's text means a scan's label. A code that the member's tables lack means
+    /// that code in any table.
     pub(crate) fn matches(&self, text: &str, labelling: &Labelling, label: &str) -> bool {
         text.starts_with(label)
             && ((text == label && self.own(label).is_none())
@@ -269,8 +280,8 @@ impl LabelTables {
         own.find(|(at, it)| it.has(label) && self.is_usable(*at)).map(|(at, _)| at)
     }
 
-    /// Returns the position of a scan's table: the version of that name which counted at the filing, or else the first
-    /// that was published.
+    /// Returns the position of a scan's table: the version of that name which counted at the
+    /// filing, or else the first that was published.
     fn find(&self, labelling: &Labelling) -> Option<usize> {
         let LabelTableName { table, version } = labelling.taxonomy.as_ref()?;
         let keys = match table.split_once('/') {
@@ -297,7 +308,8 @@ impl LabelTables {
         named.find(|it| self.tables[*it].version.withdrawn.is_none()) == Some(at)
     }
 
-    /// Returns the shortest name by which this member's records denote a table. An own table hides a common one.
+    /// Returns the shortest name by which this member's records denote a table. An own table hides
+    /// a common one.
     fn name(&self, table: &PublishedLabels) -> String {
         let TableVersion { owner, name, .. } = &table.version;
         let mut versions = self.tables.iter().map(|it| &it.version);
@@ -332,8 +344,9 @@ impl LabelTables {
     }
 }
 
-/// Returns the meaning of a table's labels that have no description. Tables with one digest share it, and so do the
-/// versions of one table whose files the node has. Own and common tables come first, so no partner can join two of them.
+/// Returns the meaning of a table's labels that have no description. Tables with one digest share
+/// it, and so do the versions of one table whose files the node has. Own and common tables come
+/// first, so no partner can join two of them.
 fn undescribed(all: &[PublishedLabels], table: &PublishedLabels) -> String {
     let digest = table.version.edition.digest;
     let first = all.iter().find(|it| it.version.edition.digest == digest).unwrap_or(table);

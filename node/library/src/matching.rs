@@ -9,8 +9,8 @@ use crate::shape::{Budget, Shape};
 /// The IoU from which two shapes mark the same object: one half, less a margin for rounding.
 const SAME_OBJECT: f64 = 0.5 - 1e-9;
 
-/// Steps for one document: enough for 5,000 boxes, or for several hundred pairs of polygons with 100
-/// corners.
+/// Steps for one document: enough for 5,000 boxes, or for several hundred pairs of polygons with
+/// 100 corners.
 const STEPS: usize = 100_000_000;
 
 /// Steps that a matching pair of shapes costs, which bounds the memory for the pairs.
@@ -48,7 +48,8 @@ pub(crate) struct Object {
     pub(crate) unanimous: bool,
     /// Whether any annotator drew the object, and not the adjudicator alone.
     pub(crate) has_votes: bool,
-    /// Of the annotations with the label that most annotators gave, the one that best overlaps the others.
+    /// Of the annotations with the label that most annotators gave, the one that best overlaps the
+    /// others.
     pub(crate) majority: Option<usize>,
 }
 
@@ -91,7 +92,8 @@ impl<'a> Matching<'a> {
         Matching { annotations, annotators, has_answers: answers > 0, objects, truncated }
     }
 
-    /// Groups the annotations of a copy that lacks the `withheld` fields. A withheld list of answers may exist.
+    /// Groups the annotations of a copy that lacks the `withheld` fields. A withheld list of
+    /// answers may exist.
     pub(crate) fn of_copy(document: &'a Value, withheld: &[String]) -> Matching<'a> {
         let mut matching = Matching::of(document);
         matching.has_answers |= withheld.iter().any(|it| it.starts_with("/answers"));

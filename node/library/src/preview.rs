@@ -19,8 +19,8 @@ const MAX_DECODED_BYTES: u64 = 256 * 1024 * 1024;
 /// Valid widths of a preview, in pixels.
 pub const WIDTHS: RangeInclusive<u32> = 16..=8192;
 
-/// The ratio of height to requested width that a preview does not exceed, so that thumbnails of tall
-/// images stay small.
+/// The ratio of height to requested width that a preview does not exceed, so that thumbnails of
+/// tall images stay small.
 const MAX_HEIGHT_RATIO: u32 = 4;
 
 /// Reduction of a side in one step: `thumbnail` adds a block of 16-bit pixels in 32 bits.
@@ -54,8 +54,9 @@ pub enum PreviewError {
     Decode(#[from] ImageError),
 }
 
-/// Returns a PNG of the stored pixels, ignoring any orientation tag, because annotations refer to the
-/// stored pixels. Unless `size.deep` keeps 16-bit grey, the top of the record's `bit_depth` becomes white.
+/// Returns a PNG of the stored pixels, ignoring any orientation tag, because annotations refer to
+/// the stored pixels. Unless `size.deep` keeps 16-bit grey, the top of the record's `bit_depth`
+/// becomes white.
 ///
 /// # Errors
 /// If the file has another format, is damaged, or exceeds a limit.
@@ -114,7 +115,8 @@ fn decode(file: &[u8]) -> Result<DynamicImage, PreviewError> {
     Ok(DynamicImage::from_decoder(decoder)?)
 }
 
-/// Scales the samples of a detector with fewer bits to 16 bits. Values beyond its range are clipped.
+/// Scales the samples of a detector with fewer bits to 16 bits. Values beyond its range are
+/// clipped.
 fn fill_range(samples: &mut [u16], channels: usize, bit_depth: Option<u8>) {
     let (black, white) = range(samples, channels, bit_depth);
     for it in samples {
@@ -123,7 +125,8 @@ fn fill_range(samples: &mut [u16], channels: usize, bit_depth: Option<u8>) {
     }
 }
 
-/// Returns the values of black and white. The recorded depth decides, unless the samples contradict it.
+/// Returns the values of black and white. The recorded depth decides, unless the samples contradict
+/// it.
 fn range(samples: &[u16], channels: usize, bit_depth: Option<u8>) -> (u16, u16) {
     // Saturated samples and those of an alpha channel say nothing about the depth.
     let colours = if channels < 3 { 1 } else { 3 };
@@ -138,7 +141,8 @@ fn range(samples: &[u16], channels: usize, bit_depth: Option<u8>) -> (u16, u16) 
     let high = |bits: u8| (u16::MAX - low(bits).1, u16::MAX);
     let candidates = match bit_depth {
         Some(bits @ 1..16) => vec![low(bits), high(bits), low(12), low(14)],
-        // Many records state the 16 bits of the file. The preview of a 12-bit detector would be black.
+        // Many records state the 16 bits of the file. The preview of a 12-bit detector would be
+        // black.
         Some(16) => vec![low(12)],
         _ => vec![low(12), low(14)],
     };

@@ -17,7 +17,8 @@ pub(crate) const NO_THREAT: &str = "none";
 /// The name for the scans that list no irregularity, and are not known to be clean.
 pub(crate) const UNKNOWN_THREAT: &str = "unknown";
 
-/// Returns the names under which a scan is counted of which only the public categories of irregularities are known.
+/// Returns the names under which a scan is counted of which only the public categories of
+/// irregularities are known.
 pub fn threats(categories: impl IntoIterator<Item = &'static str>) -> Vec<&'static str> {
     Some(Vec::from_iter(categories)).filter(|it| !it.is_empty()).unwrap_or_else(|| vec![NO_THREAT])
 }
@@ -114,8 +115,8 @@ pub struct LibraryReport {
     pub scans: u64,
     /// Number of images.
     pub images: u64,
-    /// Counts by category of irregularity. A scan counts under each of its categories, or under `none` if it is
-    /// known to be clean, or else under `unknown`.
+    /// Counts by category of irregularity. A scan counts under each of its categories, or under
+    /// `none` if it is known to be clean, or else under `unknown`.
     pub threats: Vec<LibraryCount>,
     /// Counts by owner.
     pub members: Vec<LibraryCount>,

@@ -1,6 +1,7 @@
 //! The review of a scan: which annotations hold, and which objects are still open.
 //!
-//! The Python converters apply the same rule offline; `schemas/vectors/consensus.json` holds both to it.
+//! The Python converters apply the same rule offline; `schemas/vectors/consensus.json` holds both
+//! to it.
 
 use std::collections::BTreeSet;
 
@@ -24,7 +25,8 @@ pub enum ReviewState {
     Proposed,
     /// An object has no majority, and awaits an adjudicator.
     Contested,
-    /// The annotators agree, also that there is nothing, or a second person has reviewed every annotation.
+    /// The annotators agree, also that there is nothing, or a second person has reviewed every
+    /// annotation.
     Reviewed,
     /// An adjudicator has decided the disagreements.
     Adjudicated,
@@ -70,8 +72,9 @@ pub struct ScanReview {
     pub annotators: usize,
     /// Pseudonyms of the annotators that the record names.
     pub authors: Vec<String>,
-    /// Whether the scan is known to show no threat. The record lists no irregularity, and either the review found no
-    /// object, or the record states that nothing is irregular. Beside an agreed or open object, that statement needs `goods.confirmed`.
+    /// Whether the scan is known to show no threat. The record lists no irregularity, and either
+    /// the review found no object, or the record states that nothing is irregular. Beside an agreed
+    /// or open object, that statement needs `goods.confirmed`.
     pub clean: bool,
     /// Mean overlap of the objects; absent without a second annotator.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -91,7 +94,8 @@ impl ScanReview {
         ScanReview::of_matching(document, &Matching::of(document), None)
     }
 
-    /// Reviews a copy that lacks the `withheld` fields. The public facts show whether annotations or irregularities exist.
+    /// Reviews a copy that lacks the `withheld` fields. The public facts show whether annotations
+    /// or irregularities exist.
     pub fn of_copy(document: &Value, facts: &ReferenceFacts, withheld: &[String]) -> ScanReview {
         ScanReview::of_matching(document, &Matching::of_copy(document, withheld), Some(facts))
     }
@@ -156,7 +160,8 @@ fn state_without_objects(document: &Value) -> ReviewState {
     }
 }
 
-/// Decides [`ScanReview::clean`]. A label can mean a pistol or a pallet, so an object leaves the question open.
+/// Decides [`ScanReview::clean`]. A label can mean a pistol or a pallet, so an object leaves the
+/// question open.
 fn is_clean(goods: &Value, state: ReviewState, may_have_objects: bool) -> bool {
     let is_decided = matches!(state, ReviewState::Reviewed | ReviewState::Adjudicated);
     let is_confirmed = CONFIRMED.iter().any(|it| goods["confirmed"] == *it);
@@ -166,15 +171,16 @@ fn is_clean(goods: &Value, state: ReviewState, may_have_objects: bool) -> bool {
     }
 }
 
-/// Returns the annotations that hold for an object, one for each label; `None` if the object is open.
-/// The consensus that the record states comes first, then the reviews, then the majority.
+/// Returns the annotations that hold for an object, one for each label; `None` if the object is
+/// open. The consensus that the record states comes first, then the reviews, then the majority.
 fn holding<'m, 'a>(
     matching: &'m Matching<'a>,
     object: &Object,
     stated: Option<&BTreeSet<&str>>,
 ) -> Option<Vec<&'m Annotation<'a>>> {
     let mut members = matching.members(object);
-    // A record without a list of answers keeps the rule under which it was filed: the majority outvotes such an object.
+    // A record without a list of answers keeps the rule under which it was filed: the majority
+    // outvotes such an object.
     let is_outvoted = !matching.has_answers && matching.is_of_minority(object);
     members.retain(|it| it.review != Some("rejected"));
     if members.is_empty() {

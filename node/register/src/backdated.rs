@@ -1,4 +1,5 @@
-//! Past periods that lost their validity or benefits through a backdated change. Officers review their consignments.
+//! Past periods that lost their validity or benefits through a backdated change. Officers review
+//! their consignments.
 
 use std::{collections::BTreeSet, ops::Range};
 
@@ -15,7 +16,8 @@ pub struct PastLoss {
     pub stays_valid: bool,
 }
 
-/// Whether `after` lacks the validity, or some benefit, that `before` has. `None` means that there is no validity.
+/// Whether `after` lacks the validity, or some benefit, that `before` has. `None` means that there
+/// is no validity.
 fn lacks(after: Option<&Benefits>, before: Option<&Benefits>) -> bool {
     before.is_some_and(|before| after.is_none_or(|after| !before.is_subset(after)))
 }
@@ -27,7 +29,8 @@ fn recordings(entry: &Entry, after_ms: u64) -> BTreeSet<u64> {
 }
 
 impl<'a> View<'a> {
-    /// Returns what the changes that were recorded at a time took from the past, unless a later change gave it back.
+    /// Returns what the changes that were recorded at a time took from the past, unless a later
+    /// change gave it back.
     fn taken(&self, entry: &Entry, changed_ms: u64) -> Vec<PastLoss> {
         let operator = entry.present.authorization.operator;
         let withholdings = self.removals.withholdings();
@@ -50,7 +53,8 @@ impl<'a> View<'a> {
         points.windows(2).filter_map(loss).collect()
     }
 
-    /// Returns the authorizations that had a past loss after `after_ms`, and after their last change of status.
+    /// Returns the authorizations that had a past loss after `after_ms`, and after their last
+    /// change of status.
     pub fn backdated(&self, after_ms: u64) -> Vec<Change<'a>> {
         let change = |entry: &'a Entry| {
             let times = recordings(entry, after_ms.max(entry.changed_ms.unwrap_or(0)));
@@ -61,8 +65,9 @@ impl<'a> View<'a> {
         self.register.entries.iter().filter_map(change).collect()
     }
 
-    /// Returns the past losses that were recorded after `after_ms` and up to a change of status or a backdated change,
-    /// oldest first. The period that [`crate::Register::backdated_ms`] begins is left out.
+    /// Returns the past losses that were recorded after `after_ms` and up to a change of status or
+    /// a backdated change, oldest first. The period that [`crate::Register::backdated_ms`] begins
+    /// is left out.
     pub fn past_losses(&self, change: &Change<'_>, after_ms: u64) -> Vec<PastLoss> {
         let of = &change.authorization.authorization;
         let position = self.register.position(&of.member, &of.number);

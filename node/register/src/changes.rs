@@ -15,7 +15,8 @@ use crate::{
 pub enum Cause {
     /// Its validity.
     Status,
-    /// These benefits, while it stayed valid. A loss that left no benefit has the reason of that time.
+    /// These benefits, while it stayed valid. A loss that left no benefit has the reason of that
+    /// time.
     Eligibility(Benefits, Option<&'static str>),
     /// Its validity from a time to come, when it gets this status.
     Scheduled(Standing, u64),
@@ -45,7 +46,8 @@ pub struct Change<'a> {
     pub authorization: &'a StandingAuthorization,
     /// Whether the change is a loss.
     pub lost: bool,
-    /// The ledger time from which a query had the new result. A backdated change counts from its recording.
+    /// The ledger time from which a query had the new result. A backdated change counts from its
+    /// recording.
     pub changed_ms: u64,
     /// What was lost or gained.
     pub cause: Cause,
@@ -57,8 +59,9 @@ impl Entry {
         Some(self.at(AsOf { effective_ms: time_ms, recorded_ms: time_ms })?.standing)
     }
 
-    /// Returns the time since which the authorization had been out of force without a break, as a query at `time_ms`
-    /// found it. Returns `None` if it was valid then, or not yet valid. `points` are the turning points.
+    /// Returns the time since which the authorization had been out of force without a break, as a
+    /// query at `time_ms` found it. Returns `None` if it was valid then, or not yet valid. `points`
+    /// are the turning points.
     fn lost_since_ms(&self, points: &[u64], time_ms: u64) -> Option<u64> {
         let is_lost = |effective_ms: &u64| {
             let stood = self.at(AsOf { effective_ms: *effective_ms, recorded_ms: time_ms });
@@ -67,7 +70,8 @@ impl Entry {
         points.iter().copied().filter(|it| *it <= time_ms).rev().take_while(is_lost).last()
     }
 
-    /// Whether a change that was recorded at `time_ms` moved the start of a loss back, compared with `before_ms`.
+    /// Whether a change that was recorded at `time_ms` moved the start of a loss back, compared
+    /// with `before_ms`.
     fn widens_loss(&self, points: &[u64], before_ms: u64, time_ms: u64) -> bool {
         let is_backdated =
             self.moments.iter().any(|it| it.recorded_ms == time_ms && it.effective_ms < time_ms);
@@ -76,8 +80,8 @@ impl Entry {
             && since_ms(time_ms).zip(since_ms(before_ms)).is_some_and(|(new, old)| new < old)
     }
 
-    /// Returns the last of the turning `points` at which the validity was lost or regained, or was lost for more days of
-    /// the past. The start of the first day of validity is no such change.
+    /// Returns the last of the turning `points` at which the validity was lost or regained, or was
+    /// lost for more days of the past. The start of the first day of validity is no such change.
     pub(crate) fn last_change(&self, points: &[u64]) -> Option<u64> {
         let is_valid = self.status(*points.last()?)? == Standing::Valid;
         for pair in points.windows(2).rev() {
@@ -93,8 +97,8 @@ impl Entry {
 }
 
 impl Register {
-    /// Returns the last change of each authorization, if it came after `after_ms`. Suspensions, endings, expiries and the
-    /// removal of the issuer all count.
+    /// Returns the last change of each authorization, if it came after `after_ms`. Suspensions,
+    /// endings, expiries and the removal of the issuer all count.
     pub fn changes<'a>(
         &'a self,
         after_ms: u64,
@@ -135,7 +139,8 @@ impl Register {
         entry.lost_since_ms(&entry.turning_points(), now_ms).filter(|it| *it < change.changed_ms)
     }
 
-    /// Returns each authorization's next suspension or ending, if it was recorded after `after_ms` and is not yet in effect.
+    /// Returns each authorization's next suspension or ending, if it was recorded after `after_ms`
+    /// and is not yet in effect.
     pub fn scheduled<'a>(
         &'a self,
         after_ms: u64,

@@ -1,7 +1,8 @@
-//! The check of one entry of a list: which operator it names, and whether that operator is eligible.
+//! The check of one entry of a list: which operator it names, and whether that operator is
+//! eligible.
 //!
-//! The strongest part of the entry finds the operator: an identifier, then a number, then the legal name. Every other part
-//! must fit that operator, and may choose among several.
+//! The strongest part of the entry finds the operator: an identifier, then a number, then the legal
+//! name. Every other part must fit that operator, and may choose among several.
 
 use std::collections::BTreeSet;
 
@@ -36,7 +37,8 @@ pub(crate) struct Hit {
     subjects: Vec<(Hash, Option<(Scheme, String)>)>,
     /// The authorizations that the verdict considers.
     authorizations: Vec<StandingAuthorization>,
-    /// Whether the reading added a check digit to digits that may be a complete identifier of another register.
+    /// Whether the reading added a check digit to digits that may be a complete identifier of
+    /// another register.
     is_completed: bool,
     /// See [`Checked::revealing`].
     revealing: Vec<(Scheme, String)>,
@@ -124,7 +126,8 @@ impl Checker<'_> {
         checked
     }
 
-    /// Looks up a valid identifier as [`Checker::check`] does, without searching for candidates. `text` is its written form.
+    /// Looks up a valid identifier as [`Checker::check`] does, without searching for candidates.
+    /// `text` is its written form.
     pub fn identify(&self, text: &str, identifier: (Scheme, String), inquiry: &Inquiry) -> Checked {
         let mut readings = Readings::in_scheme(text, identifier.0);
         if readings.identifiers.is_empty() {
@@ -290,7 +293,8 @@ impl Checker<'_> {
         all.filter_map(|it| self.names?.details(&it.member, &it.number))
     }
 
-    /// Whether a country is that of the operator's registered address or, without one, that of the issuer.
+    /// Whether a country is that of the operator's registered address or, without one, that of the
+    /// issuer.
     pub(crate) fn is_in(&self, hit: &Hit, country: &str) -> bool {
         hit.authorizations.iter().map(|it| &it.authorization).any(|it| {
             let registered = self
@@ -302,7 +306,8 @@ impl Checker<'_> {
         })
     }
 
-    /// Returns the result of an entry that finds no operator: its candidates, or else the absence of its identifier.
+    /// Returns the result of an entry that finds no operator: its candidates, or else the absence
+    /// of its identifier.
     fn without_hit(&self, parts: Parts<'_>, scheme: Option<Scheme>, inquiry: &Inquiry) -> Checked {
         let (text, readings) = parts.unknown.unwrap_or_default();
         let root = readings.root.iter().map(|it| (self.tag)(Scheme::BrCnpj, it));
@@ -353,7 +358,8 @@ impl Checker<'_> {
         hits
     }
 
-    /// Looks up the identifiers and the number on the ledger, or else the identifiers in the private records.
+    /// Looks up the identifiers and the number on the ledger, or else the identifiers in the
+    /// private records.
     pub(crate) fn lookup(&self, readings: &Readings, inquiry: &Inquiry) -> Vec<Hit> {
         let mut hits = Vec::new();
         for group in &readings.identifiers {
@@ -398,7 +404,8 @@ impl Checker<'_> {
         hits
     }
 
-    /// Whether the party withholds an operator of a hit. Such a branch never falls back to its head office.
+    /// Whether the party withholds an operator of a hit. Such a branch never falls back to its head
+    /// office.
     fn is_withheld(&self, hit: &Hit, inquiry: &Inquiry) -> bool {
         let withholdings = self.removals.withholdings();
         let operators = hit.authorizations.iter().map(|it| &it.authorization.operator);
@@ -407,7 +414,8 @@ impl Checker<'_> {
         decisions.any(|it| it.decision.is_withheld)
     }
 
-    /// Returns the hit of the identifiers of one company, if any leads to an authorization, and those that the ledger knows.
+    /// Returns the hit of the identifiers of one company, if any leads to an authorization, and
+    /// those that the ledger knows.
     fn of_identifiers(
         &self,
         part: Part,
@@ -448,7 +456,8 @@ impl Checker<'_> {
         let granted =
             |it: &OperatorDetails| self.register.authorization(&it.member, &it.number, *as_of);
         let found: Vec<_> = records.filter_map(granted).collect();
-        // After a mistyped identifier, the successor's record has the same name as the annulled one.
+        // After a mistyped identifier, the successor's record has the same name as the annulled
+        // one.
         let current = found.iter().filter(|it| !is_succeeded(it, &found));
         let operators: BTreeSet<Hash> = current.map(|it| it.authorization.operator).collect();
         let hit = |tag| Hit {
@@ -463,8 +472,8 @@ impl Checker<'_> {
         operators.into_iter().map(hit).collect()
     }
 
-    /// Gives the verdict of the first hit, unless another hit leads to an operator that the first does not. `name` is
-    /// present if it found the hits.
+    /// Gives the verdict of the first hit, unless another hit leads to an operator that the first
+    /// does not. `name` is present if it found the hits.
     pub(crate) fn decide(
         &self,
         mut hits: Vec<Hit>,
@@ -489,7 +498,8 @@ impl Checker<'_> {
             _ => authorizations,
         };
         others.retain(|it| verdict.as_ref().is_none_or(|verdict| verdict.authorization != *it));
-        // The name may be that of an ended authorization, whose holder has a new one under another name.
+        // The name may be that of an ended authorization, whose holder has a new one under another
+        // name.
         if let (Some((names, query)), Some(deciding)) =
             (self.names.zip(name), verdict.as_ref().map(|it| &it.authorization))
             && let Some(details) =

@@ -84,11 +84,13 @@ pub struct Checked {
     pub matched: Match,
     /// The decision; present only if the entry names one operator.
     pub verdict: Option<Verdict>,
-    /// The operator's other authorizations or, without a verdict, the candidates. Valid ones come first.
+    /// The operator's other authorizations or, without a verdict, the candidates. Valid ones come
+    /// first.
     pub others: Vec<StandingAuthorization>,
     /// The lookup tags on which the result rests, each with the identifier if the entry is one.
     pub subjects: Vec<(Hash, Option<(Scheme, String)>)>,
-    /// The entry's spellings that the ledger knows as tags, if they link it with another tag: its TIN's or its head office's.
+    /// The entry's spellings that the ledger knows as tags, if they link it with another tag: its
+    /// TIN's or its head office's.
     pub(crate) revealing: Vec<(Scheme, String)>,
     /// The reason why the entry is invalid. With [`Match::None`], the reason why it may be.
     pub flaw: Option<Flaw>,
@@ -98,7 +100,8 @@ pub struct Checked {
     pub differs: Option<Part>,
     /// Whether the entry has a country that is no known name or code.
     pub unreadable_country: bool,
-    /// Present if the entry is only a name, among whose candidates an officer may decide or has decided.
+    /// Present if the entry is only a name, among whose candidates an officer may decide or has
+    /// decided.
     pub open_name: Option<OpenName>,
 }
 

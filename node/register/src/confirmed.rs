@@ -1,6 +1,7 @@
 //! An officer's decision that a spelling means one of its candidates.
 //!
-//! A decision holds the spelling and the legal name only as hashes under the lookup key, because no erasure reaches it.
+//! A decision holds the spelling and the legal name only as hashes under the lookup key, because no
+//! erasure reaches it.
 
 use precinto_protocol::{
     aeo::{Scheme, verdict::Inquiry},
@@ -31,15 +32,16 @@ impl Checker<'_> {
         Some(OpenName { spelling, country })
     }
 
-    /// Returns the keyed hash of the present legal name in an authorization's record, if the node has that name. A
-    /// decision about `spelling` holds while this hash stays the same.
+    /// Returns the keyed hash of the present legal name in an authorization's record, if the node
+    /// has that name. A decision about `spelling` holds while this hash stays the same.
     pub fn name_hash(&self, spelling: Hash, member: &str, number: &str) -> Option<Hash> {
         let name = &self.names?.details(member, number)?.name;
         Some(self.keyed(&format!("name\n{spelling}\n{name}")))
     }
 
-    /// Returns the result of an open name that means the holder of an authorization. Returns `None` if that holder is no
-    /// candidate, is in another country, or has another name in the deciding authorization.
+    /// Returns the result of an open name that means the holder of an authorization. Returns `None`
+    /// if that holder is no candidate, is in another country, or has another name in the deciding
+    /// authorization.
     pub fn confirmed(
         &self,
         open: &Checked,

@@ -1,5 +1,5 @@
-//! The eligibility of every authorization at one member over time: the order of its changes for the feed, and the
-//! changes that officers are told of.
+//! The eligibility of every authorization at one member over time: the order of its changes for the
+//! feed, and the changes that officers are told of.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -41,7 +41,8 @@ pub struct ArrangementChange {
     pub lost: bool,
     /// Time of the change.
     pub changed_ms: u64,
-    /// Number of the partner's valid authorizations that the arrangement covers, among those recorded by then.
+    /// Number of the partner's valid authorizations that the arrangement covers, among those
+    /// recorded by then.
     pub authorizations: usize,
 }
 
@@ -56,8 +57,8 @@ pub struct Rows {
 }
 
 impl Rows {
-    /// Follows the register, and returns the rows that changed after a number: each with the number of its change and
-    /// the length of its history.
+    /// Follows the register, and returns the rows that changed after a number: each with the number
+    /// of its change and the length of its history.
     pub fn after<'a>(
         &'a mut self,
         view: &'a View<'_>,
@@ -140,7 +141,8 @@ impl<'a> View<'a> {
         self.register.tags_of(authorization, self.party, self.now.recorded_ms)
     }
 
-    /// Returns the last time at which a status or an eligibility may have changed without a transaction.
+    /// Returns the last time at which a status or an eligibility may have changed without a
+    /// transaction.
     pub fn last_turn_ms(&self) -> u64 {
         let shared = self.shared_points().range(..=self.now.effective_ms).next_back().copied();
         self.register.last_turn_ms.max(shared.unwrap_or(0))
@@ -162,7 +164,8 @@ impl<'a> View<'a> {
         (status == Standing::Valid.name()).then(|| pairs.collect())
     }
 
-    /// Returns the reason why a change at a time left no benefit, under an arrangement that gave some until then.
+    /// Returns the reason why a change at a time left no benefit, under an arrangement that gave
+    /// some until then.
     fn refusal(&self, entry: &Entry, time_ms: u64) -> Option<&'static str> {
         let after = self.verdict(entry, then(time_ms)).filter(|it| !it.is_due())?;
         let before = self.verdict(entry, then(time_ms - 1))?.arrangements;
@@ -177,8 +180,9 @@ impl<'a> View<'a> {
         )
     }
 
-    /// Returns the losses and gains of benefits after `after_ms` that still hold, of authorizations that stayed valid.
-    /// What an arrangement causes is listed only if it is the loss of a watched operator.
+    /// Returns the losses and gains of benefits after `after_ms` that still hold, of authorizations
+    /// that stayed valid. What an arrangement causes is listed only if it is the loss of a watched
+    /// operator.
     pub fn eligibility_changes(&self, after_ms: u64, watched: &BTreeSet<Hash>) -> Vec<Change<'a>> {
         let shared = self.shared_points();
         let mut changes = Vec::new();
@@ -191,7 +195,8 @@ impl<'a> View<'a> {
             let own = entry.turning_points();
             let mut points = BTreeSet::from_iter(own.iter().chain(&shared).copied());
             points.retain(|it| after_ms < *it && *it <= self.now.effective_ms);
-            // The announced changes that nothing has reversed: for each benefit, whether it was lost, and when.
+            // The announced changes that nothing has reversed: for each benefit, whether it was
+            // lost, and when.
             let mut holding = BTreeMap::new();
             for time_ms in points {
                 let is_own = own.contains(&time_ms);
@@ -220,7 +225,8 @@ impl<'a> View<'a> {
         changes
     }
 
-    /// Returns the arrangements that began or ended after `after_ms`, for each partner whose authorizations they cover.
+    /// Returns the arrangements that began or ended after `after_ms`, for each partner whose
+    /// authorizations they cover.
     pub fn arrangement_changes(&self, after_ms: u64) -> Vec<ArrangementChange> {
         let mut points = self.shared_points();
         points.retain(|it| after_ms < *it && *it <= self.now.effective_ms);

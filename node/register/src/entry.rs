@@ -13,8 +13,8 @@ const MAX_EMBEDDED: usize = 16;
 /// Characters that divide the parts of a line.
 const SEPARATORS: &str = ",;|()\t\n";
 
-/// What a row says about one operator. A cell may be empty. The only cell of a row may hold any of the first three, or
-/// several of them in one line.
+/// What a row says about one operator. A cell may be empty. The only cell of a row may hold any of
+/// the first three, or several of them in one line.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Entry<'a> {
     /// An identifier.
@@ -34,7 +34,8 @@ impl<'a> From<&'a str> for Entry<'a> {
 }
 
 impl<'a> Entry<'a> {
-    /// Returns the cell that stands for the entry in a response and in a proof: the first with a digit, or else the name.
+    /// Returns the cell that stands for the entry in a response and in a proof: the first with a
+    /// digit, or else the name.
     pub fn text(&self) -> &'a str {
         let codes = [self.identifier, self.number];
         let filled = [self.name].into_iter().chain(codes).find(|it| !it.is_empty());
@@ -75,7 +76,8 @@ pub(crate) fn has_digit(text: &str) -> bool {
     text.contains(char::is_numeric)
 }
 
-/// Returns the texts within a line for which `find` has a result, and the line without those texts and their labels.
+/// Returns the texts within a line for which `find` has a result, and the line without those texts
+/// and their labels.
 pub(crate) fn take_codes<T>(line: &str, find: impl Fn(&str) -> Option<T>) -> (Vec<T>, String) {
     let mut words: Vec<Range<usize>> = Vec::new();
     for (at, sign) in line
@@ -95,7 +97,8 @@ pub(crate) fn take_codes<T>(line: &str, find: impl Fn(&str) -> Option<T>) -> (Ve
     let mut tries = 0;
     let mut at = 0;
     while at < words.len() && tries < MAX_EMBEDDED {
-        // An identifier may be written in groups, and an authorization number is one word with a letter.
+        // An identifier may be written in groups, and an authorization number is one word with a
+        // letter.
         let run = at..at + (at..words.len()).take_while(|it| is_numeric(*it)).count();
         let is_code = |span: &Range<usize>| {
             text(span).chars().filter(char::is_ascii_digit).count() >= MIN_EMBEDDED_DIGITS

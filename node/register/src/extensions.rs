@@ -1,9 +1,10 @@
 //! Extends a party's withholdings to the operators that are linked with a withheld one.
 //!
-//! Every period in which an operator is withheld *implies* the same period for all operators that a [`search`] reaches.
+//! Every period in which an operator is withheld *implies* the same period for all operators that a
+//! [`search`] reaches.
 //!
-//! The node answers from the implied periods at once. It also records each open one on the ledger, so that proofs and other
-//! nodes have it, and so that it outlasts the link.
+//! The node answers from the implied periods at once. It also records each open one on the ledger,
+//! so that proofs and other nodes have it, and so that it outlasts the link.
 
 mod keys;
 mod periods;
@@ -34,7 +35,8 @@ pub struct Extended {
     pub withholdings: Arc<Withholdings>,
     /// The extensions that the party's node must still record.
     pub missing: Vec<ExtendWithholding>,
-    /// The recorded extensions whose operators are linked with their sources only through a released operator, by that one.
+    /// The recorded extensions whose operators are linked with their sources only through a
+    /// released operator, by that one.
     pub dependent: BTreeMap<Hash, BTreeSet<Hash>>,
 }
 
@@ -67,8 +69,8 @@ impl Extensions {
         holds.then(|| extended.clone())
     }
 
-    /// Learns the links that the identifiers of some results reveal, where the ledger and the records have only tags. Returns
-    /// whether any is new, so that the results may be out of date.
+    /// Learns the links that the identifiers of some results reveal, where the ledger and the
+    /// records have only tags. Returns whether any is new, so that the results may be out of date.
     pub fn learn<'a>(
         &mut self,
         checker: &Checker<'_>,
@@ -82,7 +84,8 @@ impl Extensions {
         is_new
     }
 
-    /// Extends the withholdings of `party` among the checker's recorded ones. The checker needs all names that the node has.
+    /// Extends the withholdings of `party` among the checker's recorded ones. The checker needs all
+    /// names that the node has.
     pub fn follow(&mut self, checker: &Checker<'_>, party: &str) -> Arc<Extended> {
         self.spellings.follow(checker);
         let register = checker.register;
@@ -125,8 +128,9 @@ fn arrangement<'a>(register: &'a Register, party: &str, operator: &Hash) -> Opti
     authorizations.find_map(|it| register.arrangement_with(party, &it.member)).map(|it| &*it.id)
 }
 
-/// Returns a call for each operator with an open implied period that its own log lacks. Another withholding does not
-/// replace that entry, because a backdated lifting of the other would leave a gap.
+/// Returns a call for each operator with an open implied period that its own log lacks. Another
+/// withholding does not replace that entry, because a backdated lifting of the other would leave a
+/// gap.
 fn missing(all: &Withholdings, register: &Register, party: &str) -> Vec<ExtendWithholding> {
     let mut earliest = BTreeMap::new();
     let mut extended = extended(all, party);

@@ -1,6 +1,8 @@
-//! Own and partners' control results with an irregularity, and the partners' corrections of such results.
+//! Own and partners' control results with an irregularity, and the partners' corrections of such
+//! results.
 //!
-//! `links` joins the findings to the firms and containers that they name, and `notices` selects what one account is told.
+//! `links` joins the findings to the firms and containers that they name, and `notices` selects
+//! what one account is told.
 
 mod links;
 mod notices;
@@ -95,8 +97,8 @@ pub struct Finding {
 }
 
 impl Finding {
-    /// Reads the visible fields of a version, or only its public facts if `document` is null. Returns `None` unless the
-    /// version is a control result.
+    /// Reads the visible fields of a version, or only its public facts if `document` is null.
+    /// Returns `None` unless the version is a control result.
     pub fn read(version: &Version<Facts>, document: &Value) -> Option<Finding> {
         let Facts::Control(facts) = &version.facts else { return None };
         let first = || Date::parse(&format!("{}-01", facts.month));
@@ -131,13 +133,16 @@ pub struct Revision {
     pub newest: Arc<Finding>,
     /// The reason, if the result is withdrawn.
     pub withdrawn: Option<WithdrawalReason>,
-    /// Whether an agreement shares the newest version for alerts, so that its document is here or will arrive.
+    /// Whether an agreement shares the newest version for alerts, so that its document is here or
+    /// will arrive.
     pub is_shared: bool,
-    /// Whether an agreement has shared a replaced finding for alerts. Its document may be erased by now.
+    /// Whether an agreement has shared a replaced finding for alerts. Its document may be erased by
+    /// now.
     pub was_shared: bool,
     /// Ledger time of the result's first version.
     pub first_ms: u64,
-    /// The findings that were replaced in the last [`ANNOUNCED_MS`], the oldest first, each with the time of its replacement.
+    /// The findings that were replaced in the last [`ANNOUNCED_MS`], the oldest first, each with
+    /// the time of its replacement.
     pub earlier: Vec<(Arc<Finding>, u64)>,
 }
 

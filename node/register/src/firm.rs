@@ -1,13 +1,14 @@
-//! Resolves a firm: all tags, identifiers and authorizations that belong together. The search, the findings and a
-//! person's request all use [`Checker::firm`].
+//! Resolves a firm: all tags, identifiers and authorizations that belong together. The search, the
+//! findings and a person's request all use [`Checker::firm`].
 //!
 //! A firm is joined, transitively, by:
 //! * the spellings of an identifier: its TIN, and its head office;
 //! * the aliases in force for the member, in both directions;
-//! * an identifier in an `aeo` record, or an authorization number in the scheme `aeo`, unless several firms claim it.
+//! * an identifier in an `aeo` record, or an authorization number in the scheme `aeo`, unless
+//!   several firms claim it.
 //!
-//! A lookup for eligibility never uses a [`Firm`], because verifiers follow only one alias, in one direction. A withholding
-//! reaches the rest of a firm through [`Extensions`](crate::Extensions).
+//! A lookup for eligibility never uses a [`Firm`], because verifiers follow only one alias, in one
+//! direction. A withholding reaches the rest of a firm through [`Extensions`](crate::Extensions).
 
 use std::collections::BTreeSet;
 
@@ -34,7 +35,8 @@ pub struct Firm {
 }
 
 impl Firm {
-    /// Whether the firm has an identifier that the node knows only by its tag, such as an unpublished alias.
+    /// Whether the firm has an identifier that the node knows only by its tag, such as an
+    /// unpublished alias.
     pub fn has_unknown_identifier(&self) -> bool {
         !self.tags.is_subset(&self.spelled)
     }
@@ -71,7 +73,8 @@ impl Checker<'_> {
         self.join(Vec::new(), vec![operator], party)
     }
 
-    /// Returns the firms of some identifiers, and those with a name that a request mentions. A firm may come twice.
+    /// Returns the firms of some identifiers, and those with a name that a request mentions. A firm
+    /// may come twice.
     pub fn mentioned<'s>(
         &'s self,
         operators: &'s [Identifier],
@@ -84,8 +87,8 @@ impl Checker<'_> {
         operators.iter().map(move |it| self.firm(it.0, &it.1, party)).chain(named)
     }
 
-    /// Returns the authorizations that a search for an identifier lists: the identifier's own, then the other ones of its
-    /// firm, and those of all firms that claim the identifier.
+    /// Returns the authorizations that a search for an identifier lists: the identifier's own, then
+    /// the other ones of its firm, and those of all firms that claim the identifier.
     pub fn authorizations(&self, identifier: &Identifier, party: &str) -> Vec<&Authorization> {
         let own = (self.tag)(identifier.0, &identifier.1);
         let mut others = self.firm(identifier.0, &identifier.1, party).tags;
@@ -131,7 +134,8 @@ impl Checker<'_> {
         })
     }
 
-    /// Returns the records that list an identifier, except where their issuer has retired it as an alias of their operator.
+    /// Returns the records that list an identifier, except where their issuer has retired it as an
+    /// alias of their operator.
     pub(crate) fn listing(&self, scheme: Scheme, identifier: &str) -> Vec<&OperatorDetails> {
         let mut records =
             self.names.map(|it| it.with_identifier(scheme, identifier)).unwrap_or_default();
@@ -152,14 +156,16 @@ impl Checker<'_> {
             let records = self.listing(scheme, &identifier).into_iter();
             claimants.extend(records.filter_map(|it| self.register.holder(&it.member, &it.number)));
         }
-        // An operator that is certified under this identifier is not the holder of a similar number.
+        // An operator that is certified under this identifier is not the holder of a similar
+        // number.
         if *scheme == Scheme::Aeo && !self.register.knows(&(self.tag)(*scheme, identifier)) {
             claimants.extend(self.register.holders_of(identifier));
         }
         claimants
     }
 
-    /// Returns the one firm that claims an identifier besides its `own` tags. An identifier of several accuses none.
+    /// Returns the one firm that claims an identifier besides its `own` tags. An identifier of
+    /// several accuses none.
     fn sole_claimant(&self, identifier: &Identifier, own: &[Hash], links: &Links) -> Option<Hash> {
         let mut firms: BTreeSet<_> =
             self.claimants(identifier).into_iter().map(|it| links.id(it)).collect();

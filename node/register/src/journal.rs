@@ -1,4 +1,5 @@
-//! A change log with only the last change of each key, from which a consumer reads everything after its cursor.
+//! A change log with only the last change of each key, from which a consumer reads everything after
+//! its cursor.
 
 use std::collections::BTreeMap;
 
@@ -13,9 +14,11 @@ pub fn fingerprint(content: &impl std::fmt::Debug) -> Fingerprint {
     std::array::from_fn(|at| digest.0[at])
 }
 
-/// Gives each change a rising number, and retains only the last change of each key. A removal is a change.
+/// Gives each change a rising number, and retains only the last change of each key. A removal is a
+/// change.
 pub struct Journal<K> {
-    /// The number and the content of each key's last change, and whether that was the key's first change.
+    /// The number and the content of each key's last change, and whether that was the key's first
+    /// change.
     by_key: BTreeMap<K, (u64, Option<Fingerprint>, bool)>,
     by_number: BTreeMap<u64, K>,
 }
@@ -51,7 +54,8 @@ impl<K: Ord + Clone> Journal<K> {
         self.by_number.last_key_value().map_or(0, |it| *it.0)
     }
 
-    /// Returns the keys that changed after a number, in order, each with the number of its last change.
+    /// Returns the keys that changed after a number, in order, each with the number of its last
+    /// change.
     pub fn after(&self, number: u64) -> impl Iterator<Item = (u64, &K)> {
         self.by_number.range(number.saturating_add(1)..).map(|(number, key)| (*number, key))
     }

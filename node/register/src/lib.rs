@@ -1,4 +1,5 @@
-//! The register of operators: in-memory indexes for queries about many operators, such as list checks.
+//! The register of operators: in-memory indexes for queries about many operators, such as list
+//! checks.
 //!
 //! # Mental model
 //! ```text
@@ -6,14 +7,16 @@
 //! vault ---> NameIndex (names, further identifiers) -------+--> Register::page, Register::changes, View
 //! vault ---> Findings (irregular control results) ---------+--> FindingLinks: findings by firm and container
 //! ```
-//! [`Readings`] are the possible interpretations of a typed text as identifiers or an authorization number. A
-//! [`Checker`] looks them up, and then looks up the text as a name. [`Extensions`] finds the operators that a withholding
-//! also covers.
+//! [`Readings`] are the possible interpretations of a typed text as identifiers or an authorization
+//! number. A [`Checker`] looks them up, and then looks up the text as a name. [`Extensions`] finds
+//! the operators that a withholding also covers.
 //!
 //! # Invariants
-//! * Statuses and eligibility come from the functions of `precinto_protocol`, which verifiers use too.
-//! * An entry gets no verdict if it only resembles a name, fits several operators, or has contradictory parts. Only an
-//!   officer's decision ([`Checker::confirmed`]) settles a name that is similar or ambiguous.
+//! * Statuses and eligibility come from the functions of `precinto_protocol`, which verifiers use
+//!   too.
+//! * An entry gets no verdict if it only resembles a name, fits several operators, or has
+//!   contradictory parts. Only an officer's decision ([`Checker::confirmed`]) settles a name that
+//!   is similar or ambiguous.
 //!
 //! # What this crate must never depend on
 //! Storage, network, clocks and randomness.

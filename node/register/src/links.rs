@@ -1,4 +1,5 @@
-//! The firms that declared aliases form: lookup tags that are linked directly or through other tags.
+//! The firms that declared aliases form: lookup tags that are linked directly or through other
+//! tags.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -27,8 +28,8 @@ pub struct Links {
 }
 
 impl Links {
-    /// Returns the id that all linked identifiers of a firm have; `None` if no alias concerns the firm. All spellings of an
-    /// identifier have the same result.
+    /// Returns the id that all linked identifiers of a firm have; `None` if no alias concerns the
+    /// firm. All spellings of an identifier have the same result.
     pub fn firm(&self, scheme: Scheme, identifier: &str, tag: Tagger<'_>) -> Option<Hash> {
         if self.firms.is_empty() {
             return None;
@@ -51,7 +52,8 @@ impl Links {
 }
 
 impl Register {
-    /// Returns the aliases in force for `viewer`. The register computes them again only after it has changed.
+    /// Returns the aliases in force for `viewer`. The register computes them again only after it
+    /// has changed.
     pub fn links(&self, viewer: &str, tag: Tagger<'_>) -> Arc<Links> {
         let mut known = self.links.lock().unwrap_or_else(PoisonError::into_inner);
         known.take_if(|it| it.viewer != viewer);
@@ -66,7 +68,8 @@ impl Register {
             let operators = reached.iter().map(|it| it.authorization.operator);
             pairs.extend(operators.filter(|it| it != alias).map(|it| (*alias, it)));
         }
-        // A tag hides that its identifier is that of a branch, unless the ledger publishes the identifier.
+        // A tag hides that its identifier is that of a branch, unless the ledger publishes the
+        // identifier.
         for linked in BTreeSet::from_iter(pairs.iter().flat_map(|it| [it.0, it.1])) {
             let others = self.published(linked).into_iter().flat_map(|it| spellings(it.0, &it.1));
             pairs.extend(others.map(|it| (linked, tag(it.0, &it.1))));

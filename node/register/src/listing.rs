@@ -32,7 +32,8 @@ pub struct Filter<'a> {
 /// The column by which a list is sorted. Ties are sorted by issuer and number.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum SortKey {
-    /// The legal name, without regard to case and accents. Authorizations without a name come last in both directions.
+    /// The legal name, without regard to case and accents. Authorizations without a name come last
+    /// in both directions.
     Name,
     /// The authorization number.
     Number,

@@ -1,4 +1,5 @@
-//! The possible interpretations (*readings*) of a typed text as identifiers or as an authorization number.
+//! The possible interpretations (*readings*) of a typed text as identifiers or as an authorization
+//! number.
 
 use precinto_protocol::aeo::{
     Scheme,
@@ -28,7 +29,8 @@ pub struct Flaw {
 /// All readings of a text.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Readings {
-    /// The normalized identifiers, in groups that name one company: a tax number, and the same with its country as a TIN.
+    /// The normalized identifiers, in groups that name one company: a tax number, and the same with
+    /// its country as a TIN.
     pub identifiers: Vec<Vec<(Scheme, String)>>,
     /// The normalized authorization number.
     pub number: Option<String>,
@@ -36,15 +38,17 @@ pub struct Readings {
     pub likely: Option<(Scheme, String)>,
     /// Present if the text seems to be a mistyped identifier.
     pub flaw: Option<Flaw>,
-    /// The CNPJ of a head office, if the text may be the start of a CNPJ, which has no check digits.
+    /// The CNPJ of a head office, if the text may be the start of a CNPJ, which has no check
+    /// digits.
     pub root: Option<String>,
-    /// The complete NIT, if a text without a label may be a Colombian company's NIT that lacks its check digit.
+    /// The complete NIT, if a text without a label may be a Colombian company's NIT that lacks its
+    /// check digit.
     pub completed: Option<String>,
 }
 
 impl Readings {
-    /// Reads a text in every register. Without a label, only the registers of `countries` can show a flaw, because most
-    /// numbers have a wrong check digit in some register of the world.
+    /// Reads a text in every register. Without a label, only the registers of `countries` can show
+    /// a flaw, because most numbers have a wrong check digit in some register of the world.
     pub fn of(text: &str, countries: &[String]) -> Readings {
         let text = &with_ascii_digits(text);
         let mut readings = Readings { number: normalize_number(text), ..Readings::default() };
@@ -124,7 +128,8 @@ impl Readings {
                 Err(_) => {}
             }
         }
-        // The scheme `aeo` takes any letters and digits, so it refuses only what a spreadsheet did to a number.
+        // The scheme `aeo` takes any letters and digits, so it refuses only what a spreadsheet did
+        // to a number.
         if let Err(IdentifierError::Shape { expected, .. }) = Scheme::Aeo.normalize_lenient(text)
             && expected != Scheme::Aeo.expected()
         {
@@ -152,7 +157,8 @@ impl Readings {
 fn normalize(scheme: Scheme, text: &str) -> Result<String, IdentifierError> {
     let is_other = |it: char| !it.is_alphanumeric() && !" &-./".contains(it);
     scheme.normalize_lenient(text).or_else(|error| match text.contains(is_other) {
-        // Other punctuation becomes a dot, because the grouping shows whether an identifier is complete.
+        // Other punctuation becomes a dot, because the grouping shows whether an identifier is
+        // complete.
         true => scheme.normalize_lenient(&text.replace(is_other, ".")),
         false => Err(error),
     })
@@ -169,8 +175,8 @@ fn normalize_or_complete(
         .or_else(|error| is_nit.then(|| completed_nit(text)).flatten().ok_or(error))
 }
 
-/// Appends the check digit to a Colombian company's NIT, which has nine digits and begins with 8 or 9. Other NITs vary in
-/// length, so their text does not show whether the digit is missing.
+/// Appends the check digit to a Colombian company's NIT, which has nine digits and begins with 8
+/// or 9. Other NITs vary in length, so their text does not show whether the digit is missing.
 fn completed_nit(text: &str) -> Option<String> {
     let text = text.starts_with(['8', '9']).then(|| text.trim_end_matches('-'))?;
     let groups = || text.split(['.', ',', ' ']);
@@ -182,7 +188,8 @@ fn completed_nit(text: &str) -> Option<String> {
     is_body.then(|| (0..10).find_map(complete))?
 }
 
-/// Returns the CNPJ of the head office, if a text is the root of a CNPJ, with or without the establishment.
+/// Returns the CNPJ of the head office, if a text is the root of a CNPJ, with or without the
+/// establishment.
 fn root(text: &str) -> Option<String> {
     let (root, branch) = text.split_once('/').unwrap_or((text, "0001"));
     let root = root.replace('.', "").to_ascii_uppercase();

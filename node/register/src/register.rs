@@ -64,7 +64,8 @@ impl Entry {
         self.moments[0].recorded_ms
     }
 
-    /// Returns a value that changes whenever `present` may: the key's digest, the length of the history and the last turn.
+    /// Returns a value that changes whenever `present` may: the key's digest, the length of the
+    /// history and the last turn.
     pub(crate) fn stamp(&self) -> (u64, usize, u64) {
         (self.name_key, self.moments.len(), self.stable_ms.start)
     }
@@ -116,7 +117,8 @@ fn predecessor(number: &str) -> Option<&str> {
     count.parse::<u8>().is_ok().then_some(first)
 }
 
-/// Whether `new` has the number of a successor of `old`, or of the authorization that `old` succeeded.
+/// Whether `new` has the number of a successor of `old`, or of the authorization that `old`
+/// succeeded.
 pub(crate) fn succeeds(new: &Authorization, old: &Authorization) -> bool {
     let first = predecessor(&old.number).unwrap_or(&old.number);
     new.member == old.member && predecessor(&new.number) == Some(first)
@@ -128,8 +130,8 @@ pub struct Register {
     pub(crate) entries: Vec<Entry>,
     by_operator: HashMap<Hash, Vec<usize>>,
     by_number: HashMap<String, Vec<usize>>,
-    /// The entries by their number without hyphens, as the scheme `aeo` spells it. A successor is also listed under the
-    /// number of its predecessor.
+    /// The entries by their number without hyphens, as the scheme `aeo` spells it. A successor is
+    /// also listed under the number of its predecessor.
     by_bare_number: HashMap<String, Vec<usize>>,
     /// The aliases that were ever declared for each operator.
     aliases_of: HashMap<Hash, BTreeSet<Hash>>,
@@ -203,7 +205,8 @@ impl Register {
         }
     }
 
-    /// Notes that the register has everything up to a block, and brings the statuses to that block's time.
+    /// Notes that the register has everything up to a block, and brings the statuses to that
+    /// block's time.
     pub fn advance(&mut self, height: u64, time_ms: u64) {
         self.height = height;
         self.time_ms = time_ms;
@@ -216,7 +219,8 @@ impl Register {
         !(self.last_turn_ms..self.next_turn_ms).contains(&now_ms)
     }
 
-    /// Brings the statuses to a time. A node that is cut off moves them beyond its newest block, and back when it catches up.
+    /// Brings the statuses to a time. A node that is cut off moves them beyond its newest block,
+    /// and back when it catches up.
     pub fn turn(&mut self, now_ms: u64) {
         if self.needs_turn(now_ms) {
             self.entries
@@ -249,7 +253,8 @@ impl Register {
         self.entries.iter().filter(|it| !has_name(it)).count()
     }
 
-    /// Returns the authorizations of one issuer with their present status, each with its number of versions.
+    /// Returns the authorizations of one issuer with their present status, each with its number of
+    /// versions.
     pub fn issued_by(&self, member: &str) -> impl Iterator<Item = (&StandingAuthorization, usize)> {
         self.entries
             .iter()
@@ -276,8 +281,8 @@ impl Register {
         self.mras.iter().find(is_shared).filter(|_| partner != party)
     }
 
-    /// Returns a value that changes whenever an identifier may lead to other authorizations, also if a snapshot has replaced
-    /// the register.
+    /// Returns a value that changes whenever an identifier may lead to other authorizations, also
+    /// if a snapshot has replaced the register.
     pub(crate) fn identities(&self) -> (u64, u64) {
         (self.loaded_height.unwrap_or(0), self.identities + self.aliases_set)
     }
@@ -287,13 +292,15 @@ impl Register {
         self.has_operator(tag) || self.aliases.contains_key(tag)
     }
 
-    /// Returns the operator of an authorization. An annulled one has none, because its identifier may be a stranger's.
+    /// Returns the operator of an authorization. An annulled one has none, because its identifier
+    /// may be a stranger's.
     pub(crate) fn holder(&self, member: &str, number: &str) -> Option<Hash> {
         let entry = &self.entries[self.position(member, number)?];
         (!entry.is_annulled()).then_some(entry.newest().operator)
     }
 
-    /// Returns an authorization's number without hyphens, and that of the annulled authorization that it succeeds.
+    /// Returns an authorization's number without hyphens, and that of the annulled authorization
+    /// that it succeeds.
     pub(crate) fn bare_numbers<'a>(
         &'a self,
         of: &'a Authorization,
@@ -304,8 +311,8 @@ impl Register {
         [&*of.number].into_iter().chain(predecessor(&of.number).filter(is_annulled)).map(bare)
     }
 
-    /// Returns the holders of the authorizations that succeed an operator's annulled ones, each with the ledger time since
-    /// which that is known.
+    /// Returns the holders of the authorizations that succeed an operator's annulled ones, each
+    /// with the ledger time since which that is known.
     pub(crate) fn successors(&self, operator: &Hash) -> Vec<(Hash, u64)> {
         let mut found = Vec::new();
         for old in self.entries_of(operator) {
@@ -331,7 +338,8 @@ impl Register {
         entries.map(Entry::newest).filter(has_number).map(|it| it.operator).collect()
     }
 
-    /// Returns the tags with which `viewer` [reaches](Register::reach) an authorization: its operator's, then its aliases'.
+    /// Returns the tags with which `viewer` [reaches](Register::reach) an authorization: its
+    /// operator's, then its aliases'.
     pub fn tags_of(&self, it: &Authorization, viewer: &str, recorded_ms: u64) -> Vec<Hash> {
         let leads =
             |alias: &Alias| alias.reaches(it.operator, &it.member, Some(viewer), recorded_ms);
@@ -364,7 +372,8 @@ impl Register {
         self.declarations(tag).map(|it| it.operator)
     }
 
-    /// Returns the authorizations to which an identifier leads `viewer`, directly or through aliases.
+    /// Returns the authorizations to which an identifier leads `viewer`, directly or through
+    /// aliases.
     pub fn reach(&self, tag: Hash, viewer: &str, as_of: AsOf) -> Vec<StandingAuthorization> {
         let is_reached = |found: &StandingAuthorization| {
             let Authorization { operator, member: issuer, .. } = &found.authorization;

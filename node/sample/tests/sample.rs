@@ -214,8 +214,8 @@ fn findings_are_rare_and_rarer_among_random_controls() {
     }
 }
 
-/// Whoever looks for a pattern as the manifest describes it finds many irregular consignments, except where
-/// it says that they are innocent.
+/// Whoever looks for a pattern as the manifest describes it finds many irregular consignments,
+/// except where it says that they are innocent.
 #[test]
 fn what_is_planted_can_be_found() {
     for (sample, records) in LEARNERS.iter() {

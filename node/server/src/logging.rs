@@ -1,4 +1,5 @@
-//! Logging to standard error, for people or for machines. Every line of a node names the node and its member.
+//! Logging to standard error, for people or for machines. Every line of a node names the node and
+//! its member.
 
 use std::{fmt, str::FromStr};
 
@@ -19,8 +20,8 @@ const FILTER: &str = "PRECINTO_LOG";
 /// What commands other than a node log.
 const QUIET: &str = "warn";
 
-/// The directories that group modules by subject, each with its parent module. A log target omits them, so that an
-/// operator's filter does not depend on the directory of a module.
+/// The directories that group modules by subject, each with its parent module. A log target omits
+/// them, so that an operator's filter does not depend on the directory of a module.
 const GROUPS: [(&str, &str); 6] = [
     ("precinto_server::node::", "health::"),
     ("precinto_server::node::", "ledger::"),

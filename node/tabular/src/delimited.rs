@@ -1,6 +1,7 @@
 //! Delimited text: RFC 4180 with any separator and line end.
 //!
-//! The `csv` crate accepts an unclosed quote and text after a closing quote, either of which hides rows.
+//! The `csv` crate accepts an unclosed quote and text after a closing quote, either of which hides
+//! rows.
 
 use crate::{
     Cell, Error, Format, Head, MAX_COLUMNS, MAX_ROW_BYTES, Options, Row, formula,
@@ -87,7 +88,8 @@ fn layout(
             sample.add(above);
         }
         let mut parser = Parser::new(source, separator, first_line)?;
-        // An error ends the sample. If the separator is the right one, the error returns when the rows are read.
+        // An error ends the sample. If the separator is the right one, the error returns when the
+        // rows are read.
         let stopped = loop {
             match parser.next().map(|line| line.is_some_and(|it| sample.add(it))) {
                 Ok(true) => {}

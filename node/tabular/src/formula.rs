@@ -4,11 +4,12 @@
 
 use std::borrow::Cow;
 
-/// Characters after which a spreadsheet can begin a cell, whichever separator it splits the file at.
+/// Characters after which a spreadsheet can begin a cell, whichever separator it splits the file
+/// at.
 const BREAKS: [char; 5] = [',', ';', '\t', '\r', '\n'];
 
-/// Escapes a CSV cell with an apostrophe wherever a spreadsheet could begin a formula. [`read`](crate::read) removes
-/// the apostrophes.
+/// Escapes a CSV cell with an apostrophe wherever a spreadsheet could begin a formula.
+/// [`read`](crate::read) removes the apostrophes.
 pub fn harmless(text: &str) -> Cow<'_, str> {
     let is_number = text
         .strip_prefix(['+', '-'])

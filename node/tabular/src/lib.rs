@@ -1,23 +1,27 @@
 //! Reads tables from the files that spreadsheets and databases save.
 //!
 //! # Mental model
-//! [`read`] recognizes a file by its content, finds the headings, and passes the caller one [`Head`] and then each
-//! [`Row`]. The formats are delimited text, XLSX, XLS, ODS, JSON and JSON Lines. A [`Cell`] holds a value as its author
-//! sees it. The caller knows the type of each column, and converts cells with a [`Spelling`].
+//! [`read`] recognizes a file by its content, finds the headings, and passes the caller one
+//! [`Head`] and then each [`Row`]. The formats are delimited text, XLSX, XLS, ODS, JSON and JSON
+//! Lines. A [`Cell`] holds a value as its author sees it. The caller knows the type of each column,
+//! and converts cells with a [`Spelling`].
 //!
 //! [`read_lines`] serves files that may have no headings, and [`xml_elements`] serves XML messages.
 //!
-//! Errors have three scopes: an [`Error`] refuses the file, [`Row::problem`] marks a row, and a [`Misread`]
-//! refuses a value.
+//! Errors have three scopes: an [`Error`] refuses the file, [`Row::problem`] marks a row, and a
+//! [`Misread`] refuses a value.
 //!
 //! # Invariants
 //! * An ambiguous value or an undecodable byte is refused, with the [`Remedy`] that resolves it.
-//! * Every row below the headings reaches the caller, except empty rows and exact copies of the heading rows.
-//!   Hidden rows, struck values, titles and notes are marked, and the caller decides about them.
+//! * Every row below the headings reaches the caller, except empty rows and exact copies of the
+//!   heading rows. Hidden rows, struck values, titles and notes are marked, and the caller decides
+//!   about them.
 //! * The other visible sheets of a workbook are named in its [`Head`].
 //! * Line numbers are those that an editor or a spreadsheet shows.
-//! * Time is linear in the size of the input. The `MAX_` constants bound memory, and no input causes a panic.
-//! * An [`Error`] can follow rows that the caller has already received, so a caller reads to the end before it acts.
+//! * Time is linear in the size of the input. The `MAX_` constants bound memory, and no input
+//!   causes a panic.
+//! * An [`Error`] can follow rows that the caller has already received, so a caller reads to the
+//!   end before it acts.
 //!
 //! # What this crate must never depend on
 //! Our other crates, the network, clocks, and the machine's locale or time zone.
@@ -61,7 +65,8 @@ pub const MAX_COLUMNS: usize = 16_384;
 pub const MAX_DOCUMENT_BYTES: usize = 64 << 20;
 /// Largest inflated size of an XLSX workbook, in bytes.
 pub const MAX_INFLATED_BYTES: u64 = 2 << 30;
-/// Largest inflated size of the shared strings of an XLSX workbook, which are held in memory, in bytes.
+/// Largest inflated size of the shared strings of an XLSX workbook, which are held in memory, in
+/// bytes.
 pub const MAX_SHARED_STRINGS_BYTES: u64 = 128 << 20;
 /// Largest inflated size of an ODS workbook, which is held in memory, in bytes.
 pub const MAX_ODS_INFLATED_BYTES: u64 = 256 << 20;
@@ -70,10 +75,11 @@ pub const MAX_ODS_CELLS: u64 = 2_000_000;
 /// Largest XLS workbook, which is held in memory, in bytes.
 pub const MAX_XLS_BYTES: u64 = 64 << 20;
 
-/// Reads a table: calls `start` with the headings, then `row` for each row, and returns the state that `start` created.
+/// Reads a table: calls `start` with the headings, then `row` for each row, and returns the state
+/// that `start` created.
 ///
-/// `is_known` says whether a heading means something to the caller. The reader uses it to find the separator, the
-/// sheet, and the heading row below title rows.
+/// `is_known` says whether a heading means something to the caller. The reader uses it to find the
+/// separator, the sheet, and the heading row below title rows.
 ///
 /// # Errors
 /// If the file is not a readable table or exceeds a limit, or if `start` or `row` fails.
@@ -106,7 +112,8 @@ pub fn read<S, E: From<Error>>(
     }
 }
 
-/// A file behind one type. The readers are then compiled once, in this crate, and not for each caller.
+/// A file behind one type. The readers are then compiled once, in this crate, and not for each
+/// caller.
 trait Input: Read + Seek {}
 
 impl<T: Read + Seek> Input for T {}
@@ -165,10 +172,11 @@ fn visit_table(
     visited.map(|_| ())
 }
 
-/// Passes the number and the cells of every line that has a value to `line`, and returns a [`Head`] without headings.
+/// Passes the number and the cells of every line that has a value to `line`, and returns a [`Head`]
+/// without headings.
 ///
-/// Text is split at the separator that the options or the file's `sep=` line name, or else at tabs. `is_known` only
-/// helps to find the sheet of a workbook.
+/// Text is split at the separator that the options or the file's `sep=` line name, or else at tabs.
+/// `is_known` only helps to find the sheet of a workbook.
 ///
 /// # Errors
 /// If the file is neither delimited text nor a workbook, if it exceeds a limit, or if `line` fails.
@@ -221,11 +229,13 @@ fn kind_of(input: &mut (impl Read + Seek)) -> Result<Kind, Error> {
 
 /// Splits a file into JSON documents, each with the line on which it starts.
 ///
-/// The file holds one document, an array of documents, or JSON Lines, in any encoding. A broken line of JSON Lines is
-/// returned like the others, so that the caller can report it as one bad document.
+/// The file holds one document, an array of documents, or JSON Lines, in any encoding. A broken
+/// line of JSON Lines is returned like the others, so that the caller can report it as one bad
+/// document.
 ///
 /// # Errors
-/// If the file is a table (code `is-a-table`), is not text, or has a syntax error outside JSON Lines.
+/// If the file is a table (code `is-a-table`), is not text, or has a syntax error outside JSON
+/// Lines.
 pub fn json_documents(bytes: &[u8]) -> Result<Vec<(u64, String)>, Error> {
     let table = |hint: &str| Error::new("is-a-table", "the file is a table, not JSON", hint);
     let import = "file the rows of a table with `precinto record import`";

@@ -4,13 +4,14 @@ use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize};
 
-/// An option with which the user can settle an error or check a notice. Each client shows it in its own way: as a flag,
-/// or as a field of a form.
+/// An option with which the user can settle an error or check a notice. Each client shows it in its
+/// own way: as a flag, or as a field of a form.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Remedy {
     /// Key of the option in a mapping or in the request of a preview, such as `days`.
     pub option: Cow<'static, str>,
-    /// The values to choose from. For an option that is a list, the entries to add. Empty if the user supplies the value.
+    /// The values to choose from. For an option that is a list, the entries to add. Empty if the
+    /// user supplies the value.
     pub values: Vec<String>,
 }
 

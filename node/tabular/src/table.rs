@@ -13,12 +13,14 @@ pub struct Options {
     pub sheet: Option<String>,
     /// Line of the headings, counted from 1.
     pub heading_row: Option<u64>,
-    /// Whether to read only the stored values, as earlier releases did: no display formats, merged cells, marks, notes
-    /// or second heading row, and no guess of a Mac or DOS encoding. Tables that those releases published need this.
+    /// Whether to read only the stored values, as earlier releases did: no display formats, merged
+    /// cells, marks, notes or second heading row, and no guess of a Mac or DOS encoding. Tables
+    /// that those releases published need this.
     pub as_stored: bool,
     /// Whether to leave [`Head::other_sheets`] empty, which spares reading them.
     pub ignores_sheets: bool,
-    /// Number of headings that an earlier pass over the same sheet found, which spares the search for its last column.
+    /// Number of headings that an earlier pass over the same sheet found, which spares the search
+    /// for its last column.
     pub width: Option<usize>,
 }
 
@@ -38,7 +40,8 @@ pub enum Format {
     Json,
     /// One JSON object on each line.
     JsonLines,
-    /// An XML document, from whose elements the caller of [`xml_elements`](crate::xml_elements) built the table.
+    /// An XML document, from whose elements the caller of [`xml_elements`](crate::xml_elements)
+    /// built the table.
     Xml,
 }
 
@@ -90,11 +93,13 @@ pub enum Cell {
 /// A number of a workbook, with the text that the sheet shows.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Shown {
-    /// The shown text, such as `85%` or `OEA-0077`, but with a decimal point, and neither grouped nor rounded.
+    /// The shown text, such as `85%` or `OEA-0077`, but with a decimal point, and neither grouped
+    /// nor rounded.
     pub text: String,
     /// The stored number, written like [`Cell::Number`].
     pub value: String,
-    /// Power of ten by which the format multiplies the number: 2 for a percentage, -3 for thousands.
+    /// Power of ten by which the format multiplies the number: 2 for a percentage, -3 for
+    /// thousands.
     pub scale: i16,
     /// Whether the format writes leading zeros.
     pub padded: bool,
@@ -134,7 +139,8 @@ impl Cell {
     }
 }
 
-/// Removes white space from both ends, including no-break and zero-width spaces, and direction marks.
+/// Removes white space from both ends, including no-break and zero-width spaces, and direction
+/// marks.
 pub(crate) fn trim(text: &str) -> &str {
     text.trim_matches(|it: char| it.is_whitespace() || matches!(it, '\u{feff}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{61c}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}'))
 }
@@ -152,9 +158,11 @@ pub struct Head {
     pub sheet: Option<String>,
     /// Line of the headings, or of their lowest row. In JSON, line of the first object.
     pub line: u64,
-    /// Trimmed headings, up to the last one that is not empty. In a sheet, up to the last column that has a value.
+    /// Trimmed headings, up to the last one that is not empty. In a sheet, up to the last column
+    /// that has a value.
     pub headings: Vec<String>,
-    /// The heading above each heading, or an empty text. The list is empty if the headings take one row.
+    /// The heading above each heading, or an empty text. The list is empty if the headings take one
+    /// row.
     pub groups: Vec<String>,
     /// Line and text of the cells above the headings.
     pub titles: Vec<(u64, String)>,
@@ -173,9 +181,11 @@ pub struct Head {
 pub struct OtherSheet {
     /// Name of the sheet.
     pub name: String,
-    /// Number of lines with a value. For a sheet that is damaged or exceeds a limit, the lines before the fault.
+    /// Number of lines with a value. For a sheet that is damaged or exceeds a limit, the lines
+    /// before the fault.
     pub rows: u64,
-    /// The lines of a sheet that holds only a few sentences; `None` if the sheet may hold rows of a table.
+    /// The lines of a sheet that holds only a few sentences; `None` if the sheet may hold rows of a
+    /// table.
     pub prose: Option<Vec<String>>,
 }
 
@@ -187,8 +197,8 @@ pub enum RowKind {
     Data,
     /// One text that is merged across columns. It may qualify the rows below it.
     Title,
-    /// A note or a total below the last row of data, or a line with values only to the right of the headings.
-    /// A caller that skips it reports it.
+    /// A note or a total below the last row of data, or a line with values only to the right of the
+    /// headings. A caller that skips it reports it.
     Note,
 }
 

@@ -112,7 +112,8 @@ impl Text<'_> {
     }
 
     fn decode(&mut self) -> Result<(), Error> {
-        // The last two bytes wait for the next chunk, so that the final chunk contains a final Ctrl-Z.
+        // The last two bytes wait for the next chunk, so that the final chunk contains a final
+        // Ctrl-Z.
         (&mut *self.input).take(CHUNK_BYTES).read_to_end(&mut self.raw).map_err(Error::io)?;
         let last = (self.raw.len() as u64) < CHUNK_BYTES;
         let length = if last { self.raw.len() } else { self.raw.len() - 2 };
@@ -173,8 +174,9 @@ impl Text<'_> {
         self.peek()
     }
 
-    /// Moves bytes to `out` up to the first for which `stop` is true, and returns that byte without consuming it.
-    /// Returns `None` at the end of the file, and when `out` has grown beyond `limit`.
+    /// Moves bytes to `out` up to the first for which `stop` is true, and returns that byte without
+    /// consuming it. Returns `None` at the end of the file, and when `out` has grown beyond
+    /// `limit`.
     pub(crate) fn until(
         &mut self,
         out: &mut Vec<u8>,

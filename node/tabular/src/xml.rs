@@ -1,4 +1,5 @@
-//! XML documents whose root holds a list of small elements. The caller gives the elements their meaning.
+//! XML documents whose root holds a list of small elements. The caller gives the elements their
+//! meaning.
 
 use std::io::{self, BufRead, Read, Seek};
 
@@ -46,12 +47,12 @@ impl Element {
     }
 }
 
-/// Passes each child of the element `root` to `visit`, and returns the name of the document's encoding. Returns `None`
-/// if the file is not XML.
+/// Passes each child of the element `root` to `visit`, and returns the name of the document's
+/// encoding. Returns `None` if the file is not XML.
 ///
 /// # Errors
-/// If the document has another root or a DTD, is not well formed, or has a child of more than [`MAX_ROW_BYTES`]; and any
-/// error of `visit`.
+/// If the document has another root or a DTD, is not well formed, or has a child of more than
+/// [`MAX_ROW_BYTES`]; and any error of `visit`.
 pub fn xml_elements(
     mut input: impl Read + Seek,
     options: &Options,
@@ -156,7 +157,8 @@ fn add_text(open: &mut [Element], text: &str, line: u64) -> Result<(), Error> {
     Ok(())
 }
 
-/// Returns the encoding that the first bytes prove, the user names or the document declares, or else UTF-8.
+/// Returns the encoding that the first bytes prove, the user names or the document declares, or
+/// else UTF-8.
 fn choose(
     input: &mut dyn Input,
     marked: Option<&'static Encoding>,
@@ -202,7 +204,8 @@ fn has_utf8(input: &mut dyn Input) -> Result<bool, Error> {
     }
 }
 
-/// Decoded text that fails when one child of the root grows too long, because the parser buffers whole tags and texts.
+/// Decoded text that fails when one child of the root grows too long, because the parser buffers
+/// whole tags and texts.
 struct Bounded<'a> {
     text: Text<'a>,
     /// Offset at which the current child starts.

@@ -6,19 +6,21 @@ use utoipa::ToSchema;
 /// One difference between an agreement and the one that it replaces.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct TermChange {
-    /// `adds` or `removes`, for a list; `changes`, for a single value. `omits` names the parties that the successor lacks:
-    /// it does not replace the earlier agreement with them, so only leaving that agreement ends the sharing with them.
+    /// `adds` or `removes`, for a list; `changes`, for a single value. `omits` names the parties
+    /// that the successor lacks: it does not replace the earlier agreement with them, so only
+    /// leaving that agreement ends the sharing with them.
     #[schema(example = "adds")]
     pub effect: String,
-    /// The lists are `parties`, `purposes`, `records` (the record types), and for one record type `fields`, `chapters`,
-    /// `categories`, `aeo_types` and `aeo_roles`. The single values are `valid_until`, `keep_days`, `onward`, `two_persons`
-    /// and `text`.
+    /// The lists are `parties`, `purposes`, `records` (the record types), and for one record type
+    /// `fields`, `chapters`, `categories`, `aeo_types` and `aeo_roles`. The single values are
+    /// `valid_until`, `keep_days`, `onward`, `two_persons` and `text`.
     #[schema(example = "fields")]
     pub term: String,
     /// The record type to which the list belongs.
     #[serde(rename = "type", default, skip_serializing_if = "Option::is_none")]
     pub record_type: Option<String>,
-    /// The entries that the agreement adds or removes. An added field is one that the agreement begins to share.
+    /// The entries that the agreement adds or removes. An added field is one that the agreement
+    /// begins to share.
     #[serde(default)]
     #[schema(example = json!(["/photos"]))]
     pub values: Vec<String>,

@@ -1,7 +1,9 @@
-//! Requests and responses that the HTTP API and the CLI share, for routes that have no method in the Rust client.
+//! Requests and responses that the HTTP API and the CLI share, for routes that have no method in
+//! the Rust client.
 //!
 //! # Mental model
-//! `precinto-api` serves these types, and derives their OpenAPI schemas. The CLI sends and reads them with `Client::call`.
+//! `precinto-api` serves these types, and derives their OpenAPI schemas. The CLI sends and reads
+//! them with `Client::call`.
 //!
 //! # Invariants
 //! * The crate is private: a release freezes the JSON, but not the Rust names.

@@ -13,20 +13,23 @@ pub struct ConfirmSpellingForm {
     pub country: Option<String>,
     /// Authorization number of the candidate.
     pub number: String,
-    /// Id of the member that granted the authorization. Required if several candidates have the number.
+    /// Id of the member that granted the authorization. Required if several candidates have the
+    /// number.
     pub member: Option<String>,
 }
 
 /// An officer's decision that a spelling means an operator.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 pub struct ConfirmedSpelling {
-    /// Id of the spelling: a keyed hash of the name and the country. The node does not store the name.
+    /// Id of the spelling: a keyed hash of the name and the country. The node does not store the
+    /// name.
     pub spelling: String,
     /// Lookup tag of the operator.
     pub operator: String,
     /// Id of the member that granted the chosen authorization.
     pub member: String,
-    /// Number of the chosen authorization. The decision covers the operator's other authorizations too.
+    /// Number of the chosen authorization. The decision covers the operator's other authorizations
+    /// too.
     pub number: String,
     /// The account that decided.
     pub confirmed_by: String,

@@ -7,21 +7,26 @@ use utoipa::ToSchema;
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct WithholdingForm {
-    /// Number of one of the operator's authorizations. The decision covers all authorizations of the operator.
+    /// Number of one of the operator's authorizations. The decision covers all authorizations of
+    /// the operator.
     #[schema(example = "UY-OEC-0001")]
     pub number: String,
-    /// Id of the member that granted the authorization. Required if several partners have the number.
+    /// Id of the member that granted the authorization. Required if several partners have the
+    /// number.
     pub member: Option<String>,
-    /// Reason class, as for a suspension: `security`, `infringement`, `examination`, `correction` and others.
+    /// Reason class, as for a suspension: `security`, `infringement`, `examination`, `correction`
+    /// and others.
     #[schema(example = "security")]
     pub class: String,
-    /// The member's own reference for its decision: up to 64 letters, digits, dots, slashes and hyphens.
+    /// The member's own reference for its decision: up to 64 letters, digits, dots, slashes and
+    /// hyphens.
     #[serde(default)]
     pub reference: String,
-    /// Id of the member's own control result on which the decision rests. The result must name the operator's firm.
+    /// Id of the member's own control result on which the decision rests. The result must name the
+    /// operator's firm.
     pub result: Option<String>,
-    /// Effective time, up to 366 days ago: a date (its first millisecond in UTC) or an RFC 3339 time. Default: now, or
-    /// for the lifting of an extension its start.
+    /// Effective time, up to 366 days ago: a date (its first millisecond in UTC) or an RFC 3339
+    /// time. Default: now, or for the lifting of an extension its start.
     pub effective: Option<String>,
 }
 
@@ -45,16 +50,17 @@ pub struct WithholdingAnswer {
     /// Id of the party's control result on which the decision rests.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub result: Option<String>,
-    /// `private`: `class`, `reference` and `result` are not on the ledger, and only this node has them. `unavailable`: another
-    /// node has them, or they are erased; `reference` then begins with `not-published`. Absent if they are on the ledger,
-    /// where release 0.5 put them.
+    /// `private`: `class`, `reference` and `result` are not on the ledger, and only this node has
+    /// them. `unavailable`: another node has them, or they are erased; `reference` then begins with
+    /// `not-published`. Absent if they are on the ledger, where release 0.5 put them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub grounds: Option<String>,
-    /// For an extension, and for its lifting together with its source: the lookup tag of the linked operator on which a
-    /// supervisor decided. Such an entry has no grounds of its own.
+    /// For an extension, and for its lifting together with its source: the lookup tag of the linked
+    /// operator on which a supervisor decided. Such an entry has no grounds of its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub extends: Option<String>,
-    /// Whether only this node knows the extension, because the ledger had no entry for it at the requested times.
+    /// Whether only this node knows the extension, because the ledger had no entry for it at the
+    /// requested times.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     pub unrecorded: bool,
@@ -67,7 +73,8 @@ pub struct GroundsForm {
     /// Number of one of the operator's authorizations.
     #[schema(example = "UY-OEC-0001")]
     pub number: String,
-    /// Id of the member that granted the authorization. Required if several partners have the number.
+    /// Id of the member that granted the authorization. Required if several partners have the
+    /// number.
     pub member: Option<String>,
 }
 
@@ -76,7 +83,8 @@ pub struct GroundsForm {
 pub struct GroundsErased {
     /// Number of decisions whose grounds this node has erased.
     pub erased: usize,
-    /// Number of the member's decisions on the operator whose grounds stay, because release 0.5 put them on the ledger.
+    /// Number of the member's decisions on the operator whose grounds stay, because release 0.5 put
+    /// them on the ledger.
     pub permanent: usize,
 }
 

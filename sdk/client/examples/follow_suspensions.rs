@@ -5,8 +5,8 @@
 //!     http://127.0.0.1:8702 network/nodes/2/tokens/auditor [FROM]
 //! ```
 //!
-//! Every line begins with the event's id. Whoever stores it with what was done about the event goes on
-//! after it, without gap or repetition: start again with `FROM` = the id after it.
+//! Every line begins with the event's id. Whoever stores it with what was done about the event goes
+//! on after it, without gap or repetition: start again with `FROM` = the id after it.
 
 use std::{error::Error, io::Write};
 

@@ -30,11 +30,13 @@ struct WithRfcOption<'a, T> {
     accept_irregular_rfc: bool,
 }
 
-/// The node signs commands on behalf of the account, which needs the role `officer` unless stated otherwise. With
-/// `wait`, a command that the contract refuses returns a [`ClientError::Problem`] that names its transaction.
+/// The node signs commands on behalf of the account, which needs the role `officer` unless stated
+/// otherwise. With `wait`, a command that the contract refuses returns a [`ClientError::Problem`]
+/// that names its transaction.
 impl Client {
-    /// Returns a client whose [`Client::aeo_certify`] and [`Client::aeo_batch`] also certify a Mexican RFC
-    /// whose check digit does not fit. Such RFCs have been issued, but most are typing errors.
+    /// Returns a client whose [`Client::aeo_certify`] and [`Client::aeo_batch`] also certify a
+    /// Mexican RFC whose check digit does not fit. Such RFCs have been issued, but most are typing
+    /// errors.
     #[must_use]
     pub fn accepting_irregular_rfc(mut self) -> Client {
         self.accept_irregular_rfc = true;
@@ -102,8 +104,8 @@ impl Client {
         self.write(&["v1", "aeo", "authorizations", "withdraw"], wait, request).await
     }
 
-    /// Proposes to revoke an authorization permanently (four-eyes approval). The transaction id identifies the
-    /// proposal.
+    /// Proposes to revoke an authorization permanently (four-eyes approval). The transaction id
+    /// identifies the proposal.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -115,8 +117,8 @@ impl Client {
         self.write(&["v1", "aeo", "authorizations", "revoke"], wait, request).await
     }
 
-    /// Proposes to annul an authorization from its start (four-eyes approval). The transaction id identifies the
-    /// proposal.
+    /// Proposes to annul an authorization from its start (four-eyes approval). The transaction id
+    /// identifies the proposal.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -128,7 +130,8 @@ impl Client {
         self.write(&["v1", "aeo", "authorizations", "annul"], wait, request).await
     }
 
-    /// Approves a revocation or annulment that another person of the member proposed. Needs the role `supervisor`.
+    /// Approves a revocation or annulment that another person of the member proposed. Needs the
+    /// role `supervisor`.
     ///
     /// # Errors
     /// `same-person` if the caller is the proposer; see [`ClientError`].
@@ -140,7 +143,8 @@ impl Client {
         self.write(&["v1", "aeo", "authorizations", "approve"], wait, request).await
     }
 
-    /// Declines a proposed revocation or annulment of the member. Needs the role `officer` or `supervisor`.
+    /// Declines a proposed revocation or annulment of the member. Needs the role `officer` or
+    /// `supervisor`.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -170,8 +174,8 @@ impl Client {
         self.aeo_batch_of(&rows.collect::<Vec<_>>(), mode, wait).await
     }
 
-    /// Like [`Client::aeo_batch`], with rows that serialize as the API's rows. They can have the fields that
-    /// [`BatchRow`] lacks, such as `follows`.
+    /// Like [`Client::aeo_batch`], with rows that serialize as the API's rows. They can have the
+    /// fields that [`BatchRow`] lacks, such as `follows`.
     ///
     /// # Errors
     /// If the request as a whole was refused.
@@ -185,7 +189,8 @@ impl Client {
         self.write(&["v1", "aeo", "authorizations", "batch"], wait, &form).await
     }
 
-    /// Returns the operators that an identifier resolves to, directly or by aliases, with all their authorizations.
+    /// Returns the operators that an identifier resolves to, directly or by aliases, with all their
+    /// authorizations.
     ///
     /// # Errors
     /// See [`ClientError`]. An identifier without a match gives an empty result, not an error.
@@ -211,8 +216,8 @@ impl Client {
         self.get(&[&NUMBERS[..], &[member, number]].concat(), &asked.into()).await
     }
 
-    /// Returns a page of the history of the authorization that `member` granted under `number`, starting at index
-    /// `from`. The last page is empty.
+    /// Returns a page of the history of the authorization that `member` granted under `number`,
+    /// starting at index `from`. The last page is empty.
     ///
     /// # Errors
     /// `unknown-authorization` if there is none.
@@ -242,11 +247,12 @@ impl Client {
         self.get(&path, &[("consistency", consistency)]).await
     }
 
-    /// Returns a page of up to `limit` authorizations (at most 100). Pass the page's `next` as `cursor` until `next` is
-    /// absent: a short or empty page does not mark the end.
+    /// Returns a page of up to `limit` authorizations (at most 100). Pass the page's `next` as
+    /// `cursor` until `next` is absent: a short or empty page does not mark the end.
     ///
     /// # Errors
-    /// The temporary `node-behind` if the cursor comes from another node that is ahead of this node.
+    /// The temporary `node-behind` if the cursor comes from another node that is ahead of this
+    /// node.
     pub async fn aeo_list(
         &self,
         filter: &ListFilter,
@@ -265,7 +271,8 @@ impl Client {
         self.get(&AUTHORIZATIONS, &Page { filter, cursor, limit }).await
     }
 
-    /// Checks whether a member owes a benefit to an operator that a partner authorized, and returns the reason.
+    /// Checks whether a member owes a benefit to an operator that a partner authorized, and returns
+    /// the reason.
     ///
     /// # Errors
     /// See [`ClientError`]. "Not due" is a result, not an error.
@@ -276,7 +283,8 @@ impl Client {
         self.get(&["v1", "aeo", "benefit"], question).await
     }
 
-    /// Returns a page of the revocations and annulments of the node's member that await four-eyes approval.
+    /// Returns a page of the revocations and annulments of the node's member that await four-eyes
+    /// approval.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -312,7 +320,8 @@ impl Client {
         self.write(&["v1", "aeo", "aliases", "retire"], wait, request).await
     }
 
-    /// Proposes an arrangement, which also accepts it for the node's member. Needs the role `supervisor`.
+    /// Proposes an arrangement, which also accepts it for the node's member. Needs the role
+    /// `supervisor`.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -336,8 +345,8 @@ impl Client {
         self.write(&[&MRAS[..], &[id, "accept"]].concat(), wait, &()).await
     }
 
-    /// Leaves an arrangement permanently, now or at `effective` ([`AmendRequest::effective`]). Needs the role
-    /// `supervisor`.
+    /// Leaves an arrangement permanently, now or at `effective` ([`AmendRequest::effective`]).
+    /// Needs the role `supervisor`.
     ///
     /// # Errors
     /// See [`ClientError`].

@@ -1,4 +1,5 @@
-//! Versions of authorizations: scheduled changes, and changes that name the version which they follow.
+//! Versions of authorizations: scheduled changes, and changes that name the version which they
+//! follow.
 
 use std::time::Duration;
 
@@ -11,7 +12,8 @@ use crate::{
 };
 
 impl Client {
-    /// Returns the versions of the authorization that `member` granted under `number`, now or as `known` earlier.
+    /// Returns the versions of the authorization that `member` granted under `number`, now or as
+    /// `known` earlier.
     ///
     /// # Errors
     /// `unknown-authorization` if there is none.
@@ -29,7 +31,8 @@ impl Client {
     /// Amends an authorization or changes its status, if `guard` holds. A grant ignores the guard.
     ///
     /// # Errors
-    /// `not-newest` if the authorization has another version than the guard names; see [`ClientError`].
+    /// `not-newest` if the authorization has another version than the guard names; see
+    /// [`ClientError`].
     pub async fn aeo_change(
         &self,
         change: &BatchRow,

@@ -9,7 +9,8 @@ use crate::{
 };
 
 impl Client {
-    /// Proposes an agreement, which also signs it for the node's member. Needs the role `supervisor`.
+    /// Proposes an agreement, which also signs it for the node's member. Needs the role
+    /// `supervisor`.
     ///
     /// # Errors
     /// `agreement-exists`; `bad-arguments` names the term that is wrong.
@@ -21,8 +22,8 @@ impl Client {
         self.write(&["v1", "agreements"], wait, agreement).await
     }
 
-    /// Changes the status of the node's member in an agreement, with immediate effect. `change` is `sign`, `suspend`,
-    /// `resume` or `leave` (permanent). Needs the role `supervisor`.
+    /// Changes the status of the node's member in an agreement, with immediate effect. `change` is
+    /// `sign`, `suspend`, `resume` or `leave` (permanent). Needs the role `supervisor`.
     ///
     /// # Errors
     /// `unknown-agreement`, `not-a-party`, or an error if the member already has this status.
@@ -51,7 +52,8 @@ impl Client {
         self.get(&["v1", "agreements"], &()).await
     }
 
-    /// Returns which record types `owner` shares with `receiver` (default: the node's member), with the reasons.
+    /// Returns which record types `owner` shares with `receiver` (default: the node's member), with
+    /// the reasons.
     ///
     /// # Errors
     /// See [`ClientError`].

@@ -30,7 +30,8 @@ impl Client {
     /// Scores 1 to 1000 declarations.
     ///
     /// # Errors
-    /// `no-active-model`, `unknown-model`. The validation errors of a declaration are in the response.
+    /// `no-active-model`, `unknown-model`. The validation errors of a declaration are in the
+    /// response.
     pub async fn score(
         &self,
         declarations: &[Box<RawValue>],
@@ -39,7 +40,8 @@ impl Client {
         self.request_scores(declarations, options).await
     }
 
-    /// Scores like [`score`](Self::score), and also returns the scores by threat, the absent fields and the warnings.
+    /// Scores like [`score`](Self::score), and also returns the scores by threat, the absent fields
+    /// and the warnings.
     ///
     /// # Errors
     /// As [`score`](Self::score).
@@ -64,7 +66,8 @@ impl Client {
         answer(request.query(options).json(&Body { declarations })).await
     }
 
-    /// Compares the training data of the risk model with this record id with the results that may be used now.
+    /// Compares the training data of the risk model with this record id with the results that may
+    /// be used now.
     ///
     /// # Errors
     /// `unknown-model`, `invalid-model`, and the retryable `rates-loading`.
@@ -75,7 +78,8 @@ impl Client {
     /// Tests one or two risk models on the member's own control results.
     ///
     /// # Errors
-    /// `unknown-model`, `no-active-model`, and the retryable `rates-loading` and `evaluation-running`.
+    /// `unknown-model`, `no-active-model`, and the retryable `rates-loading` and
+    /// `evaluation-running`.
     pub async fn evaluate_models(
         &self,
         options: &EvaluationOptions,

@@ -1,4 +1,5 @@
-//! [`Client`], its requests and retries, and the methods for transactions, blocks and the node's status.
+//! [`Client`], its requests and retries, and the methods for transactions, blocks and the node's
+//! status.
 
 use std::time::Duration;
 
@@ -26,11 +27,12 @@ use crate::{
 /// Connection timeout. Short, because a node is either nearby or unreachable.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Longest pause within a response: longer than the node's own deadline (45 s), and than three keep-alive intervals of
-/// an event stream (15 s each).
+/// Longest pause within a response: longer than the node's own deadline (45 s), and than three
+/// keep-alive intervals of an event stream (15 s each).
 const READ_TIMEOUT: Duration = Duration::from_secs(50);
 
-/// Longest idle time of a reused connection. A node closes one after ten seconds, which a busy caller may not notice.
+/// Longest idle time of a reused connection. A node closes one after ten seconds, which a busy
+/// caller may not notice.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Maximum number of retries after `overloaded`.
@@ -71,7 +73,8 @@ impl std::fmt::Debug for Client {
 }
 
 impl Client {
-    /// Creates a client for the node at `base_url` (`http://127.0.0.1:7201`), with an account's bearer `token`.
+    /// Creates a client for the node at `base_url` (`http://127.0.0.1:7201`), with an account's
+    /// bearer `token`.
     ///
     /// # Errors
     /// If the URL or the token is malformed. Nothing is sent.
@@ -82,7 +85,8 @@ impl Client {
         Ok(Client { authorization: Some(authorization), ..Client::anonymous(base_url)? })
     }
 
-    /// Creates a client without credentials for the node at `base_url`. It can only check the node's health and log in.
+    /// Creates a client without credentials for the node at `base_url`. It can only check the
+    /// node's health and log in.
     ///
     /// # Errors
     /// If the address is malformed. Nothing is sent.
@@ -103,10 +107,12 @@ impl Client {
         Ok(Client { http: http_client(&self.base, Some(pem))?, ..self })
     }
 
-    /// Submits a transaction. With `wait`, returns once the status is final or that time has passed.
+    /// Submits a transaction. With `wait`, returns once the status is final or that time has
+    /// passed.
     ///
     /// # Errors
-    /// If the node did not accept the transaction. A rejection by the contract is a status, not an error.
+    /// If the node did not accept the transaction. A rejection by the contract is a status, not an
+    /// error.
     pub async fn submit(
         &self,
         transaction: &Transaction,
@@ -128,12 +134,13 @@ impl Client {
         answer(request.body(transaction)).await
     }
 
-    /// Submits a transaction like [`Client::submit`], after the node has collected the endorsements of other members
-    /// that the method's policy requires.
+    /// Submits a transaction like [`Client::submit`], after the node has collected the endorsements
+    /// of other members that the method's policy requires.
     ///
     /// # Errors
-    /// As [`Client::submit`]. `endorsement-failed` names the members that refused or did not reply, and a call that
-    /// already fails during endorsement returns its own error code. In both cases, nothing was submitted.
+    /// As [`Client::submit`]. `endorsement-failed` names the members that refused or did not reply,
+    /// and a call that already fails during endorsement returns its own error code. In both cases,
+    /// nothing was submitted.
     pub async fn endorse_and_submit(
         &self,
         transaction: &Transaction,
@@ -144,7 +151,8 @@ impl Client {
         answer(request.body(transaction.encode())).await
     }
 
-    /// Like [`Client::endorse_and_submit`], for up to 1000 encoded transactions. Returns one result each, in order.
+    /// Like [`Client::endorse_and_submit`], for up to 1000 encoded transactions. Returns one result
+    /// each, in order.
     ///
     /// # Errors
     /// If the request as a whole was refused.
@@ -180,7 +188,8 @@ impl Client {
         self.get(&["v1", "transactions", &id.to_string()], &()).await
     }
 
-    /// Waits until a transaction's status is final or `timeout` (at most 30 s) has passed, and returns the transaction.
+    /// Waits until a transaction's status is final or `timeout` (at most 30 s) has passed, and
+    /// returns the transaction.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -192,7 +201,8 @@ impl Client {
         self.get(&["v1", "transactions", &id.to_string()], &wait_params(Some(timeout))).await
     }
 
-    /// Like [`Client::wait`], but also waits until enough members have signed a history that includes the transaction.
+    /// Like [`Client::wait`], but also waits until enough members have signed a history that
+    /// includes the transaction.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -235,7 +245,8 @@ impl Client {
         self.get(&["v1", "contracts"], &()).await
     }
 
-    /// Returns the node's channels other than `main`. To use one, append `/channels/<name>` to a client's base URL.
+    /// Returns the node's channels other than `main`. To use one, append `/channels/<name>` to a
+    /// client's base URL.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -284,7 +295,8 @@ impl Client {
         decode(response).await
     }
 
-    /// Returns up to `limit` blocks (at most 100) from height `from`, or the newest blocks if `from` is `None`.
+    /// Returns up to `limit` blocks (at most 100) from height `from`, or the newest blocks if
+    /// `from` is `None`.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -399,7 +411,8 @@ pub(crate) async fn answer<T: DeserializeOwned>(request: RequestBuilder) -> Resu
     decode(accepted(request.send().await?).await?).await
 }
 
-/// Like [`answer`], but repeats a request that an overloaded node refused. Such a request had no effect.
+/// Like [`answer`], but repeats a request that an overloaded node refused. Such a request had no
+/// effect.
 pub(crate) async fn answer_with_retries<T: DeserializeOwned>(
     request: RequestBuilder,
 ) -> Result<T, ClientError> {

@@ -11,13 +11,15 @@ tokio::task_local! {
     static OBSERVER: Box<dyn Fn(CutOff) + Send>;
 }
 
-/// The marker on a response from a node whose copy of the ledger no quorum confirms. Later changes may be missing.
+/// The marker on a response from a node whose copy of the ledger no quorum confirms. Later changes
+/// may be missing.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct CutOff {
     /// The time up to which the node has every change, Unix time in milliseconds.
     pub since_ms: u64,
-    /// The current time by the node's clock, Unix time in milliseconds. The node's results refer to this time.
+    /// The current time by the node's clock, Unix time in milliseconds. The node's results refer to
+    /// this time.
     pub now_ms: u64,
     /// Whether the outage has lasted for the age that the node's operator has configured.
     pub stale: bool,
@@ -43,8 +45,8 @@ pub struct NodeProblem {
     pub commands: Vec<String>,
 }
 
-/// Awaits calls of a [`Client`], and calls `observer` for each response of a node that is cut off. Tasks that `calls`
-/// spawns are not observed.
+/// Awaits calls of a [`Client`], and calls `observer` for each response of a node that is cut off.
+/// Tasks that `calls` spawns are not observed.
 pub async fn on_cut_off<F: Future>(
     observer: impl Fn(CutOff) + Send + 'static,
     calls: F,
@@ -64,7 +66,8 @@ pub(crate) fn observe(headers: &HeaderMap) {
 }
 
 impl Client {
-    /// Returns a client whose reads of records fail with `cut-off` once the node has been cut off for `age`.
+    /// Returns a client whose reads of records fail with `cut-off` once the node has been cut off
+    /// for `age`.
     pub fn with_max_age(mut self, age: Duration) -> Client {
         self.max_age = Some(age);
         self

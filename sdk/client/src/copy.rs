@@ -11,8 +11,8 @@ use crate::{
 /// Maximum size of a response body, in bytes: twice the size that a node sends.
 const MAX_ANSWER: usize = 8 * 1024 * 1024;
 
-/// These methods need the role `auditor`. They do not verify the downloaded data: the caller can check modules by their
-/// hash, and blocks by their signatures.
+/// These methods need the role `auditor`. They do not verify the downloaded data: the caller can
+/// check modules by their hash, and blocks by their signatures.
 impl Client {
     /// Returns the channel's genesis, as stored at the node.
     ///
@@ -31,7 +31,8 @@ impl Client {
         read(self.request(Method::GET, &["v1", "ledger", "modules", &hash.to_hex()])).await
     }
 
-    /// Returns up to 4 MiB of complete blocks, starting at height `from` (at least 1). Continue after the last block.
+    /// Returns up to 4 MiB of complete blocks, starting at height `from` (at least 1). Continue
+    /// after the last block.
     ///
     /// # Errors
     /// `history-not-held` if the node started from a snapshot and holds only newer blocks.

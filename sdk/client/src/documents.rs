@@ -16,8 +16,8 @@ use crate::{
 
 /// A document is identified by the SHA-256 of its file. The file itself is never sent.
 impl Client {
-    /// Returns the ledger's entry for a document as of `at`: a date (the end of that day), an RFC 3339 time or Unix
-    /// time in milliseconds. The default is now.
+    /// Returns the ledger's entry for a document as of `at`: a date (the end of that day), an RFC
+    /// 3339 time or Unix time in milliseconds. The default is now.
     ///
     /// # Errors
     /// `unknown-document` if no member has issued it.
@@ -49,8 +49,8 @@ impl Client {
         self.get(&["v1", "documents", &document.to_hex()], &Query { at, consistency }).await
     }
 
-    /// Returns a page of documents. `cursor` is `next` of the previous page. A short or empty page does not mark the
-    /// end.
+    /// Returns a page of documents. `cursor` is `next` of the previous page. A short or empty page
+    /// does not mark the end.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -69,10 +69,12 @@ impl Client {
         self.get(&["v1", "documents"], &Query { filter, cursor }).await
     }
 
-    /// Issues a document in the name of the node's member. Needs the role `officer`, like all changes to documents.
+    /// Issues a document in the name of the node's member. Needs the role `officer`, like all
+    /// changes to documents.
     ///
     /// # Errors
-    /// `document-exists`; `title-outstanding` if the title of the replaced document has not been surrendered.
+    /// `document-exists`; `title-outstanding` if the title of the replaced document has not been
+    /// surrendered.
     pub async fn issue_document(
         &self,
         request: &IssueRequest,
@@ -81,7 +83,8 @@ impl Client {
         self.write(&["v1", "documents"], wait, request).await
     }
 
-    /// Permanently revokes a document of the node's member. `reason` is `error`, `request`, `fraud`, `lost` or `order`.
+    /// Permanently revokes a document of the node's member. `reason` is `error`, `request`,
+    /// `fraud`, `lost` or `order`.
     ///
     /// # Errors
     /// `unknown-document`, `not-the-issuer`, `document-revoked`.
@@ -95,10 +98,12 @@ impl Client {
         self.write(&path, wait, &serde_json::json!({ "reason": reason })).await
     }
 
-    /// Transfers a document's title with the signatures of both holders, or surrenders the title to its issuer.
+    /// Transfers a document's title with the signatures of both holders, or surrenders the title to
+    /// its issuer.
     ///
     /// # Errors
-    /// `not-the-holder`, `not-accepted`; `stale-transfer` if the title was transferred in the meantime.
+    /// `not-the-holder`, `not-accepted`; `stale-transfer` if the title was transferred in the
+    /// meantime.
     pub async fn transfer_document(
         &self,
         document: Hash,
@@ -121,8 +126,8 @@ impl Client {
         self.write(&["v1", "documents", &carnet.to_hex(), "movements"], wait, request).await
     }
 
-    /// Records a movement as [`Client::move_goods`] does, with the number on its voucher. A crossing with the same
-    /// kind, day and goods as an earlier one needs that number.
+    /// Records a movement as [`Client::move_goods`] does, with the number on its voucher. A
+    /// crossing with the same kind, day and goods as an earlier one needs that number.
     ///
     /// # Errors
     /// `movement-repeated` if the voucher is already recorded; `contract-outdated`.

@@ -42,7 +42,8 @@ pub enum ClientError {
     /// The token has characters that a header cannot carry.
     #[error("the token contains invalid characters")]
     Token,
-    /// The node could not be reached, TLS failed ([`ClientError::is_tls`]), or the connection broke.
+    /// The node could not be reached, TLS failed ([`ClientError::is_tls`]), or the connection
+    /// broke.
     #[error("{}", describe(.0))]
     Transport(#[from] reqwest::Error),
     /// The node refused the request with a problem document.
@@ -84,8 +85,9 @@ pub enum Retry {
     Never,
     /// The request had no effect; after this pause it may succeed.
     After(Duration),
-    /// The request may have taken effect. Queries and signed transactions can be repeated unchanged after this pause.
-    /// Before repeating an officer's command, check whether the command has taken effect.
+    /// The request may have taken effect. Queries and signed transactions can be repeated unchanged
+    /// after this pause. Before repeating an officer's command, check whether the command has taken
+    /// effect.
     AskFirst(Duration),
 }
 
@@ -107,7 +109,8 @@ impl ClientError {
             ClientError::Transport(error) if error.is_builder() || self.is_tls() => Retry::Never,
             // Nothing was sent.
             ClientError::Transport(error) if error.is_connect() => Retry::After(RETRY_PAUSE),
-            // A body that breaks off is a "decode" error to reqwest, which decodes nothing else here.
+            // A body that breaks off is a "decode" error to reqwest, which decodes nothing else
+            // here.
             ClientError::Transport(_) => Retry::AskFirst(RETRY_PAUSE),
             ClientError::Problem(problem) => {
                 let pause = problem.retry_after.unwrap_or(RETRY_PAUSE);
@@ -127,19 +130,21 @@ impl ClientError {
         }
     }
 
-    /// Whether the same request may succeed later. [`ClientError::retry`] shows whether a retry is also safe.
+    /// Whether the same request may succeed later. [`ClientError::retry`] shows whether a retry is
+    /// also safe.
     pub fn retryable(&self) -> bool {
         self.retry() != Retry::Never
     }
 
-    /// Whether the TLS configuration is the cause: the node's certificate was refused, the node does not use TLS, or
-    /// the CA certificates are invalid. The request was not sent, and a retry cannot help.
+    /// Whether the TLS configuration is the cause: the node's certificate was refused, the node
+    /// does not use TLS, or the CA certificates are invalid. The request was not sent, and a retry
+    /// cannot help.
     pub fn is_tls(&self) -> bool {
         matches!(self, ClientError::Transport(error) if tls::failure(error).is_some())
     }
 
-    /// Describes a transport error by its root cause, such as "connection refused", and names the proxy if one was used.
-    /// Other errors are described as by `Display`.
+    /// Describes a transport error by its root cause, such as "connection refused", and names the
+    /// proxy if one was used. Other errors are described as by `Display`.
     pub fn summary(&self) -> String {
         let ClientError::Transport(error) = self else { return self.to_string() };
         if let Some(failure) = tls::failure(error) {

@@ -30,16 +30,19 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(8);
 /// The filter and the starting position of an event stream.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct EventFilter {
-    /// Start position: a height, or `<height>-<index>` of the first event; `0` for all events. Default: the next block.
+    /// Start position: a height, or `<height>-<index>` of the first event; `0` for all events.
+    /// Default: the next block.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
     /// Only events of this contract.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub contract: Option<String>,
-    /// Only events of this topic, such as `aeo.suspended`, or of all topics with this prefix, such as `aeo.`.
+    /// Only events of this topic, such as `aeo.suspended`, or of all topics with this prefix, such
+    /// as `aeo.`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub topic: Option<String>,
-    /// Deprecated: use the feed. Whether to report received records of other members instead of ledger events.
+    /// Deprecated: use the feed. Whether to report received records of other members instead of
+    /// ledger events.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub received: bool,
 }
@@ -48,8 +51,8 @@ pub struct EventFilter {
 pub type EventStream = BoxStream<'static, Result<Event, ClientError>>;
 
 impl Client {
-    /// Follows the events that match `filter`, and reconnects and resumes automatically. If the node refuses the
-    /// request or stays unreachable, the stream ends with an error.
+    /// Follows the events that match `filter`, and reconnects and resumes automatically. If the
+    /// node refuses the request or stays unreachable, the stream ends with an error.
     pub fn events(&self, filter: EventFilter) -> EventStream {
         let follower = Follower {
             client: self.clone(),

@@ -21,11 +21,12 @@ impl Client {
         self.get(&["v1", "files", &digest.to_hex()], &()).await
     }
 
-    /// Uploads one chunk of a file that belongs to a record of the node's member. `bytes` is the size of the whole
-    /// file. Send chunks in order. Repeating a stored chunk has no effect.
+    /// Uploads one chunk of a file that belongs to a record of the node's member. `bytes` is the
+    /// size of the whole file. Send chunks in order. Repeating a stored chunk has no effect.
     ///
     /// # Errors
-    /// `wrong-chunk`; `wrong-digest` after the last chunk if the file does not match `digest`, which discards the file.
+    /// `wrong-chunk`; `wrong-digest` after the last chunk if the file does not match `digest`,
+    /// which discards the file.
     pub async fn add_chunk(
         &self,
         digest: &Hash,
@@ -56,11 +57,12 @@ impl Client {
         accepted(response).await.map(drop)
     }
 
-    /// Downloads one chunk of a file that a record of `member` lists. Request the chunks in order, and check the whole
-    /// file against its digest.
+    /// Downloads one chunk of a file that a record of `member` lists. Request the chunks in order,
+    /// and check the whole file against its digest.
     ///
     /// # Errors
-    /// `unknown-file`; `file-not-here` if the owner's node does not deliver the file, which may be temporary.
+    /// `unknown-file`; `file-not-here` if the owner's node does not deliver the file, which may be
+    /// temporary.
     pub async fn chunk(
         &self,
         record_type: &str,

@@ -82,7 +82,8 @@ struct History {
 }
 
 impl Client {
-    /// Returns the channel's protocol version, quorums, parameters, former members and root statements.
+    /// Returns the channel's protocol version, quorums, parameters, former members and root
+    /// statements.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -140,7 +141,8 @@ impl Client {
     /// Opens a proposal, and waits for the commit. Proposing is not a ballot.
     ///
     /// # Errors
-    /// As [`Client::preview_proposal`]. Without `force`, also the code of a warning, and `unknown-module`.
+    /// As [`Client::preview_proposal`]. Without `force`, also the code of a warning, and
+    /// `unknown-module`.
     pub async fn propose(
         &self,
         terms: &Propose,
@@ -152,7 +154,8 @@ impl Client {
     /// Casts the final ballot of the node's member, and waits for the commit.
     ///
     /// # Errors
-    /// `already-voted`, `proposal-closed` and `proposal-expired`. For a yes vote without `force`, also the code of a warning.
+    /// `already-voted`, `proposal-closed` and `proposal-expired`. For a yes vote without `force`,
+    /// also the code of a warning.
     pub async fn vote(
         &self,
         id: u64,
@@ -187,7 +190,8 @@ impl Client {
     /// Submits a root statement other than a recovery, and waits for the commit.
     ///
     /// # Errors
-    /// `bad-root-statement`, `bad-root-signature`, `unknown-module`, `module-refused` and `nodes-not-ready`.
+    /// `bad-root-statement`, `bad-root-signature`, `unknown-module`, `module-refused` and
+    /// `nodes-not-ready`.
     pub async fn submit_root_statement(
         &self,
         signed: &SignedStatement,
@@ -235,7 +239,8 @@ impl Client {
         Ok(read.warnings)
     }
 
-    /// Returns the consequences of a pending proposal that do not block it, such as `no-fault-tolerance`.
+    /// Returns the consequences of a pending proposal that do not block it, such as
+    /// `no-fault-tolerance`.
     ///
     /// # Errors
     /// `unknown-proposal`.
@@ -270,7 +275,8 @@ impl Client {
         Ok(read.cautions)
     }
 
-    /// Returns the changes of a member's keys that `main` has and the node's additional channels lack.
+    /// Returns the changes of a member's keys that `main` has and the node's additional channels
+    /// lack.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -283,7 +289,8 @@ impl Client {
         Ok(read.differences)
     }
 
-    /// Returns the height from which each node holds blocks, where that is known; 0 means the whole history.
+    /// Returns the height from which each node holds blocks, where that is known; 0 means the whole
+    /// history.
     ///
     /// # Errors
     /// See [`ClientError`].

@@ -10,8 +10,9 @@ tokio::task_local! {
     static LAST_BODY: RefCell<Vec<u8>>;
 }
 
-/// Awaits a call of the [`Client`](crate::Client), and also returns the node's response as JSON, with all its fields.
-/// A call that makes several requests yields the last response, and a call without a JSON response yields `null`.
+/// Awaits a call of the [`Client`](crate::Client), and also returns the node's response as JSON,
+/// with all its fields. A call that makes several requests yields the last response, and a call
+/// without a JSON response yields `null`.
 ///
 /// # Errors
 /// Those of the call.

@@ -1,21 +1,25 @@
 //! Rust client of a Precinto node.
 //!
 //! # Mental model
-//! A [`Client`] calls the HTTP API of one node with the token of an account at that node. Its methods return typed
-//! responses ([`types`]) or a [`ClientError`]. [`Signer`] builds signed transactions for authors who hold their own
-//! key; for officers, the node signs (`aeo_*`). [`Client::events`] follows the ledger and resumes automatically.
-//! New routes that only the CLI needs go through the hidden `Client::call` and add no public name.
+//! A [`Client`] calls the HTTP API of one node with the token of an account at that node. Its
+//! methods return typed responses ([`types`]) or a [`ClientError`]. [`Signer`] builds signed
+//! transactions for authors who hold their own key; for officers, the node signs (`aeo_*`).
+//! [`Client::events`] follows the ledger and resumes automatically. New routes that only the CLI
+//! needs go through the hidden `Client::call` and add no public name.
 //!
 //! # Invariants
-//! * A timeout never means "failed": the transaction may have been ordered. Submitting the same bytes again is safe,
-//!   because the id is the same; see [`ClientError::retryable`].
-//! * Commands that the node signs are repeated up to five times after `overloaded`. `submit` and its variants return
-//!   that error immediately, so that the caller can slow down: see [`ClientError::retry`].
-//! * Commands that the node signs carry an `Idempotency-Key`. After a lost response, the client repeats the command up
-//!   to five times if the node confirms that it remembers the key. Otherwise the error is [`Retry::AskFirst`].
-//! * The client ignores unknown fields in the responses of newer nodes; [`with_json`] also returns those fields.
-//! * A node that is cut off from its quorum keeps responding. [`on_cut_off`] reports such responses, and
-//!   [`Client::with_max_age`] refuses them.
+//! * A timeout never means "failed": the transaction may have been ordered. Submitting the same
+//!   bytes again is safe, because the id is the same; see [`ClientError::retryable`].
+//! * Commands that the node signs are repeated up to five times after `overloaded`. `submit` and
+//!   its variants return that error immediately, so that the caller can slow down: see
+//!   [`ClientError::retry`].
+//! * Commands that the node signs carry an `Idempotency-Key`. After a lost response, the client
+//!   repeats the command up to five times if the node confirms that it remembers the key. Otherwise
+//!   the error is [`Retry::AskFirst`].
+//! * The client ignores unknown fields in the responses of newer nodes; [`with_json`] also returns
+//!   those fields.
+//! * A node that is cut off from its quorum keeps responding. [`on_cut_off`] reports such
+//!   responses, and [`Client::with_max_age`] refuses them.
 //!
 //! # What this crate must never depend on
 //! Any crate of the node, because other applications build on this crate.

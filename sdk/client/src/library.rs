@@ -1,4 +1,5 @@
-//! The X-ray library: scans, their annotations, and the report. A scan is a record of type `reference-data`.
+//! The X-ray library: scans, their annotations, and the report. A scan is a record of type
+//! `reference-data`.
 
 use std::time::Duration;
 
@@ -12,8 +13,8 @@ use crate::{
 };
 
 impl Client {
-    /// Returns a page of the scans that the node's member may use, the newest capture first. No read is reported to
-    /// their owners.
+    /// Returns a page of the scans that the node's member may use, the newest capture first. No
+    /// read is reported to their owners.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -21,7 +22,8 @@ impl Client {
         self.get(&["v1", "library", "scans"], query).await
     }
 
-    /// Returns a scan of `member`, by default of the node's own, with the comparison of its annotations.
+    /// Returns a scan of `member`, by default of the node's own, with the comparison of its
+    /// annotations.
     ///
     /// # Errors
     /// `unknown-record`.
@@ -29,8 +31,9 @@ impl Client {
         self.get(&["v1", "library", "scans", id], &[("member", member)]).await
     }
 
-    /// Replaces the caller's annotations of an own scan. `form` is the API's `AnnotationsForm`: `version`,
-    /// `annotations` and, for the first annotations, `taxonomy`. Needs the role `annotator` or `officer`.
+    /// Replaces the caller's annotations of an own scan. `form` is the API's `AnnotationsForm`:
+    /// `version`, `annotations` and, for the first annotations, `taxonomy`. Needs the role
+    /// `annotator` or `officer`.
     ///
     /// # Errors
     /// `not-newest` if the scan has changed since `version`; `pending-exists`, `invalid-field`.
@@ -44,8 +47,9 @@ impl Client {
         self.send_write(request.query(&wait_params(wait)).json(form)).await
     }
 
-    /// Settles the disagreements between the annotators of an own scan. `form` is the API's `AdjudicationForm`:
-    /// `version`, `accept`, `reject` and optionally `reason`. The caller must not be one of these annotators.
+    /// Settles the disagreements between the annotators of an own scan. `form` is the API's
+    /// `AdjudicationForm`: `version`, `accept`, `reject` and optionally `reason`. The caller must
+    /// not be one of these annotators.
     ///
     /// # Errors
     /// As [`Client::annotate_scan`].
@@ -58,7 +62,8 @@ impl Client {
         self.write(&["v1", "library", "scans", id, "adjudication"], wait, form).await
     }
 
-    /// Returns the library's counts. A label with fewer than `few` own images (default 20) can be a gap.
+    /// Returns the library's counts. A label with fewer than `few` own images (default 20) can be a
+    /// gap.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -66,8 +71,8 @@ impl Client {
         self.get(&["v1", "library", "report"], &[("few", few)]).await
     }
 
-    /// Returns a page of the reference data that may be used for training, without the documents. No read is reported
-    /// to the owners. `cursor` is `next` of the previous page.
+    /// Returns a page of the reference data that may be used for training, without the documents.
+    /// No read is reported to the owners. `cursor` is `next` of the previous page.
     ///
     /// # Errors
     /// See [`ClientError`].

@@ -41,7 +41,8 @@ struct Answer {
 }
 
 impl Client {
-    /// Returns the import plan for 1 to 1000 rows, which serialize as the API's `PlanRow`. Changes nothing.
+    /// Returns the import plan for 1 to 1000 rows, which serialize as the API's `PlanRow`. Changes
+    /// nothing.
     ///
     /// # Errors
     /// If a row is malformed; with `unknown-path` at a node before release 0.4.
@@ -75,7 +76,8 @@ impl Client {
             .await
     }
 
-    /// Sends one request of a plan on its own. Use this for suspensions, which an overloaded node still accepts.
+    /// Sends one request of a plan on its own. Use this for suspensions, which an overloaded node
+    /// still accepts.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -95,7 +97,8 @@ impl Client {
         .await
     }
 
-    /// Sends an import file and its mapping to the node, and returns the import plan for the rows. Changes nothing.
+    /// Sends an import file and its mapping to the node, and returns the import plan for the rows.
+    /// Changes nothing.
     ///
     /// # Errors
     /// If the node cannot read the file, or the mapping does not fit.

@@ -32,7 +32,8 @@ pub enum ProofOf<'a> {
     Benefit(&'a BenefitQuestion),
     /// An arrangement, by its id.
     Mra(&'a str),
-    /// All versions of a private record. For a record of the node's member, also selected fields of one version.
+    /// All versions of a private record. For a record of the node's member, also selected fields of
+    /// one version.
     Record {
         /// The record type, such as `control-result`.
         record_type: &'a str,
@@ -64,7 +65,8 @@ pub struct ProofOptions {
     pub effective: Option<String>,
     /// The recorded time; default: all recorded data. Not allowed for the proof of a document.
     pub known: Option<String>,
-    /// Whether the proof of an operator, an authorization or a benefit discloses the issuer's details.
+    /// Whether the proof of an operator, an authorization or a benefit discloses the issuer's
+    /// details.
     pub names: bool,
     /// Whether to omit the query from the proof, for verifiers before release 0.4.
     pub bare: bool,
@@ -84,7 +86,8 @@ impl Client {
     /// [`ProofBundle`](precinto_protocol::proof::ProofBundle) reads and verifies.
     ///
     /// # Errors
-    /// `not-attested` if too few members have signed yet: try again. `node-outdated` at a node before release 0.4.
+    /// `not-attested` if too few members have signed yet: try again. `node-outdated` at a node
+    /// before release 0.4.
     pub async fn proof_with(
         &self,
         of: ProofOf<'_>,

@@ -5,7 +5,8 @@ use std::net::IpAddr;
 use hyper_util::client::proxy::matcher::Matcher;
 use reqwest::Url;
 
-/// Whether a URL names this machine. A proxy could not reach such a node, and would see the bearer token.
+/// Whether a URL names this machine. A proxy could not reach such a node, and would see the bearer
+/// token.
 pub(crate) fn is_local(url: &Url) -> bool {
     let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']).trim_end_matches('.');
     match host.parse().map(|address: IpAddr| address.to_canonical()) {
@@ -14,7 +15,8 @@ pub(crate) fn is_local(url: &Url) -> bool {
     }
 }
 
-/// Returns " through the proxy HOST:PORT" if requests for this URL use a proxy, and otherwise an empty text.
+/// Returns " through the proxy HOST:PORT" if requests for this URL use a proxy, and otherwise an
+/// empty text.
 pub(crate) fn through(url: Option<&Url>) -> String {
     let remote = url.filter(|url| !is_local(url)).and_then(|url| url.as_str().parse().ok());
     let proxy = remote.and_then(|uri| Matcher::from_env().intercept(&uri));

@@ -25,12 +25,14 @@ struct FilingForm<'a> {
 
 /// `record_type` is a record type, such as `control-result` or `reference-data`.
 impl Client {
-    /// Files 1 to 1000 documents: stores them at the node and writes their commitments to the ledger. A document with a
-    /// known reference becomes a new version of that record. A document that equals the newest version changes nothing,
-    /// so the call can be repeated. A document that repeats a replaced version is refused with `earlier-version`.
+    /// Files 1 to 1000 documents: stores them at the node and writes their commitments to the
+    /// ledger. A document with a known reference becomes a new version of that record. A document
+    /// that equals the newest version changes nothing, so the call can be repeated. A document that
+    /// repeats a replaced version is refused with `earlier-version`.
     ///
     /// # Errors
-    /// Only if the request as a whole is refused. The errors of individual documents are in the response.
+    /// Only if the request as a whole is refused. The errors of individual documents are in the
+    /// response.
     pub async fn file_records(
         &self,
         record_type: &str,
@@ -57,8 +59,9 @@ impl Client {
         self.send_write(request.json(&FilingForm { records, mode })).await
     }
 
-    /// Like [`Client::file_records`], where each document can name the version that it follows, and is refused with
-    /// `not-newest` if the record has changed. With [`BatchMode::Check`], the results have comparisons.
+    /// Like [`Client::file_records`], where each document can name the version that it follows, and
+    /// is refused with `not-newest` if the record has changed. With [`BatchMode::Check`], the
+    /// results have comparisons.
     ///
     /// # Errors
     /// See [`Client::file_records`].
@@ -80,7 +83,8 @@ impl Client {
         struct Response {
             results: Vec<ComparedFiling>,
         }
-        // Nodes of earlier releases refuse options that they do not know, so unused ones are omitted.
+        // Nodes of earlier releases refuse options that they do not know, so unused ones are
+        // omitted.
         let follows = Some(&options.follows[..]).filter(|it| it.iter().any(Option::is_some));
         let request = self
             .request(Method::POST, &["v1", "records", record_type])
@@ -130,7 +134,8 @@ impl Client {
         self.get(&["v1", "records", record_type, "coverage"], &[("purpose", purpose)]).await
     }
 
-    /// Like [`Client::exchange_status`], but also returns the lost records and the progress of their recovery.
+    /// Like [`Client::exchange_status`], but also returns the lost records and the progress of
+    /// their recovery.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -175,9 +180,10 @@ impl Client {
         self.find_records_with(record_type, (filter, scope), None, cursor, limit).await
     }
 
-    /// Returns a page of the records that match `filter` and `scope`, newest first. `cursor` is `next` of the previous
-    /// page. `withdrawn` selects whether to list withdrawn records. By default, they are listed unless the search has a
-    /// `finding`, `irregularity`, `category` or `purpose`.
+    /// Returns a page of the records that match `filter` and `scope`, newest first. `cursor` is
+    /// `next` of the previous page. `withdrawn` selects whether to list withdrawn records. By
+    /// default, they are listed unless the search has a `finding`, `irregularity`, `category` or
+    /// `purpose`.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -222,7 +228,8 @@ impl Client {
         self.get(&["v1", "records", record_type, id], &[("member", member)]).await
     }
 
-    /// Returns version `number` of a record of `member` (default: the node's member). Versions start at 1.
+    /// Returns version `number` of a record of `member` (default: the node's member). Versions
+    /// start at 1.
     ///
     /// # Errors
     /// `unknown-record` if there is no such version.
@@ -238,7 +245,8 @@ impl Client {
         self.get(&["v1", "records", record_type, id], &query).await
     }
 
-    /// Returns the document and the secret of a version of an own record; without `version`, of the newest.
+    /// Returns the document and the secret of a version of an own record; without `version`, of the
+    /// newest.
     ///
     /// # Errors
     /// `unknown-record` if the node does not have the document.
@@ -251,7 +259,8 @@ impl Client {
         self.get(&["v1", "records", record_type, id, "opening"], &[("version", version)]).await
     }
 
-    /// Returns a page of a record's versions, each with its changes. `from` is `next` of the previous page.
+    /// Returns a page of a record's versions, each with its changes. `from` is `next` of the
+    /// previous page.
     ///
     /// # Errors
     /// `unknown-record` if the member has no record with this id.
@@ -267,7 +276,8 @@ impl Client {
         self.get(&["v1", "records", record_type, id, "versions"], &query).await
     }
 
-    /// Returns a page of filings and withdrawals that await approval. `cursor` is `next` of the previous page.
+    /// Returns a page of filings and withdrawals that await approval. `cursor` is `next` of the
+    /// previous page.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -279,11 +289,12 @@ impl Client {
         self.get(&["v1", "records", record_type, "pending"], &[("cursor", cursor)]).await
     }
 
-    /// Approves 1 to 1000 proposals of other people, each a pair of record id and proposal id. Needs the role
-    /// `supervisor`.
+    /// Approves 1 to 1000 proposals of other people, each a pair of record id and proposal id.
+    /// Needs the role `supervisor`.
     ///
     /// # Errors
-    /// Only if the request as a whole is refused. The response has each outcome (`same-person`, `unknown-proposal`).
+    /// Only if the request as a whole is refused. The response has each outcome (`same-person`,
+    /// `unknown-proposal`).
     pub async fn approve_records(
         &self,
         record_type: &str,
@@ -309,7 +320,8 @@ impl Client {
         accepted(request.send().await?).await.map(drop)
     }
 
-    /// Records the member's agreement with the annotations of another member's images. Needs the role `annotator`.
+    /// Records the member's agreement with the annotations of another member's images. Needs the
+    /// role `annotator`.
     ///
     /// # Errors
     /// `unknown-record` if the node has not received the record; `already-agreed`, `not-annotated`.
@@ -323,7 +335,8 @@ impl Client {
         self.write(&path, wait, &serde_json::json!({ "member": member })).await
     }
 
-    /// Returns the members that received a record of the node's member, and whether each has erased its copy.
+    /// Returns the members that received a record of the node's member, and whether each has erased
+    /// its copy.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -331,7 +344,8 @@ impl Client {
         self.get(&["v1", "records", record_type, id, "holders"], &()).await
     }
 
-    /// Returns the access report that a partner's node notarized in `transaction`, an id from [`Client::holders`].
+    /// Returns the access report that a partner's node notarized in `transaction`, an id from
+    /// [`Client::holders`].
     ///
     /// # Errors
     /// `unknown-reading`.
@@ -339,7 +353,8 @@ impl Client {
         self.get(&["v1", "exchange", "reading", transaction], &()).await
     }
 
-    /// Returns the status of the record exchange with each partner: pending deliveries, and held and missing records.
+    /// Returns the status of the record exchange with each partner: pending deliveries, and held
+    /// and missing records.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -347,7 +362,8 @@ impl Client {
         self.get(&["v1", "exchange"], &()).await
     }
 
-    /// Re-encrypts the node's private records under a new key, while they stay available. Needs the role `admin`.
+    /// Re-encrypts the node's private records under a new key, while they stay available. Needs the
+    /// role `admin`.
     ///
     /// # Errors
     /// `key-not-rotated` if there is no other key, or the last rotation is not finished.
@@ -356,8 +372,8 @@ impl Client {
         accepted(response).await.map(drop)
     }
 
-    /// Withdraws a record permanently, or proposes the withdrawal for four-eyes approval. `reason` is `mistake`,
-    /// `duplicate`, `overturned` or `rights`. Needs the role `supervisor`.
+    /// Withdraws a record permanently, or proposes the withdrawal for four-eyes approval. `reason`
+    /// is `mistake`, `duplicate`, `overturned` or `rights`. Needs the role `supervisor`.
     ///
     /// # Errors
     /// `unknown-record`, `record-withdrawn`.
@@ -372,7 +388,8 @@ impl Client {
         self.write(&path, wait, &serde_json::json!({ "reason": reason })).await
     }
 
-    /// Like [`Client::withdraw_record`], on condition that `follows` is the record's newest version.
+    /// Like [`Client::withdraw_record`], on condition that `follows` is the record's newest
+    /// version.
     ///
     /// # Errors
     /// `not-newest`, `pending-exists`, `unknown-record`, `record-withdrawn`.

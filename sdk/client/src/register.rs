@@ -31,8 +31,8 @@ fn dismissed(it: &StatusChange) -> Value {
     change
 }
 
-/// These methods repeat a request for up to five minutes while the node responds with `index-incomplete`. A read of a
-/// name is reported to the owner of its record.
+/// These methods repeat a request for up to five minutes while the node responds with
+/// `index-incomplete`. A read of a name is reported to the owner of its record.
 impl Client {
     /// Checks the status and the eligibility of up to 10,000 operators.
     ///
@@ -43,11 +43,13 @@ impl Client {
         indexed(self.aeo_request(Method::POST, "check").query(&findings).json(list)).await
     }
 
-    /// Returns the file that proves a list, which [`ListProof`](precinto_protocol::proof::list::ListProof) reads and
-    /// verifies. Use [`ListCheck::at`] to prove an earlier response. A `short` proof omits the seals.
+    /// Returns the file that proves a list, which
+    /// [`ListProof`](precinto_protocol::proof::list::ListProof) reads and verifies. Use
+    /// [`ListCheck::at`] to prove an earlier response. A `short` proof omits the seals.
     ///
     /// # Errors
-    /// `too-many-items`, `proof-too-large`, the retryable `not-attested`, and `node-outdated` before release 0.4.
+    /// `too-many-items`, `proof-too-large`, the retryable `not-attested`, and `node-outdated`
+    /// before release 0.4.
     pub async fn aeo_check_proof(
         &self,
         list: &ListCheck,
@@ -56,7 +58,8 @@ impl Client {
         self.list_proof(list, ("proof", if short { "short" } else { "bundle" })).await
     }
 
-    /// Like [`Client::aeo_check_proof`], with the holders' names and the checked identifiers from the issuers' records.
+    /// Like [`Client::aeo_check_proof`], with the holders' names and the checked identifiers from
+    /// the issuers' records.
     ///
     /// # Errors
     /// See [`Client::aeo_check_proof`].
@@ -86,9 +89,9 @@ impl Client {
         self.aeo_check_declarations_with(declarations, false).await
     }
 
-    /// Checks every operator of 1 to 1000 declarations, at the time of their acceptance. With `findings`, also returns
-    /// partners' recent serious findings on each declaration's firms and containers. These findings count as reads. A
-    /// node before release 0.4 returns no findings.
+    /// Checks every operator of 1 to 1000 declarations, at the time of their acceptance. With
+    /// `findings`, also returns partners' recent serious findings on each declaration's firms and
+    /// containers. These findings count as reads. A node before release 0.4 returns no findings.
     ///
     /// # Errors
     /// `too-many-items`. The validation errors of a declaration are in the response.
@@ -113,8 +116,8 @@ impl Client {
         indexed(self.aeo_request(Method::GET, "register").query(query)).await
     }
 
-    /// Returns up to `limit` (at most 1000) changes of status or eligibility, and as many findings, that the account
-    /// has not dismissed.
+    /// Returns up to `limit` (at most 1000) changes of status or eligibility, and as many findings,
+    /// that the account has not dismissed.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -122,7 +125,8 @@ impl Client {
         indexed(self.aeo_request(Method::GET, "changes").query(&[("limit", limit)])).await
     }
 
-    /// Dismisses `changes` for the account and, with `until_ms`, every change up to that ledger time.
+    /// Dismisses `changes` for the account and, with `until_ms`, every change up to that ledger
+    /// time.
     ///
     /// # Errors
     /// `invalid-field` for a time after the ledger's.

@@ -12,8 +12,8 @@ use crate::{
 };
 
 impl Client {
-    /// Returns a page of the documents that have all words of `text`, or one of the operators in `identifier`. Needs the
-    /// role `supervisor` or `auditor`.
+    /// Returns a page of the documents that have all words of `text`, or one of the operators in
+    /// `identifier`. Needs the role `supervisor` or `auditor`.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -30,7 +30,8 @@ impl Client {
     /// Erases the replaced versions of an own record at every holder. Needs the role `supervisor`.
     ///
     /// # Errors
-    /// `nothing-replaced`, `contract-outdated`; `not-newest` if `follows` is not the newest version.
+    /// `nothing-replaced`, `contract-outdated`; `not-newest` if `follows` is not the newest
+    /// version.
     pub async fn erase_replaced_versions(
         &self,
         record_type: &str,
@@ -42,8 +43,8 @@ impl Client {
         self.write(&path, wait, &json!({ "follows": follows })).await
     }
 
-    /// Erases the member's copies of another member's records: of one `record`, by type and id, or else of all. Needs the
-    /// role `supervisor`.
+    /// Erases the member's copies of another member's records: of one `record`, by type and id, or
+    /// else of all. Needs the role `supervisor`.
     ///
     /// # Errors
     /// `unknown-record`, `agreement-in-force`, `contract-outdated`.

@@ -1,4 +1,5 @@
-//! Requests whose types this crate does not define. A route that the CLI calls this way adds no public name.
+//! Requests whose types this crate does not define. A route that the CLI calls this way adds no
+//! public name.
 
 use reqwest::Method;
 use serde::{Serialize, de::DeserializeOwned};
@@ -17,7 +18,8 @@ pub enum Request<'a, B = ()> {
     Get,
     /// A query with a body, or a change at the node alone. It is repeated only after `overloaded`.
     Post(&'a B),
-    /// A write that the node signs. It has an idempotency key, and is also repeated after a lost response.
+    /// A write that the node signs. It has an idempotency key, and is also repeated after a lost
+    /// response.
     Signed(&'a B),
 }
 

@@ -14,7 +14,8 @@ use crate::{
 /// A read of a name is reported to the owner of its record. A node of an earlier release returns no
 /// names to the `*_with_names` methods.
 impl Client {
-    /// Searches operators, records, transactions, blocks and documents, for up to `limit` (at most 50) of each.
+    /// Searches operators, records, transactions, blocks and documents, for up to `limit` (at
+    /// most 50) of each.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -22,7 +23,8 @@ impl Client {
         self.get(&["v1", "search"], &[("q", text), ("limit", &limit.to_string())]).await
     }
 
-    /// Like [`Client::search`], but also returns similar names, and the error in a mistyped identifier.
+    /// Like [`Client::search`], but also returns similar names, and the error in a mistyped
+    /// identifier.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -34,7 +36,8 @@ impl Client {
         self.get(&["v1", "search"], &[("q", text), ("limit", &limit.to_string())]).await
     }
 
-    /// Returns the progress of the indexes that the node is loading. A node of an earlier release reports none.
+    /// Returns the progress of the indexes that the node is loading. A node of an earlier release
+    /// reports none.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -55,7 +58,8 @@ impl Client {
         self.get(&["v1", "exchange"], &()).await
     }
 
-    /// Checks an authorization's eligibility under every arrangement between the node's member and `member`.
+    /// Checks an authorization's eligibility under every arrangement between the node's member and
+    /// `member`.
     ///
     /// # Errors
     /// `unknown-authorization` if `member` did not grant `number`.

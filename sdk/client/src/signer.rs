@@ -26,15 +26,18 @@ pub struct NewCall {
     pub method: String,
     /// Encoded arguments.
     pub args: Vec<u8>,
-    /// A value that distinguishes otherwise equal calls: random, or a hash of an operation that must happen only once.
+    /// A value that distinguishes otherwise equal calls: random, or a hash of an operation that
+    /// must happen only once.
     pub nonce: [u8; 16],
-    /// Ledger time after which the call must not be executed, Unix time in milliseconds: the `time_ms` of
-    /// [`crate::Client::status`] plus at most ten minutes (the channel's `max-expiry-ms`).
+    /// Ledger time after which the call must not be executed, Unix time in milliseconds: the
+    /// `time_ms` of [`crate::Client::status`] plus at most ten minutes (the channel's
+    /// `max-expiry-ms`).
     pub expires_ms: u64,
 }
 
 impl Signer {
-    /// Creates a signer that signs with `key` for the channel with this genesis hash ([`crate::Client::status`]).
+    /// Creates a signer that signs with `key` for the channel with this genesis hash
+    /// ([`crate::Client::status`]).
     pub fn new(key: SigningKey, channel: Hash) -> Signer {
         Signer { key, channel }
     }

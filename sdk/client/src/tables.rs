@@ -18,9 +18,10 @@ use crate::{
 
 /// `owner` is a member's id, or `common` for tables of all members.
 impl Client {
-    /// Publishes a version of a table of the node's member (role `officer`), or of a common one (role
-    /// `supervisor`, and the endorsements that the method's policy asks for). Upload the file first
-    /// ([`Client::add_chunk`]): the node then shares the file with [`Client::table_receivers`].
+    /// Publishes a version of a table of the node's member (role `officer`), or of a common one
+    /// (role `supervisor`, and the endorsements that the method's policy asks for). Upload the file
+    /// first ([`Client::add_chunk`]): the node then shares the file with
+    /// [`Client::table_receivers`].
     ///
     /// # Errors
     /// `already-published`; `kind-differs` if the kind differs from that of earlier versions.
@@ -32,8 +33,8 @@ impl Client {
         self.write(&["v1", "tables"], wait, request).await
     }
 
-    /// Returns the members that receive the file of a table that the node's member publishes, as its own or as a
-    /// `common` table.
+    /// Returns the members that receive the file of a table that the node's member publishes, as
+    /// its own or as a `common` table.
     ///
     /// # Errors
     /// `unknown-path` from a node of an earlier release.
@@ -45,8 +46,8 @@ impl Client {
         self.get(&["v1", "table-files", &digest.to_hex(), "receivers"], &[("common", common)]).await
     }
 
-    /// Withdraws a version that was published by mistake, so that the previous version applies again. Needs the same
-    /// roles as [`Client::publish_table`].
+    /// Withdraws a version that was published by mistake, so that the previous version applies
+    /// again. Needs the same roles as [`Client::publish_table`].
     ///
     /// # Errors
     /// `unknown-version`, `already-withdrawn`.
@@ -69,8 +70,8 @@ impl Client {
         self.write(&["v1", "tables", "withdraw"], wait, &form).await
     }
 
-    /// Returns the version of a table in force on `day` (default: today), as recorded at the time `known` (default:
-    /// now).
+    /// Returns the version of a table in force on `day` (default: today), as recorded at the time
+    /// `known` (default: now).
     ///
     /// # Errors
     /// `unknown-table` if there is none.
@@ -87,7 +88,8 @@ impl Client {
     /// Downloads the file of a published version of a table, and checks the file against `digest`.
     ///
     /// # Errors
-    /// `unknown-table` if no version has this digest; `file-not-here` if no node that this node may query has the file.
+    /// `unknown-table` if no version has this digest; `file-not-here` if no node that this node may
+    /// query has the file.
     pub async fn table_file(
         &self,
         owner: &str,

@@ -34,8 +34,8 @@ struct Linked {
 }
 
 impl Client {
-    /// Returns a firm key for each of 1 to 1000 identifiers. Identifiers that declared aliases link have the same key.
-    /// The key is `None` if no alias concerns the identifier.
+    /// Returns a firm key for each of 1 to 1000 identifiers. Identifiers that declared aliases link
+    /// have the same key. The key is `None` if no alias concerns the identifier.
     ///
     /// # Errors
     /// An invalid identifier, and the retryable `index-incomplete`.
@@ -54,8 +54,8 @@ impl Client {
         Ok(firms)
     }
 
-    /// Returns the lookup tags of 1 to 1000 identifiers, in order. The ledger lists operators under these keyed hashes
-    /// instead of their identifiers.
+    /// Returns the lookup tags of 1 to 1000 identifiers, in order. The ledger lists operators under
+    /// these keyed hashes instead of their identifiers.
     ///
     /// # Errors
     /// If an identifier is invalid; see [`ClientError`].

@@ -1,4 +1,5 @@
-//! Proofs about the log in standard formats (COSE receipts, C2SP), and evidence of misconduct by nodes.
+//! Proofs about the log in standard formats (COSE receipts, C2SP), and evidence of misconduct by
+//! nodes.
 
 use precinto_protocol::{hash::Hash, transaction::TransactionId};
 use reqwest::Method;
@@ -14,12 +15,14 @@ impl Client {
     /// [`TransparentStatement`](precinto_protocol::receipt::TransparentStatement).
     ///
     /// # Errors
-    /// `no-checkpoint` until the node's checkpoint covers the transaction; `not-committed`, `history-not-held`.
+    /// `no-checkpoint` until the node's checkpoint covers the transaction; `not-committed`,
+    /// `history-not-held`.
     pub async fn receipt(&self, id: TransactionId) -> Result<Vec<u8>, ClientError> {
         self.bytes(&["v1", "transactions", &id.to_string(), "receipt"], &[]).await
     }
 
-    /// Like [`Client::receipt`], but also includes the receipts of every other node that the node can reach.
+    /// Like [`Client::receipt`], but also includes the receipts of every other node that the node
+    /// can reach.
     ///
     /// # Errors
     /// As [`Client::receipt`], if no node has a receipt.
@@ -27,8 +30,8 @@ impl Client {
         self.bytes(&["v1", "transactions", &id.to_string(), "receipts"], &[]).await
     }
 
-    /// Returns [`Client::receipts`] with the seals, so that the genesis suffices to verify them: an encoded
-    /// [`SealedStatement`](precinto_protocol::receipt::SealedStatement).
+    /// Returns [`Client::receipts`] with the seals, so that the genesis suffices to verify them: an
+    /// encoded [`SealedStatement`](precinto_protocol::receipt::SealedStatement).
     ///
     /// # Errors
     /// As [`Client::receipts`].
@@ -61,7 +64,8 @@ impl Client {
         Ok(answer.path.into_iter().map(|it| it.0).collect())
     }
 
-    /// Returns the statement of a committed transaction with its inclusion proof, as a C2SP tlog-proof.
+    /// Returns the statement of a committed transaction with its inclusion proof, as a C2SP
+    /// tlog-proof.
     ///
     /// # Errors
     /// As [`Client::receipt`].
@@ -69,7 +73,8 @@ impl Client {
         self.text(&["v1", "transactions", &id.to_string(), "tlog-proof"]).await
     }
 
-    /// Returns the C2SP tlog-policy, which lists the signatures that a checkpoint of the log must have.
+    /// Returns the C2SP tlog-policy, which lists the signatures that a checkpoint of the log must
+    /// have.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -77,8 +82,8 @@ impl Client {
         self.text(&["tlog", "policy"]).await
     }
 
-    /// Returns the node's consistency receipt, which proves that the log extends its first `from` leaves: an encoded
-    /// [`Receipt`](precinto_protocol::receipt::Receipt).
+    /// Returns the node's consistency receipt, which proves that the log extends its first `from`
+    /// leaves: an encoded [`Receipt`](precinto_protocol::receipt::Receipt).
     ///
     /// # Errors
     /// `no-checkpoint` until the node has a newer checkpoint; `history-not-held`.
@@ -94,7 +99,8 @@ impl Client {
         self.get(&["v1", "evidence"], &()).await
     }
 
-    /// Returns the evidence entry with this number: an encoded [`Evidence`](precinto_protocol::evidence::Evidence).
+    /// Returns the evidence entry with this number: an encoded
+    /// [`Evidence`](precinto_protocol::evidence::Evidence).
     ///
     /// # Errors
     /// `unknown-evidence`.

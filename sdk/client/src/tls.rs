@@ -20,7 +20,8 @@ pub(crate) fn build(
     // Whoever was first chose the same.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let Some(ca) = ca else {
-        // reqwest refuses to build a client on a system without CA certificates, although `http` needs none.
+        // reqwest refuses to build a client on a system without CA certificates, although `http`
+        // needs none.
         return builder().build().or_else(|_| {
             NO_SYSTEM_CA.store(true, Ordering::Relaxed);
             builder().tls_certs_only(Vec::new()).build()
@@ -58,7 +59,8 @@ pub(crate) fn failure(error: &reqwest::Error) -> Option<String> {
              RSA, P-256 or P-384"
                 .into()
         }
-        // `openssl req -x509` creates such a certificate by default. rustls has no variant for this case.
+        // `openssl req -x509` creates such a certificate by default. rustls has no variant for this
+        // case.
         other if other.to_string().contains("CaUsedAsEndEntity") => {
             "it is a CA certificate; a server's certificate needs basicConstraints=CA:FALSE".into()
         }

@@ -20,7 +20,8 @@ struct Latest {
 }
 
 impl Client {
-    /// Starts to train a risk model at the node, with the caller as its author. Needs the role `analyst`.
+    /// Starts to train a risk model at the node, with the caller as its author. Needs the role
+    /// `analyst`.
     ///
     /// # Errors
     /// `training-running`, `invalid-field`. The errors of the training itself are in the job.
@@ -50,8 +51,8 @@ impl Client {
     /// Activates a model, and records a reason that only the caller's member can read.
     ///
     /// # Errors
-    /// Those of [`Client::activate_model`], `invalid-field`, `contract-outdated`, and `unknown-path` from a node of an
-    /// earlier release. The model is not activated then.
+    /// Those of [`Client::activate_model`], `invalid-field`, `contract-outdated`, and
+    /// `unknown-path` from a node of an earlier release. The model is not activated then.
     pub async fn activate_model_with_reason(
         &self,
         id: &str,

@@ -1,5 +1,6 @@
-//! Request and response types of the node's HTTP API. Unknown fields in responses are ignored. Times are Unix time in
-//! milliseconds, dates are `YYYY-MM-DD`, and keys and encoded bytes are lower-case hex.
+//! Request and response types of the node's HTTP API. Unknown fields in responses are ignored.
+//! Times are Unix time in milliseconds, dates are `YYYY-MM-DD`, and keys and encoded bytes are
+//! lower-case hex.
 
 mod aeo;
 mod aeo_requests;
@@ -168,7 +169,8 @@ pub struct TransactionAnswer {
     pub id: TransactionId,
     /// Status of the transaction.
     pub status: Status,
-    /// Whether enough members for the channel have signed a history with the transaction; present after execution.
+    /// Whether enough members for the channel have signed a history with the transaction; present
+    /// after execution.
     pub attested: Option<bool>,
     /// Error code of a rejected transaction.
     pub code: Option<String>,
@@ -339,7 +341,8 @@ pub struct Node {
     pub member: String,
     /// `voter`, `learner`, or `joining`: a learner that holds a voter slot.
     pub role: String,
-    /// Ledger time at which the node's member retired it, Unix time in milliseconds; `None` while the node is active.
+    /// Ledger time at which the node's member retired it, Unix time in milliseconds; `None` while
+    /// the node is active.
     pub retired_ms: Option<u64>,
     /// Addresses at which peers reach the node.
     pub addresses: Vec<String>,
@@ -420,7 +423,8 @@ pub struct Integrity {
 /// The result of a node's readiness check.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Readiness {
-    /// Whether the node is ready: it knows a settled leader, keeps up, has not halted, and its disk and clock are fine.
+    /// Whether the node is ready: it knows a settled leader, keeps up, has not halted, and its disk
+    /// and clock are fine.
     pub ready: bool,
     /// Whether a leader is known.
     pub leader_known: bool,

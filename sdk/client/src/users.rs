@@ -141,7 +141,8 @@ impl Client {
         self.put(&["v1", "users", name, "password"], &Form { password }).await
     }
 
-    /// Creates a token for an account. The token expires after `days`, or never if `days` is `None`.
+    /// Creates a token for an account. The token expires after `days`, or never if `days` is
+    /// `None`.
     ///
     /// # Errors
     /// `unknown-user`, `invalid-field`.
@@ -161,10 +162,12 @@ impl Client {
         self.post(&["v1", "users", account, "tokens"], &Form { name, roles, days }).await
     }
 
-    /// Creates a restore token, with which a partner replaces and promotes its own node. The token has no access to data.
+    /// Creates a restore token, with which a partner replaces and promotes its own node. The token
+    /// has no access to data.
     ///
     /// # Errors
-    /// `unknown-user`, `invalid-field`; `malformed-body` from a node whose release has no restore tokens.
+    /// `unknown-user`, `invalid-field`; `malformed-body` from a node whose release has no restore
+    /// tokens.
     pub async fn add_restore_token(
         &self,
         account: &str,

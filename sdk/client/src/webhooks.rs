@@ -11,8 +11,9 @@ use crate::{
 
 /// Managing webhooks needs the role `admin`.
 impl Client {
-    /// Adds a webhook that posts the events matching `filter` to `url`, starting at the cursor `from` (default: the
-    /// next block). Only this response contains the secret with which the node signs deliveries.
+    /// Adds a webhook that posts the events matching `filter` to `url`, starting at the cursor
+    /// `from` (default: the next block). Only this response contains the secret with which the node
+    /// signs deliveries.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -33,7 +34,8 @@ impl Client {
         self.post(&["v1", "webhooks"], &Form { url, filter, from }).await
     }
 
-    /// Adds a webhook that posts the pages of the feed of current state to `url`. Empty `types` means all types.
+    /// Adds a webhook that posts the pages of the feed of current state to `url`. Empty `types`
+    /// means all types.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -56,7 +58,8 @@ impl Client {
         self.get(&["v1", "webhooks"], &()).await
     }
 
-    /// Rotates the secret of a webhook. The replaced secret also signs for `overlap_hours`, by default 24.
+    /// Rotates the secret of a webhook. The replaced secret also signs for `overlap_hours`, by
+    /// default 24.
     ///
     /// # Errors
     /// `unknown-webhook`, `invalid-field`.

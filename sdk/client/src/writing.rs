@@ -1,4 +1,5 @@
-//! Writes that the node signs: each has an idempotency key, and is repeated if its outcome is unknown.
+//! Writes that the node signs: each has an idempotency key, and is repeated if its outcome is
+//! unknown.
 
 use std::time::{Duration, Instant};
 
@@ -30,7 +31,8 @@ impl Client {
         self.send_write(self.request(Method::POST, path).query(&wait_params(wait)).json(body)).await
     }
 
-    /// Sends a write that the node signs. If no repetition determines the outcome, the error is that of the first attempt.
+    /// Sends a write that the node signs. If no repetition determines the outcome, the error is
+    /// that of the first attempt.
     pub(crate) async fn send_write<T: DeserializeOwned>(
         &self,
         request: RequestBuilder,
@@ -65,7 +67,8 @@ impl Client {
         Err(first)
     }
 
-    /// Returns the period for which the node remembers keys. Fails at an earlier release, which ignores them.
+    /// Returns the period for which the node remembers keys. Fails at an earlier release, which
+    /// ignores them.
     async fn remembered(&self) -> Result<Duration, ClientError> {
         #[derive(Deserialize)]
         struct Period {

@@ -1,8 +1,8 @@
 //! The module's allocator: a bump arena that is never emptied.
 //!
-//! An instance serves one call and is then dropped, so freeing memory is wasted work. Compared with a general
-//! allocator, the arena halves the cost of a call. Only the newest block is resized in place or freed, which covers
-//! growing vectors and strings.
+//! An instance serves one call and is then dropped, so freeing memory is wasted work. Compared with
+//! a general allocator, the arena halves the cost of a call. Only the newest block is resized in
+//! place or freed, which covers growing vectors and strings.
 
 use core::{
     alloc::{GlobalAlloc, Layout},
@@ -11,8 +11,9 @@ use core::{
     ptr,
 };
 
-/// Bytes that a call can allocate before the module's memory must grow (which costs fuel per page). This is twice the
-/// largest transaction, so both its decoded arguments and the values stored from them fit.
+/// Bytes that a call can allocate before the module's memory must grow (which costs fuel per page).
+/// This is twice the largest transaction, so both its decoded arguments and the values stored from
+/// them fit.
 const ARENA_BYTES: usize = 128 * 1024;
 
 /// Size of a WASM page, in bytes.
@@ -26,7 +27,8 @@ unsafe impl Sync for FirstRegion {}
 
 static FIRST: FirstRegion = FirstRegion(UnsafeCell::new([0; ARENA_BYTES]));
 
-/// Start and end address of the free part of the current region; both 0 before the first allocation.
+/// Start and end address of the free part of the current region; both 0 before the first
+/// allocation.
 struct Free(UnsafeCell<(usize, usize)>);
 
 // SAFETY: a contract's module has one thread.
@@ -92,8 +94,8 @@ fn block(free: usize, layout: Layout, end: usize) -> Option<usize> {
     (layout.size() <= end.checked_sub(start)?).then_some(start)
 }
 
-/// Grows memory until a block with this layout fits. The current region is extended if it is at the end of memory.
-/// Returns false if the memory limit is reached.
+/// Grows memory until a block with this layout fits. The current region is extended if it is at the
+/// end of memory. Returns false if the memory limit is reached.
 fn grow(free: &mut usize, end: &mut usize, layout: Layout) -> bool {
     let Some(bytes) = layout.size().checked_add(layout.align()) else {
         return false;

@@ -26,7 +26,8 @@ pub fn bad_argument(field: &str, rule: &str) -> Rejection {
     Rejection::new(Rejection::BAD_ARGUMENTS, format!("{field}: {rule}"))
 }
 
-/// Checks the format of a member id. It does not check that the member exists, which only governance knows.
+/// Checks the format of a member id. It does not check that the member exists, which only
+/// governance knows.
 ///
 /// # Errors
 /// [`Rejection::BAD_ARGUMENTS`].
@@ -67,7 +68,8 @@ pub fn check_number(field: &str, number: &str) -> Result<()> {
     }
 }
 
-/// Checks that a list represents a set: sorted, without duplicates, and with at least `least` items.
+/// Checks that a list represents a set: sorted, without duplicates, and with at least `least`
+/// items.
 ///
 /// # Errors
 /// [`Rejection::BAD_ARGUMENTS`].
@@ -82,7 +84,8 @@ pub fn check_set<T: Ord>(field: &str, least: usize, items: &[T]) -> Result<()> {
     }
 }
 
-/// Checks the fields `valid_from` and `valid_until`. `place` is their prefix in error messages, such as `terms.`.
+/// Checks the fields `valid_from` and `valid_until`. `place` is their prefix in error messages,
+/// such as `terms.`.
 ///
 /// # Errors
 /// [`Rejection::BAD_ARGUMENTS`].

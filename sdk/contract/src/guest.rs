@@ -1,9 +1,9 @@
 //! The guest side of the host interface: imports, memory, entry points. WASM only; reached through
 //! [`export_contract!`](crate::export_contract).
 //!
-//! Pointers and lengths are offsets into the module's memory. A host function that produces bytes stores them in the
-//! host and returns their length (-1 if absent). The guest then calls `take` to copy them into its memory, so the host
-//! never calls back into the module.
+//! Pointers and lengths are offsets into the module's memory. A host function that produces bytes
+//! stores them in the host and returns their length (-1 if absent). The guest then calls `take` to
+//! copy them into its memory, so the host never calls back into the module.
 
 use alloc::{string::ToString, vec::Vec};
 use core::{cell::OnceCell, mem::ManuallyDrop, panic::PanicInfo};
@@ -141,7 +141,8 @@ fn taken(len: i32) -> Option<Vec<u8>> {
     Some(bytes)
 }
 
-/// Decodes a value from the host. To save the caller's fuel, the host's encoding is not checked for determinism.
+/// Decodes a value from the host. To save the caller's fuel, the host's encoding is not checked for
+/// determinism.
 fn decoded<T: for<'b> minicbor::Decode<'b, ()>>(bytes: Option<Vec<u8>>) -> T {
     let bytes = bytes.expect("the host always has this value");
     minicbor::decode(&bytes).expect("the host's encoding is of the interface's version")
@@ -155,7 +156,8 @@ pub fn alloc(len: usize) -> *mut u8 {
 /// Implements the export `call`.
 ///
 /// # Safety
-/// `input` and `len` must describe a buffer from [`alloc`] that the host has filled, and that is used only once.
+/// `input` and `len` must describe a buffer from [`alloc`] that the host has filled, and that is
+/// used only once.
 pub unsafe fn call<C: Contract>(input: *mut u8, len: usize) -> u64 {
     // SAFETY: the caller's contract.
     unsafe {

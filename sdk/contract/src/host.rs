@@ -1,4 +1,5 @@
-//! The host interface. A contract can access its own state and the context of the call, and nothing else.
+//! The host interface. A contract can access its own state and the context of the call, and nothing
+//! else.
 
 use alloc::{format, vec::Vec};
 
@@ -9,8 +10,9 @@ use crate::{Key, Rejection, Result};
 
 /// The host functions that a contract can call. Each charges fuel before it runs.
 ///
-/// The functions return no errors. If the host refuses an operation (an oversized key or value, a write in a query, a
-/// plain write over a record log), the call ends immediately with the host's error code, and its effects are discarded.
+/// The functions return no errors. If the host refuses an operation (an oversized key or value, a
+/// write in a query, a plain write over a record log), the call ends immediately with the host's
+/// error code, and its effects are discarded.
 pub trait Host {
     /// Returns the context of the call: its signers, time and channel.
     fn context(&self) -> CallContext;
@@ -24,9 +26,10 @@ pub trait Host {
     /// Removes a plain key; no effect if it is absent.
     fn remove(&mut self, key: &Key);
 
-    /// Returns at most `limit` plain keys that begin with the components of `prefix`, with their values, in key order.
-    /// If `after` is specified, the page starts strictly after that key. The host may return fewer than `limit` items
-    /// to bound the page size; an empty page marks the end.
+    /// Returns at most `limit` plain keys that begin with the components of `prefix`, with their
+    /// values, in key order. If `after` is specified, the page starts strictly after that key. The
+    /// host may return fewer than `limit` items to bound the page size; an empty page marks the
+    /// end.
     fn scan(&self, prefix: &Key, after: Option<&Key>, limit: u32) -> Vec<(Key, Vec<u8>)>;
 
     /// Appends to a record log, which is created by its first entry; returns the new number of
@@ -43,11 +46,13 @@ pub trait Host {
     /// `.`, such as `operator.suspended`.
     fn emit(&mut self, topic: &str, payload: &[u8]);
 
-    /// Returns the SHA-256 of `data`. The host computes it, which is cheaper than computing it in the contract.
+    /// Returns the SHA-256 of `data`. The host computes it, which is cheaper than computing it in
+    /// the contract.
     fn sha256(&self, data: &[u8]) -> Hash;
 
-    /// Whether `signature` is a valid signature of `message` by the Ed25519 public key `key`. Verification is strict,
-    /// as for all signatures of the ledger. Returns `false` if `key` is not a valid public key.
+    /// Whether `signature` is a valid signature of `message` by the Ed25519 public key `key`.
+    /// Verification is strict, as for all signatures of the ledger. Returns `false` if `key` is not
+    /// a valid public key.
     fn verify_signature(&self, key: &[u8; 32], message: &[u8], signature: &[u8; 64]) -> bool;
 }
 
@@ -82,8 +87,9 @@ impl dyn Host + '_ {
     }
 }
 
-/// Decodes data that the contract itself stored: a value, or the payload of a record log entry. The encoding was
-/// deterministic when written and is not checked again, because decoding is most of a query's cost.
+/// Decodes data that the contract itself stored: a value, or the payload of a record log entry. The
+/// encoding was deterministic when written and is not checked again, because decoding is most of a
+/// query's cost.
 ///
 /// # Errors
 /// [`Rejection::CORRUPT_STATE`].

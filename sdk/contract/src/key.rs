@@ -7,9 +7,10 @@ use precinto_protocol::state::{StateKey, escape_component};
 
 /// A key of the contract's own state, or a prefix of keys: a sequence of components.
 ///
-/// Components are arbitrary bytes. Keys sort like their sequences of components, so a prefix of components is a prefix
-/// of keys. The encoded key, including the contract's id, has at most 128 bytes; the host refuses a longer key. Each
-/// component takes its length, plus one byte for each zero byte in it, plus two bytes.
+/// Components are arbitrary bytes. Keys sort like their sequences of components, so a prefix of
+/// components is a prefix of keys. The encoded key, including the contract's id, has at most 128
+/// bytes; the host refuses a longer key. Each component takes its length, plus one byte for each
+/// zero byte in it, plus two bytes.
 ///
 /// ```
 /// use precinto_contract::Key;
@@ -37,7 +38,8 @@ impl Key {
         Key(bytes)
     }
 
-    /// Returns this key with `number` appended as a component: eight bytes, big-endian, so that keys sort numerically.
+    /// Returns this key with `number` appended as a component: eight bytes, big-endian, so that
+    /// keys sort numerically.
     #[must_use]
     pub fn with_u64(&self, number: u64) -> Key {
         self.with(number.to_be_bytes())
@@ -58,7 +60,8 @@ impl Key {
         })
     }
 
-    /// Returns the encoded components without the contract's id, which is the format that the host expects.
+    /// Returns the encoded components without the contract's id, which is the format that the host
+    /// expects.
     pub fn as_bytes(&self) -> &[u8] {
         &self.0
     }

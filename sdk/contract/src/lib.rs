@@ -1,11 +1,12 @@
 //! The SDK for writing contracts: the guest side of the host interface.
 //!
 //! # Mental model
-//! A contract is a WASM module with methods. Each call runs in a fresh instance: [`Contract::call`] receives the
-//! method's name, its CBOR arguments and a [`Host`], and returns CBOR bytes or a [`Rejection`]. A rejected call leaves
-//! no writes and no events. Its code is part of the outcome on which all nodes agree; its message is only for people.
-//! The only data that outlives a call is the state that the host stores under the contract's id: plain keys, which can
-//! be overwritten and removed, and record logs, which are append-only.
+//! A contract is a WASM module with methods. Each call runs in a fresh instance: [`Contract::call`]
+//! receives the method's name, its CBOR arguments and a [`Host`], and returns CBOR bytes or a
+//! [`Rejection`]. A rejected call leaves no writes and no events. Its code is part of the outcome
+//! on which all nodes agree; its message is only for people. The only data that outlives a call is
+//! the state that the host stores under the contract's id: plain keys, which can be overwritten and
+//! removed, and record logs, which are append-only.
 //!
 //! [`export_contract!`] turns a type that implements [`Contract`] into the module's exports. The
 //! same type compiles natively, where `testing::MockLedger` (feature `testing`) runs it in unit
@@ -14,12 +15,12 @@
 //! # Invariants
 //! * A method reads nothing but its arguments and the host: the same inputs give the same bytes on
 //!   every node.
-//! * An operation that the host refuses (an oversized value, a write in a query) ends the call, so the functions of
-//!   [`Host`] return no errors.
+//! * An operation that the host refuses (an oversized value, a write in a query) ends the call, so
+//!   the functions of [`Host`] return no errors.
 //!
 //! # What this crate must never depend on
-//! The standard library, or any Precinto crate except `precinto-protocol`, because this crate is compiled into
-//! contracts.
+//! The standard library, or any Precinto crate except `precinto-protocol`, because this crate is
+//! compiled into contracts.
 #![deny(clippy::float_arithmetic)]
 #![no_std]
 
@@ -66,8 +67,9 @@ pub trait Contract {
     fn query(host: &dyn Host, method: &str, args: &[u8]) -> Result<Vec<u8>>;
 }
 
-/// A contract with the export `migrate`. Protocol versions 1 and 2 do not call it: a new version of a contract must read
-/// the state of the old one, and may convert entries when its methods touch them.
+/// A contract with the export `migrate`. Protocol versions 1 and 2 do not call it: a new version of
+/// a contract must read the state of the old one, and may convert entries when its methods touch
+/// them.
 pub trait Migrate: Contract {
     /// Converts the contract's state, within one call's fuel.
     ///

@@ -19,7 +19,8 @@ impl Rejection {
     pub const NO_AUTHOR: &'static str = "no-author";
     /// The contract has no method of this name.
     pub const UNKNOWN_METHOD: &'static str = "unknown-method";
-    /// A value that the contract stored earlier cannot be decoded, which indicates a bug in the contract.
+    /// A value that the contract stored earlier cannot be decoded, which indicates a bug in the
+    /// contract.
     pub const CORRUPT_STATE: &'static str = "corrupt-state";
 
     /// Creates a rejection with a code that the contract defines.

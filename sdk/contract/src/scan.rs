@@ -12,15 +12,18 @@ use crate::{Host, Key, RecordLogEntry, Result, bad_argument};
 /// Entries with their keys.
 pub type Found = Vec<(Key, Vec<u8>)>;
 
-/// Returns every entry under `prefix`. Use it only if the contract bounds the number of those entries.
+/// Returns every entry under `prefix`. Use it only if the contract bounds the number of those
+/// entries.
 pub fn all(host: &dyn Host, prefix: &Key) -> Found {
     first(host, prefix, None, usize::MAX)
 }
 
-/// Size of the first page requested from the host. Each requested item costs fuel, and most prefixes have few items.
+/// Size of the first page requested from the host. Each requested item costs fuel, and most
+/// prefixes have few items.
 const FIRST_PAGE: usize = 8;
 
-/// Returns the first `max` entries under `prefix` after the key `after`, reading as many host pages as needed.
+/// Returns the first `max` entries under `prefix` after the key `after`, reading as many host pages
+/// as needed.
 fn first(host: &dyn Host, prefix: &Key, mut after: Option<Key>, max: usize) -> Found {
     let mut found = Found::new();
     while found.len() < max {
@@ -38,8 +41,8 @@ fn first(host: &dyn Host, prefix: &Key, mut after: Option<Key>, max: usize) -> F
     found
 }
 
-/// Returns at most `max` entries under `prefix` after the cursor `after`, and the cursor of the next page, which is
-/// empty if this page is the last.
+/// Returns at most `max` entries under `prefix` after the cursor `after`, and the cursor of the
+/// next page, which is empty if this page is the last.
 ///
 /// # Errors
 /// [`crate::Rejection::BAD_ARGUMENTS`] if `after` is not a valid cursor for this prefix.
@@ -52,7 +55,8 @@ pub fn page(host: &dyn Host, prefix: &Key, after: &[u8], max: usize) -> Result<(
     Ok((found, next.unwrap_or_default()))
 }
 
-/// Returns at most `max` entries of a record log, starting at index `from`; empty if `from` is at or past the end.
+/// Returns at most `max` entries of a record log, starting at index `from`; empty if `from` is at
+/// or past the end.
 pub fn log_page(host: &dyn Host, key: &Key, from: u64, max: u32) -> Vec<RecordLogEntry> {
     let end = host.log_len(key).min(from.saturating_add(u64::from(max)));
     (from..end).filter_map(|index| host.log_read(key, index)).collect()

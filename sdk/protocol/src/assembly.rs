@@ -1,7 +1,7 @@
 //! SHA-256 in assembly, for x86 processors without the SHA extensions.
 //!
-//! On those processors `sha2` falls back to portable code, which takes 1.7 times as long as `ring`. With the extensions,
-//! `sha2` uses them itself.
+//! On those processors `sha2` falls back to portable code, which takes 1.7 times as long as `ring`.
+//! With the extensions, `sha2` uses them itself.
 
 use ring::digest::{Context, SHA256};
 

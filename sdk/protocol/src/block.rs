@@ -1,8 +1,10 @@
-//! Blocks: ordered batches of transactions. Each block is one Raft log entry, signed by the leader that proposed it.
+//! Blocks: ordered batches of transactions. Each block is one Raft log entry, signed by the leader
+//! that proposed it.
 //!
-//! A block's effects are known only after execution (see [`crate::leaf::BlockLeaf`]). The signed header binds the facts
-//! that the leader knows beforehand: the position in the Raft log and the content of the previous block. Two different
-//! blocks that one leader signed for the same term and Raft index are evidence of misconduct.
+//! A block's effects are known only after execution (see [`crate::leaf::BlockLeaf`]). The signed
+//! header binds the facts that the leader knows beforehand: the position in the Raft log and the
+//! content of the previous block. Two different blocks that one leader signed for the same term and
+//! Raft index are evidence of misconduct.
 
 mod range;
 
@@ -34,7 +36,8 @@ pub struct Origin {
 /// The content of a block: its protocol version, time and transactions.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct BlockContent {
-    /// Protocol version that was active at the leader. A binary that does not know this version stops before the block.
+    /// Protocol version that was active at the leader. A binary that does not know this version
+    /// stops before the block.
     #[n(0)]
     pub version: u32,
     /// Ledger time, Unix time in milliseconds: `max(last + 1, leader's clock)`.
@@ -118,7 +121,8 @@ pub struct SignedHeader {
 }
 
 impl SignedHeader {
-    /// Whether `key` is the leader's public key and signed the header. `check` verifies the signature.
+    /// Whether `key` is the leader's public key and signed the header. `check` verifies the
+    /// signature.
     pub fn verify_with(&self, key: &[u8; 32], check: CheckSignature<'_>) -> bool {
         KeyId::of(key) == self.header.leader
             && check(key, self.header.digest().as_bytes(), &self.signature)
@@ -185,14 +189,14 @@ impl Block {
         Ok(block)
     }
 
-    /// Returns item `index` of an encoded block without decoding the rest, or `None` if there is no such item. Use it
-    /// only on blocks that [`Block::decode`] checked before they were stored.
+    /// Returns item `index` of an encoded block without decoding the rest, or `None` if there is no
+    /// such item. Use it only on blocks that [`Block::decode`] checked before they were stored.
     pub fn item_of(block: &[u8], index: u32) -> Option<&[u8]> {
         nth_item(block, index).ok().flatten()
     }
 
-    /// Returns the signed header of an encoded block without decoding the content, or `None` if the bytes do not begin
-    /// like a block. Nothing is verified.
+    /// Returns the signed header of an encoded block without decoding the content, or `None` if the
+    /// bytes do not begin like a block. Nothing is verified.
     pub fn header_of(block: &[u8]) -> Option<SignedHeader> {
         let mut block = Decoder::new(block);
         block.array().ok()?;
@@ -241,8 +245,9 @@ impl BlockHeader {
         BlockHeader { origin, term, raft_index, previous, content: content_hash(content), leader }
     }
 
-    /// Whether the header is that of a [recovery block](crate::governance::RootStatement::recovery_block), which has no leader
-    /// and no signature. Execution checks such a block.
+    /// Whether the header is that of a [recovery
+    /// block](crate::governance::RootStatement::recovery_block), which has no leader and no
+    /// signature. Execution checks such a block.
     pub fn is_recovery(&self) -> bool {
         self.origin.epoch > 0 && self.leader == KeyId(Hash::ZERO)
     }

@@ -48,11 +48,12 @@ pub struct Signer {
     /// The member to which the key belongs.
     #[n(1)]
     pub member: MemberId,
-    /// The signer's roles: those of the identity, or the one role that a member's node stated `on_behalf` of an
-    /// officer.
+    /// The signer's roles: those of the identity, or the one role that a member's node stated
+    /// `on_behalf` of an officer.
     #[n(2)]
     pub roles: Vec<Role>,
-    /// Pseudonym of the officer for whom a member's node signed. It distinguishes officers who share that node's key.
+    /// Pseudonym of the officer for whom a member's node signed. It distinguishes officers who
+    /// share that node's key.
     #[cbor(n(3), with = "minicbor::bytes")]
     pub pseudonym: Option<[u8; 16]>,
 }

@@ -24,7 +24,8 @@ pub fn encode<T: Encode<()>>(value: &T) -> Vec<u8> {
     bytes
 }
 
-/// Decodes `bytes`, and refuses them unless they are exactly what [`encode`] returns for the decoded value.
+/// Decodes `bytes`, and refuses them unless they are exactly what [`encode`] returns for the
+/// decoded value.
 ///
 /// # Errors
 /// [`CborError::Malformed`] and [`CborError::NotCanonical`].

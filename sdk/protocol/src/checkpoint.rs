@@ -5,8 +5,8 @@
 //! `cosignature/v1` over it, made with the node's attestation key. [`Note`] is the text that holds
 //! a checkpoint with any number of signature lines.
 //!
-//! Two checkpoints of one node that [conflict](Checkpoint::conflicts_with) are portable evidence of equivocation. A
-//! missing or invalid proof is never evidence.
+//! Two checkpoints of one node that [conflict](Checkpoint::conflicts_with) are portable evidence of
+//! equivocation. A missing or invalid proof is never evidence.
 
 mod note;
 mod vkey;
@@ -49,8 +49,8 @@ impl Checkpoint {
         format!("precinto/{}/{}", self.genesis, self.epoch)
     }
 
-    /// Returns the verifier key for the log signature of a node that serves the log. The key's name is the log's
-    /// origin, and each node signs with its own attestation key.
+    /// Returns the verifier key for the log signature of a node that serves the log. The key's name
+    /// is the log's origin, and each node signs with its own attestation key.
     pub fn log_key(&self, attestation_key: &[u8; 32]) -> VerifierKey {
         VerifierKey { name: self.origin(), kind: KeyKind::Log, key: *attestation_key }
     }
@@ -67,8 +67,8 @@ impl Checkpoint {
         format!("{}\n{}\n{}\n", self.origin(), self.size, Base64::encode_string(&self.root.0))
     }
 
-    /// Parses the text of a note. Accepts only the exact output of [`Checkpoint::body`]: no extension lines, and only
-    /// the origin of a Precinto channel.
+    /// Parses the text of a note. Accepts only the exact output of [`Checkpoint::body`]: no
+    /// extension lines, and only the origin of a Precinto channel.
     ///
     /// # Errors
     /// [`NoteError::NotACheckpoint`].
@@ -78,7 +78,8 @@ impl Checkpoint {
         if checkpoint.body() == text { Ok(checkpoint) } else { Err(NoteError::NotACheckpoint) }
     }
 
-    /// Creates the log's signature line for a note, with the attestation key of the node that serves the log.
+    /// Creates the log's signature line for a note, with the attestation key of the node that
+    /// serves the log.
     #[cfg(feature = "signatures")]
     pub fn log_signature(&self, key: &SigningKey) -> NoteSignature {
         let log = self.log_key(&key.public().to_bytes());
@@ -86,8 +87,9 @@ impl Checkpoint {
         NoteSignature { key_id: log.id(), name: log.name, signature }
     }
 
-    /// Verifies the first line of `cosigner` in `note`, and returns its Unix time in seconds; `None` if the line is
-    /// missing or is not a valid cosignature of this checkpoint. The cosigner need not be a node.
+    /// Verifies the first line of `cosigner` in `note`, and returns its Unix time in seconds;
+    /// `None` if the line is missing or is not a valid cosignature of this checkpoint. The cosigner
+    /// need not be a node.
     #[cfg(feature = "signatures")]
     pub fn cosigned(&self, cosigner: &VerifierKey, note: &Note) -> Option<u64> {
         let (time_s, signature) = timed(cosigner.line(note)?)?;
@@ -96,13 +98,15 @@ impl Checkpoint {
         key.verify(message.as_bytes(), &signature).then_some(time_s)
     }
 
-    /// Whether two checkpoints contradict each other: they have the same log and size, but different roots.
+    /// Whether two checkpoints contradict each other: they have the same log and size, but
+    /// different roots.
     pub fn conflicts_with(&self, other: &Checkpoint) -> bool {
         self.same_log(other) && self.size == other.size && self.root != other.root
     }
 
-    /// Whether `path` (a [`consistency_path`](crate::log::consistency_path)) proves that this log is not a prefix of
-    /// the `larger` one: the path yields the larger root, but a different root for the smaller size.
+    /// Whether `path` (a [`consistency_path`](crate::log::consistency_path)) proves that this log
+    /// is not a prefix of the `larger` one: the path yields the larger root, but a different root
+    /// for the smaller size.
     pub fn conflicts_along(&self, larger: &Checkpoint, path: &[Hash]) -> bool {
         self.same_log(larger)
             && roots_from_consistency(self.size, larger.size, path)
@@ -132,7 +136,8 @@ fn parse_lines(text: &str) -> Option<Checkpoint> {
     Some(Checkpoint { genesis, epoch, size, root })
 }
 
-/// Parses the genesis hash and the epoch from a log's origin. Accepts non-canonical numbers, as `u64::from_str` does.
+/// Parses the genesis hash and the epoch from a log's origin. Accepts non-canonical numbers, as
+/// `u64::from_str` does.
 pub(crate) fn parse_origin(origin: &str) -> Option<(Hash, u64)> {
     let (genesis, epoch) = origin.strip_prefix("precinto/")?.split_once('/')?;
     Some((genesis.parse().ok()?, epoch.parse().ok()?))
@@ -168,15 +173,15 @@ impl SignedCheckpoint {
         SignedCheckpoint { checkpoint, node, time_s, signature }
     }
 
-    /// Whether `key` made the signature. The signed message does not name the node, so the caller must check that the
-    /// key belongs to the node.
+    /// Whether `key` made the signature. The signed message does not name the node, so the caller
+    /// must check that the key belongs to the node.
     #[cfg(feature = "signatures")]
     pub fn verify(&self, key: &PublicKey) -> bool {
         self.verify_with(&key.to_bytes(), &|_, message, signature| key.verify(message, signature))
     }
 
-    /// Whether `key` made the signature, as verified by `check`. The caller must check that the key belongs to the
-    /// node.
+    /// Whether `key` made the signature, as verified by `check`. The caller must check that the key
+    /// belongs to the node.
     pub fn verify_with(&self, key: &[u8; 32], check: CheckSignature<'_>) -> bool {
         let message = self.checkpoint.cosigned_message(self.time_s);
         self.time_s <= MAX_TIME_S && check(key, message.as_bytes(), &self.signature)
@@ -190,8 +195,9 @@ impl SignedCheckpoint {
         NoteSignature { key_id: cosigner.id(), name: cosigner.name, signature }
     }
 
-    /// Extracts a node's cosignature from a note, without [verifying](SignedCheckpoint::verify) it: the first line with
-    /// the node's name and the id of `public_key`. Returns `None` if there is no such line.
+    /// Extracts a node's cosignature from a note, without [verifying](SignedCheckpoint::verify) it:
+    /// the first line with the node's name and the id of `public_key`. Returns `None` if there is
+    /// no such line.
     ///
     /// # Errors
     /// [`NoteError::NotACheckpoint`] if the note's text is not a checkpoint,

@@ -1,17 +1,20 @@
-//! Evidence: a self-contained file that proves that a node signed something that no honest node signs.
+//! Evidence: a self-contained file that proves that a node signed something that no honest node
+//! signs.
 //!
 //! # Mental model
-//! A node is accountable for everything that its keys sign: the blocks that it orders as leader, and the checkpoints of
-//! the history that it computes. [`Misconduct`] lists the provable violations. Signatures identify the node, but not
-//! the cause, which may be malice, a defect or a stolen key.
+//! A node is accountable for everything that its keys sign: the blocks that it orders as leader,
+//! and the checkpoints of the history that it computes. [`Misconduct`] lists the provable
+//! violations. Signatures identify the node, but not the cause, which may be malice, a defect or a
+//! stolen key.
 //!
 //! # Invariants
 //! * Only signatures prove misconduct. A missing or invalid proof never does.
-//! * Evidence accuses one node, by the key that signed. A verifier that knows the channel's nodes learns the key's
-//!   owner.
+//! * Evidence accuses one node, by the key that signed. A verifier that knows the channel's nodes
+//!   learns the key's owner.
 //! * Every part is needed, and a changed byte is refused.
 //!
-//! The caller supplies the function that verifies signatures, so that contracts can use their host's.
+//! The caller supplies the function that verifies signatures, so that contracts can use their
+//! host's.
 
 use alloc::vec::Vec;
 
@@ -33,14 +36,15 @@ use crate::{
 
 const FORMAT: FileFormat = FileFormat { label: "precinto/evidence/1", tag: "precinto/evidence" };
 
-/// Evidence against one node. CBOR `[node, public key, misconduct]`. Its file has the same envelope as a [proof
-/// bundle](crate::proof::ProofBundle), with the label `precinto/evidence/1`.
+/// Evidence against one node. CBOR `[node, public key, misconduct]`. Its file has the same envelope
+/// as a [proof bundle](crate::proof::ProofBundle), with the label `precinto/evidence/1`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Evidence {
     /// The accused node.
     #[n(0)]
     pub node: NodeId,
-    /// The Ed25519 public key that signed: the node's attestation key for checkpoints, its identity key for blocks.
+    /// The Ed25519 public key that signed: the node's attestation key for checkpoints, its identity
+    /// key for blocks.
     #[cbor(n(1), with = "minicbor::bytes")]
     pub key: [u8; 32],
     /// The violation, with the signed messages that prove it.
@@ -61,12 +65,13 @@ pub enum Misconduct {
         /// The conflicting checkpoint.
         #[n(1)]
         second: SignedCheckpoint,
-        /// If the sizes differ, the [`consistency_path`](crate::log::consistency_path) that proves that the smaller log
-        /// is not a prefix of the larger one.
+        /// If the sizes differ, the [`consistency_path`](crate::log::consistency_path) that proves
+        /// that the smaller log is not a prefix of the larger one.
         #[n(2)]
         path: Vec<Hash>,
     },
-    /// Two different blocks for the same Raft term and index. CBOR `[1, [signed header, signed header]]`.
+    /// Two different blocks for the same Raft term and index. CBOR
+    /// `[1, [signed header, signed header]]`.
     #[n(1)]
     TwoBlocks {
         /// The header of the first block.
@@ -76,9 +81,9 @@ pub enum Misconduct {
         #[n(1)]
         second: SignedHeader,
     },
-    /// A block with an item that the leader should have refused: a malformed transaction, one for another channel, or
-    /// one that its author did not sign.
-    /// CBOR `[2, [block (byte string), index, public key]]`; the public key is omitted when absent.
+    /// A block with an item that the leader should have refused: a malformed transaction, one for
+    /// another channel, or one that its author did not sign. CBOR
+    /// `[2, [block (byte string), index, public key]]`; the public key is omitted when absent.
     #[n(2)]
     BadItem {
         /// The encoded block.
@@ -87,7 +92,8 @@ pub enum Misconduct {
         /// Index of the item.
         #[n(1)]
         item: u32,
-        /// The public key of the item's author; present only if the violation is an invalid signature.
+        /// The public key of the item's author; present only if the violation is an invalid
+        /// signature.
         #[n(2)]
         author: Option<ByteArray<32>>,
     },
@@ -137,9 +143,9 @@ impl Evidence {
         FORMAT.decode(bytes)
     }
 
-    /// Verifies the evidence with strict Ed25519, for the channel with this genesis hash and these `nodes`. Returns the
-    /// accused node, or `None` if `nodes` contains neither its id nor its key: the misconduct is then proven of the key
-    /// only.
+    /// Verifies the evidence with strict Ed25519, for the channel with this genesis hash and these
+    /// `nodes`. Returns the accused node, or `None` if `nodes` contains neither its id nor its key:
+    /// the misconduct is then proven of the key only.
     ///
     /// # Errors
     /// [`ProofError`].
@@ -166,8 +172,8 @@ impl Evidence {
         self.accused(nodes)
     }
 
-    /// Checks that the holder of [`Evidence::key`] committed the misconduct. An outvoting majority must be of
-    /// `signers`. The caller determines whose key it is.
+    /// Checks that the holder of [`Evidence::key`] committed the misconduct. An outvoting majority
+    /// must be of `signers`. The caller determines whose key it is.
     ///
     /// # Errors
     /// [`ProofError`].
@@ -218,7 +224,8 @@ impl Evidence {
     }
 }
 
-/// The check that all kinds of misconduct share: the accused node signed the message, for this channel.
+/// The check that all kinds of misconduct share: the accused node signed the message, for this
+/// channel.
 struct Case<'a> {
     accused: &'a Evidence,
     channel: &'a Hash,

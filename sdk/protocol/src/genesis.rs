@@ -68,7 +68,8 @@ pub struct Genesis {
 }
 
 impl Genesis {
-    /// Returns SHA-256(tag "precinto/genesis", encoding), which identifies the channel in every signature.
+    /// Returns SHA-256(tag "precinto/genesis", encoding), which identifies the channel in every
+    /// signature.
     pub fn hash(&self) -> Hash {
         tagged("precinto/genesis", &[&cbor::encode(self)])
     }
@@ -92,8 +93,8 @@ impl Genesis {
         problems
     }
 
-    /// Returns the [problems](Genesis::problems), and everything else that a new channel must not start with. A stored
-    /// genesis opens without these further checks.
+    /// Returns the [problems](Genesis::problems), and everything else that a new channel must not
+    /// start with. A stored genesis opens without these further checks.
     pub fn founding_problems(&self) -> Vec<String> {
         let mut problems = self.problems();
         if self.name.trim().is_empty() || self.name.chars().any(char::is_control) {

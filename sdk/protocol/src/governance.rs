@@ -1,8 +1,8 @@
 //! Calls of the governance contract, and the rules by which members change a channel.
 //!
-//! A [`Configuration`] is what members decide on. A [`Proposal`] changes it through [`Action`]s and ballots. A
-//! [`RootStatement`] changes it when the ledger cannot decide. Founding, the contract, execution and clients share
-//! these rules.
+//! A [`Configuration`] is what members decide on. A [`Proposal`] changes it through [`Action`]s and
+//! ballots. A [`RootStatement`] changes it when the ledger cannot decide. Founding, the contract,
+//! execution and clients share these rules.
 
 mod action;
 mod change;
@@ -42,7 +42,8 @@ use crate::{
 /// Name of the contract.
 pub const CONTRACT: &str = "governance";
 
-/// The method by which the first running node of a new member joins the signers. It takes no arguments.
+/// The method by which the first running node of a new member joins the signers. It takes no
+/// arguments.
 pub const START_SIGNING: &str = "start-signing";
 
 /// Arguments of the method `enrol`: the caller's member enrols one of its own keys.
@@ -78,7 +79,8 @@ pub struct Rotate {
     /// Ledger time from which the old key may no longer sign; not later than its present end.
     #[n(2)]
     pub old_until_ms: u64,
-    /// Ledger time from which the new key may no longer sign; ignored if the old key has no expiry date.
+    /// Ledger time from which the new key may no longer sign; ignored if the old key has no expiry
+    /// date.
     #[n(3)]
     pub valid_until_ms: u64,
     /// The new key's signature over [`key_possession`].
@@ -86,8 +88,8 @@ pub struct Rotate {
     pub possession: [u8; 64],
 }
 
-/// Returns the digest that a new key signs as proof of possession for `member`. The proof prevents a member from
-/// enrolling another party's key as its own.
+/// Returns the digest that a new key signs as proof of possession for `member`. The proof prevents
+/// a member from enrolling another party's key as its own.
 pub fn key_possession(channel: &Hash, member: &str, public_key: &[u8; 32]) -> Hash {
     tagged(
         "precinto/key-possession",
@@ -109,7 +111,8 @@ pub struct Revoke {
 /// A node that replaces another node of the same member.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Successor {
-    /// The new node's Raft id, which the channel has never had. A member's own call needs an id above all earlier ones.
+    /// The new node's Raft id, which the channel has never had. A member's own call needs an id
+    /// above all earlier ones.
     #[n(0)]
     pub id: NodeId,
     /// The node it replaces.
@@ -138,14 +141,15 @@ impl Successor {
         tagged("precinto/node-possession", &[channel.as_bytes(), &cbor::encode(self)])
     }
 
-    /// Returns the identity, network and attestation keys, in the order of their proofs of possession.
+    /// Returns the identity, network and attestation keys, in the order of their proofs of
+    /// possession.
     pub fn keys(&self) -> [&[u8; 32]; 3] {
         [&self.identity_key, &self.network_key, &self.attestation_key]
     }
 }
 
-/// Method `replace-node`: the caller's member retires one of its nodes and registers a successor, which starts as a
-/// learner.
+/// Method `replace-node`: the caller's member retires one of its nodes and registers a successor,
+/// which starts as a learner.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ReplaceNode {
     /// The new node.

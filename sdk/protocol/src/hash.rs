@@ -49,7 +49,8 @@ pub fn tagged(tag: &str, parts: &[&[u8]]) -> Hash {
     Hash(hasher.finalize().into())
 }
 
-/// Returns the untagged SHA-256, for external formats (RFC 6962, C2SP, contract code) that separate domains themselves.
+/// Returns the untagged SHA-256, for external formats (RFC 6962, C2SP, contract code) that separate
+/// domains themselves.
 pub fn sha256(parts: &[&[u8]]) -> Hash {
     #[cfg(feature = "assembly")]
     if crate::assembly::is_faster() {

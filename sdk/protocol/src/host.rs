@@ -23,7 +23,8 @@ pub struct StateItem {
     pub value: Vec<u8>,
 }
 
-/// The reason why the host aborts a call. It is identical on every node, and its code becomes the outcome's code.
+/// The reason why the host aborts a call. It is identical on every node, and its code becomes the
+/// outcome's code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// A key that is empty, longer than the limit, or not a sequence of escaped components.

@@ -1,5 +1,6 @@
-//! Ed25519 keys with strict verification. A signature is valid if and only if S, A and R are canonical, A and R are not
-//! of small order, and the cofactorless equation holds. This is the rule of `verify_strict`; every language uses it.
+//! Ed25519 keys with strict verification. A signature is valid if and only if S, A and R are
+//! canonical, A and R are not of small order, and the cofactorless equation holds. This is the rule
+//! of `verify_strict`; every language uses it.
 
 use ed25519_dalek::{Signer, SigningKey as DalekSigningKey, Verifier, VerifyingKey};
 
@@ -8,8 +9,8 @@ use crate::identity::KeyId;
 /// A 64-byte Ed25519 signature.
 pub type Signature = [u8; 64];
 
-/// The y coordinates of the eight points of small order: the points of one y differ in the sign of x, the highest bit
-/// of an encoding.
+/// The y coordinates of the eight points of small order: the points of one y differ in the sign of
+/// x, the highest bit of an encoding.
 const SMALL_ORDER: [[u8; 32]; 5] = [
     least_significant(0),
     least_significant(1),
@@ -42,7 +43,8 @@ const fn least_significant(byte: u8) -> [u8; 32] {
 pub struct SigningKey(DalekSigningKey);
 
 impl SigningKey {
-    /// Creates a key from a 32-byte seed (RFC 8032 private key). The caller supplies the randomness.
+    /// Creates a key from a 32-byte seed (RFC 8032 private key). The caller supplies the
+    /// randomness.
     pub fn from_seed(seed: &[u8; 32]) -> SigningKey {
         SigningKey(DalekSigningKey::from_bytes(seed))
     }
@@ -105,8 +107,8 @@ impl PublicKey {
     /// Whether `signature` over `message` is valid by the strict rule.
     pub fn verify(&self, message: &[u8], signature: &Signature) -> bool {
         let signature = ed25519_dalek::Signature::from_bytes(signature);
-        // What `verify_strict` finds, without decompressing R: the equation is compared by R's bytes, so it holds for
-        // canonical ones only, and of those few are of small order.
+        // What `verify_strict` finds, without decompressing R: the equation is compared by R's
+        // bytes, so it holds for canonical ones only, and of those few are of small order.
         !is_small_order(signature.r_bytes()) && self.0.verify(message, &signature).is_ok()
     }
 }
@@ -118,7 +120,8 @@ fn is_small_order(point: &[u8; 32]) -> bool {
     SMALL_ORDER.contains(&y)
 }
 
-/// Whether the Ed25519 public key `key` signed `message`, under strict verification; `false` if the key is invalid.
+/// Whether the Ed25519 public key `key` signed `message`, under strict verification; `false` if the
+/// key is invalid.
 pub fn verify_signature(key: &[u8; 32], message: &[u8], signature: &Signature) -> bool {
     PublicKey::from_bytes(key).is_ok_and(|key| key.verify(message, signature))
 }

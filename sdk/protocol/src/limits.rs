@@ -1,21 +1,23 @@
 //! Limits of protocol version 1. Each is consensus-relevant: changing one is a new protocol
 //! version.
 
-/// The first protocol version. All later versions share its encodings, limits, fuel table and host interface.
+/// The first protocol version. All later versions share its encodings, limits, fuel table and host
+/// interface.
 pub const PROTOCOL_VERSION: u32 = 1;
 
-/// The protocol version that adds root keys to the signer set, recovery, the removal of members and the demotion of voters.
+/// The protocol version that adds root keys to the signer set, recovery, the removal of members and
+/// the demotion of voters.
 pub const GOVERNED_VERSION: u32 = 2;
 
-/// The protocol version in which a new member signs only once its node runs, and root statements replace the governance
-/// module and lost root keys.
+/// The protocol version in which a new member signs only once its node runs, and root statements
+/// replace the governance module and lost root keys.
 pub const REPAIRABLE_VERSION: u32 = 3;
 
 /// The newest protocol version that this release executes. It also executes all earlier ones.
 pub const NEWEST_VERSION: u32 = REPAIRABLE_VERSION;
 
-/// Maximum size of a statement in bytes. A log leaf must stay below 65,536 bytes (C2SP tlog-tiles entry bundles carry a
-/// 16-bit length); the remainder is reserved for a leaf's overhead.
+/// Maximum size of a statement in bytes. A log leaf must stay below 65,536 bytes (C2SP tlog-tiles
+/// entry bundles carry a 16-bit length); the remainder is reserved for a leaf's overhead.
 pub const MAX_STATEMENT_BYTES: usize = 60 * 1024;
 
 /// Maximum size of a log leaf in bytes (16-bit length in tlog-tiles entry bundles).
@@ -27,13 +29,15 @@ pub const MAX_ENDORSEMENTS: usize = 64;
 /// Maximum number of transactions in one block. It bounds the memory of one apply step.
 pub const MAX_BLOCK_ITEMS: usize = 2_048;
 
-/// Maximum size of an encoded block in bytes: a few network round trips, and well below the limit of a Raft message.
+/// Maximum size of an encoded block in bytes: a few network round trips, and well below the limit
+/// of a Raft message.
 pub const MAX_BLOCK_BYTES: usize = 1024 * 1024;
 
 /// Maximum length of a contract or method name in bytes.
 pub const MAX_NAME_BYTES: usize = 64;
 
-/// Maximum length of a state key in bytes, including its contract id. Bit indices then fit in 16 bits.
+/// Maximum length of a state key in bytes, including its contract id. Bit indices then fit in 16
+/// bits.
 pub const MAX_STATE_KEY_BYTES: usize = 128;
 
 /// Maximum size of a state value or record-log entry in bytes.
@@ -45,8 +49,8 @@ pub const MAX_EVENTS: usize = 64;
 /// Maximum size of an event's payload in bytes.
 pub const MAX_EVENT_BYTES: usize = 4 * 1024;
 
-/// Default limit on how far `expires_ms` may be ahead of ledger time: ten minutes. It bounds the number of replay
-/// entries in the state.
+/// Default limit on how far `expires_ms` may be ahead of ledger time: ten minutes. It bounds the
+/// number of replay entries in the state.
 pub const DEFAULT_MAX_EXPIRY_MS: u64 = 10 * 60 * 1000;
 
 /// Maximum time by which a block may be ahead of a voter's own clock: thirty seconds.
@@ -64,5 +68,6 @@ pub const MAX_CALL_OUTPUT_BYTES: usize = 64 * 1024;
 /// Maximum size of a query's encoded output in bytes: one page of results.
 pub const MAX_QUERY_OUTPUT_BYTES: usize = 1024 * 1024;
 
-/// Maximum length of a rejection's human-readable message in bytes. Longer messages are truncated; none is hashed.
+/// Maximum length of a rejection's human-readable message in bytes. Longer messages are truncated;
+/// none is hashed.
 pub const MAX_REJECTION_MESSAGE_BYTES: usize = 1024;

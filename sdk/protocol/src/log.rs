@@ -1,9 +1,9 @@
 //! The RFC 6962 / RFC 9162 Merkle tree: an append-only log with inclusion and consistency proofs.
 //!
 //! # Mental model
-//! A writer needs only a [`Frontier`]: the roots of the complete subtrees that make up the log. Each append completes
-//! some nodes. Storage persists those by (level, index), and [`inclusion_proof`] and [`consistency_proof`] read them
-//! back. Verifiers hold only roots.
+//! A writer needs only a [`Frontier`]: the roots of the complete subtrees that make up the log.
+//! Each append completes some nodes. Storage persists those by (level, index), and
+//! [`inclusion_proof`] and [`consistency_proof`] read them back. Verifiers hold only roots.
 //!
 //! Node (level, index) covers the leaves `index << level .. (index + 1) << level`; level 0 is the
 //! leaf hashes. Only complete nodes have an address; those on the ragged right edge depend on the
@@ -11,7 +11,8 @@
 //!
 //! # Invariants
 //! * The same leaves in the same order give the same root everywhere.
-//! * A verifier requires the exact path length that the index and sizes imply, so each proof has only one valid form.
+//! * A verifier requires the exact path length that the index and sizes imply, so each proof has
+//!   only one valid form.
 
 mod frontier;
 mod proof;

@@ -1,9 +1,9 @@
 //! The membership of the Raft group, and the steps that bring it in line with the registry.
 //!
-//! Members set each node's role in the registry, and consensus then updates the Raft group one change at a time. Each
-//! change is a separate Raft log entry. It takes effect when it is executed, and only if the registry at that entry
-//! [requires it](Membership::after). A leader therefore cannot change the group alone, and all nodes reach the same
-//! result.
+//! Members set each node's role in the registry, and consensus then updates the Raft group one
+//! change at a time. Each change is a separate Raft log entry. It takes effect when it is executed,
+//! and only if the registry at that entry [requires it](Membership::after). A leader therefore
+//! cannot change the group alone, and all nodes reach the same result.
 
 use alloc::collections::BTreeSet;
 
@@ -28,7 +28,8 @@ pub struct Membership {
 /// One step from one membership to another.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum MembershipChange {
-    /// A node that was not in the group, or a voter that is registered as a learner, becomes a learner.
+    /// A node that was not in the group, or a voter that is registered as a learner, becomes a
+    /// learner.
     AddLearner(NodeId),
     /// A learner becomes a voter.
     Promote(NodeId),
@@ -65,8 +66,8 @@ impl Membership {
         self.voters.contains(&node) || self.learners.contains(&node)
     }
 
-    /// Returns the membership after `change`, where `node` is the changed node's registry entry. Returns `None` if the
-    /// registry does not require the change, or if no voter would remain.
+    /// Returns the membership after `change`, where `node` is the changed node's registry entry.
+    /// Returns `None` if the registry does not require the change, or if no voter would remain.
     pub fn after(&self, change: MembershipChange, node: Option<&Node>) -> Option<Membership> {
         let node = node.filter(|node| node.is_active());
         let mut after = self.clone();
@@ -88,9 +89,9 @@ impl Membership {
         (asked && !after.voters.is_empty()).then_some(after)
     }
 
-    /// Returns the remaining steps towards `wanted`, in order: additions, removals, promotions, demotions. A new node
-    /// can fetch the ledger as soon as it is a learner. A retired voter leaves before its successor votes, because a
-    /// dead voter would only enlarge the quorum.
+    /// Returns the remaining steps towards `wanted`, in order: additions, removals, promotions,
+    /// demotions. A new node can fetch the ledger as soon as it is a learner. A retired voter
+    /// leaves before its successor votes, because a dead voter would only enlarge the quorum.
     pub fn steps_to<'a>(
         &'a self,
         wanted: &'a Membership,

@@ -5,13 +5,14 @@
 //! term   = [ count "of" ] who [ "." role ] | "(" policy ")"
 //! who    = "owner" | "others" | "members" | "anyone"
 //! ```
-//! `owner` is the author's member, `others` are all other members, and `members` are all members. `2 of members`
-//! requires two different members; `anyone` is any member, without that requirement. Examples: `owner.officer`,
-//! `owner.officer and owner.supervisor` (four-eyes approval: two keys), `owner.officer and 1 of others`,
-//! `2 of members`.
+//! `owner` is the author's member, `others` are all other members, and `members` are all members.
+//! `2 of members` requires two different members; `anyone` is any member, without that requirement.
+//! Examples: `owner.officer`, `owner.officer and owner.supervisor` (four-eyes approval: two keys),
+//! `owner.officer and 1 of others`, `2 of members`.
 //!
-//! Each part of a policy needs a separate signature, and surplus signatures are refused. The signers must satisfy the
-//! policy exactly, so a transaction has one set of endorsements that every node checks in the same way.
+//! Each part of a policy needs a separate signature, and surplus signatures are refused. The
+//! signers must satisfy the policy exactly, so a transaction has one set of endorsements that every
+//! node checks in the same way.
 
 mod seating;
 
@@ -74,16 +75,17 @@ impl Policy {
         self.completion(signers, &[]).is_some()
     }
 
-    /// Returns the indices of the fewest `candidates` that, together with `signers` (author first), satisfy the policy
-    /// exactly. Earlier candidates are preferred. The result is empty if `signers` already satisfy the policy, and
-    /// `None` if no choice of candidates does.
+    /// Returns the indices of the fewest `candidates` that, together with `signers` (author first),
+    /// satisfy the policy exactly. Earlier candidates are preferred. The result is empty if
+    /// `signers` already satisfy the policy, and `None` if no choice of candidates does.
     pub fn completion(&self, signers: &[Signer], candidates: &[Signer]) -> Option<Vec<usize>> {
         let completions =
             self.alternatives.iter().filter_map(|terms| complete(terms, signers, candidates));
         completions.min_by_key(Vec::len)
     }
 
-    /// Returns the fewest members that can satisfy the policy; `None` if no alternative has a term that the author can meet.
+    /// Returns the fewest members that can satisfy the policy; `None` if no alternative has a term
+    /// that the author can meet.
     pub fn fewest_members(&self) -> Option<usize> {
         let members = |term: &Term| match term.who {
             Who::Other => term.count + 1,
@@ -95,7 +97,8 @@ impl Policy {
         possible.filter_map(|terms| terms.iter().map(members).max()).min()
     }
 
-    /// Returns the largest number of signatures that any alternative of the policy needs, including the author's.
+    /// Returns the largest number of signatures that any alternative of the policy needs, including
+    /// the author's.
     pub fn most_signatures(&self) -> usize {
         self.alternatives.iter().map(|terms| signatures(terms)).max().unwrap_or(0)
     }

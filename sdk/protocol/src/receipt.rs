@@ -1,10 +1,10 @@
-//! Receipts: signed inclusion and consistency proofs that standard tools can verify. They are COSE Receipts (RFC 9942)
-//! over RFC9162_SHA256.
+//! Receipts: signed inclusion and consistency proofs that standard tools can verify. They are COSE
+//! Receipts (RFC 9942) over RFC9162_SHA256.
 //!
-//! A receipt is a signed [`Checkpoint`] in COSE format. Its protected header has the origin as issuer and the size as
-//! subject. The signed payload is the root, which is detached: the verifier computes it from the proof and the leaf or
-//! old root. A receipt therefore binds its signer only to the checkpoint, and its signature cannot be checked without
-//! the proof.
+//! A receipt is a signed [`Checkpoint`] in COSE format. Its protected header has the origin as
+//! issuer and the size as subject. The signed payload is the root, which is detached: the verifier
+//! computes it from the proof and the leaf or old root. A receipt therefore binds its signer only
+//! to the checkpoint, and its signature cannot be checked without the proof.
 //!
 //! A statement with receipts of any number of nodes is a [`TransparentStatement`] (RFC 9943).
 
@@ -55,7 +55,8 @@ pub enum ReceiptError {
     Signature,
 }
 
-/// The proof in a receipt, for the log of the receipt's [`size`](Receipt::size). Paths are as in [`log`](crate::log).
+/// The proof in a receipt, for the log of the receipt's [`size`](Receipt::size). Paths are as in
+/// [`log`](crate::log).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Evidence {
     /// Proof that the log contains a leaf.
@@ -102,8 +103,9 @@ impl Receipt {
         Receipt { genesis, epoch, size, key_id, evidence, signature }
     }
 
-    /// Checks that `key` signed a log that contains `leaf`; for a receipt on a statement, `leaf` is the encoded
-    /// statement. Returns the signed checkpoint. The caller must check that it belongs to the expected log.
+    /// Checks that `key` signed a log that contains `leaf`; for a receipt on a statement, `leaf` is
+    /// the encoded statement. Returns the signed checkpoint. The caller must check that it belongs
+    /// to the expected log.
     ///
     /// # Errors
     /// [`ReceiptError::WrongKind`], [`ReceiptError::Proof`] and [`ReceiptError::Signature`].
@@ -224,8 +226,8 @@ impl TransparentStatement {
         self.statement.encode_with(Receipts { receipts, seals: (!seals.is_empty()).then(encoded) })
     }
 
-    /// Decodes a transparent statement, canonical and within limits. Nothing is verified, and the seals of a
-    /// [`SealedStatement`] are dropped.
+    /// Decodes a transparent statement, canonical and within limits. Nothing is verified, and the
+    /// seals of a [`SealedStatement`] are dropped.
     ///
     /// # Errors
     /// [`ReceiptError::Encoding`], [`ReceiptError::Statement`] and [`ReceiptError::Count`].
@@ -251,7 +253,8 @@ impl SealedStatement {
         SealedStatement { transparent, seals }
     }
 
-    /// Returns the statement's COSE_Sign1, with the receipts and the seals in its unprotected header.
+    /// Returns the statement's COSE_Sign1, with the receipts and the seals in its unprotected
+    /// header.
     pub fn encode(&self) -> Vec<u8> {
         self.transparent.encode_with(&self.seals)
     }

@@ -1,6 +1,6 @@
-//! The registry: a channel's members, nodes, identities, contracts and parameters, stored in the governance contract's
-//! state. Execution, admission and clients read it. Only the genesis, that contract and, where noted, execution write
-//! it.
+//! The registry: a channel's members, nodes, identities, contracts and parameters, stored in the
+//! governance contract's state. Execution, admission and clients read it. Only the genesis, that
+//! contract and, where noted, execution write it.
 
 use alloc::{collections::BTreeSet, string::String, vec::Vec};
 
@@ -15,14 +15,16 @@ use crate::{
     state::{StateKey, StateKeyError},
 };
 
-/// Contract id under which execution stores its own state, such as replay entries and the time of the last block.
+/// Contract id under which execution stores its own state, such as replay entries and the time of
+/// the last block.
 pub const SYSTEM_CONTRACT: u32 = 0;
 /// Contract id of `governance`.
 pub const GOVERNANCE_CONTRACT: u32 = 1;
 
-/// The end of validity of a key without an expiry date, Unix time in milliseconds (9999-12-31, as in X.509
-/// certificates). It applies to a node's key, which ends with the node, and to the admin key that remains when all
-/// others have expired: a member without a valid admin key could not enrol any more keys.
+/// The end of validity of a key without an expiry date, Unix time in milliseconds (9999-12-31, as
+/// in X.509 certificates). It applies to a node's key, which ends with the node, and to the admin
+/// key that remains when all others have expired: a member without a valid admin key could not
+/// enrol any more keys.
 pub const NO_END_MS: u64 = Date::LAST.0 as u64 * DAY_MS;
 
 /// An administration that takes part in a channel.
@@ -94,8 +96,8 @@ pub struct Node {
     /// Random id of its data directory: a wiped or copied disk is another node.
     #[cbor(n(7), with = "minicbor::bytes")]
     pub storage_id: [u8; 16],
-    /// Ledger time at which the node was retired, Unix time in milliseconds; absent while it is active. A retired node
-    /// stays listed and never becomes active again.
+    /// Ledger time at which the node was retired, Unix time in milliseconds; absent while it is
+    /// active. A retired node stays listed and never becomes active again.
     #[n(8)]
     pub retired_ms: Option<u64>,
 }
@@ -193,21 +195,24 @@ pub mod parameter {
     pub const PROTOCOL_VERSION: &str = "protocol-version";
     /// Fuel limit of one call.
     pub const CALL_FUEL: &str = "call-fuel";
-    /// Rate limit: transactions per second that a node accepts from one member. Not part of execution.
+    /// Rate limit: transactions per second that a node accepts from one member. Not part of
+    /// execution.
     pub const MEMBER_TX_PER_SECOND: &str = "member-tx-per-second";
-    /// Rate limit: transaction bytes per second that a node accepts from one member. Not part of execution.
+    /// Rate limit: transaction bytes per second that a node accepts from one member. Not part of
+    /// execution.
     pub const MEMBER_BYTES_PER_SECOND: &str = "member-bytes-per-second";
     /// Maximum number of one member's pending transactions at a node. Not part of execution.
     pub const MEMBER_PENDING_MAX: &str = "member-pending-max";
-    /// Maximum length, in characters, of a WCO Trader Identification Number that nodes accept. The default and the
-    /// upper limit are 35. Not part of execution.
+    /// Maximum length, in characters, of a WCO Trader Identification Number that nodes accept. The
+    /// default and the upper limit are 35. Not part of execution.
     pub const TIN_MAX_LENGTH: &str = "tin-max-length";
-    /// Period after which a node notarizes its access reports on other members' records, in milliseconds; one hour by
-    /// default. Not part of execution.
+    /// Period after which a node notarizes its access reports on other members' records, in
+    /// milliseconds; one hour by default. Not part of execution.
     pub const READING_PERIOD_MS: &str = "reading-period-ms";
 }
 
-/// The keys whose checkpoint signatures count. A new set replaces this one when it is [sealed](crate::proof::Seal).
+/// The keys whose checkpoint signatures count. A new set replaces this one when it is
+/// [sealed](crate::proof::Seal).
 #[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
 pub struct SignerSet {
     /// Version of the set: 1 at genesis, and one higher after each change.
@@ -238,7 +243,8 @@ pub struct Signer {
     pub key: [u8; 32],
 }
 
-/// Default number of members whose checkpoints are needed to attest a transaction, so that no single member is trusted.
+/// Default number of members whose checkpoints are needed to attest a transaction, so that no
+/// single member is trusted.
 pub const DEFAULT_ATTEST_MEMBERS: u64 = 2;
 
 impl SignerSet {
@@ -253,8 +259,8 @@ impl SignerSet {
         SignerSet { version, attest_members, signers: signers.collect() }
     }
 
-    /// From protocol version 2 on, adds the root key of each member that has a node in the set, in the order of `members`.
-    /// A member counts once, whichever of its keys signs.
+    /// From protocol version 2 on, adds the root key of each member that has a node in the set, in
+    /// the order of `members`. A member counts once, whichever of its keys signs.
     #[must_use]
     pub fn with_roots(mut self, protocol: u32, members: &[Member]) -> SignerSet {
         if protocol < GOVERNED_VERSION {
@@ -278,8 +284,8 @@ impl SignerSet {
     }
 
     /// Returns the digest that identifies the set in block leaves, together with its version:
-    /// SHA-256(tag "precinto/signer-set", CBOR [parameter `attest-members` or null, [[node id, member, attestation
-    /// key], ...]]).
+    /// SHA-256(tag "precinto/signer-set", CBOR [parameter `attest-members` or null, [[node id,
+    /// member, attestation key], ...]]).
     pub fn digest(&self) -> Hash {
         tagged("precinto/signer-set", &[&cbor::encode(&(self.attest_members, &self.signers))])
     }
@@ -299,12 +305,14 @@ impl SignerSet {
         self.signers.iter().map(|signer| &signer.member).collect::<BTreeSet<_>>().len()
     }
 
-    /// Returns the smallest majority of the set's members. A seal needs this many, and so does a verifier by default.
+    /// Returns the smallest majority of the set's members. A seal needs this many, and so does a
+    /// verifier by default.
     pub fn majority(&self) -> usize {
         self.members() / 2 + 1
     }
 
-    /// Returns the number of members whose checkpoints are needed to attest a transaction: at least 1 and at most all.
+    /// Returns the number of members whose checkpoints are needed to attest a transaction: at least
+    /// 1 and at most all.
     pub fn attesting(&self) -> usize {
         let wanted = self.attest_members.unwrap_or(DEFAULT_ATTEST_MEMBERS);
         usize::try_from(wanted).unwrap_or(usize::MAX).clamp(1, self.members().max(1))
@@ -409,8 +417,9 @@ impl RegistryKey {
         Self::parameters().component(name.as_bytes())
     }
 
-    /// Returns the key of the [`Membership`](crate::membership::Membership) in force. Execution writes it: it is the
-    /// actual Raft group, which may lag behind the roles that members have set.
+    /// Returns the key of the [`Membership`](crate::membership::Membership) in force. Execution
+    /// writes it: it is the actual Raft group, which may lag behind the roles that members have
+    /// set.
     pub fn membership() -> StateKey {
         Self::fixed(MEMBERSHIP)
     }
@@ -420,25 +429,27 @@ impl RegistryKey {
         Self::fixed(SIGNER_SET)
     }
 
-    /// Returns the key of the [`SignerSet`] that the registry requires. Execution stores it while it differs from the
-    /// set in force.
+    /// Returns the key of the [`SignerSet`] that the registry requires. Execution stores it while
+    /// it differs from the set in force.
     pub fn next_signer_set() -> StateKey {
         Self::fixed(NEXT_SIGNER_SET)
     }
 
     /// The members that stay outside the signer set until one of their nodes calls
-    /// [`START_SIGNING`](crate::governance::START_SIGNING): CBOR `[member, ...]`. From protocol version 3 on.
+    /// [`START_SIGNING`](crate::governance::START_SIGNING): CBOR `[member, ...]`. From protocol
+    /// version 3 on.
     pub fn awaited_members() -> StateKey {
         Self::fixed(b"awaited-members")
     }
 
-    /// Record log of all [`Seal`](crate::proof::Seal)s: the one at index *i* put version *i* + 2 of the
-    /// signer set in force.
+    /// Record log of all [`Seal`](crate::proof::Seal)s: the one at index *i* put version *i* + 2 of
+    /// the signer set in force.
     pub fn seals() -> StateKey {
         Self::fixed(SEALS)
     }
 
-    /// Record log of the [`Evidence`](crate::evidence::Evidence) against a node, one entry per kind.
+    /// Record log of the [`Evidence`](crate::evidence::Evidence) against a node, one entry per
+    /// kind.
     pub fn misconduct(node: NodeId) -> StateKey {
         Self::fixed(MISCONDUCT).component(&node.to_be_bytes()).expect("eight bytes fit a key")
     }
@@ -461,7 +472,8 @@ impl RegistryKey {
         Self::former_members().component(id.as_bytes())
     }
 
-    /// Returns the key of a [`Proposal`](crate::governance::Proposal), with its number as eight big-endian bytes.
+    /// Returns the key of a [`Proposal`](crate::governance::Proposal), with its number as eight
+    /// big-endian bytes.
     pub fn proposal(id: u64) -> StateKey {
         Self::fixed(b"proposal").component(&id.to_be_bytes()).expect("eight bytes fit a key")
     }
@@ -476,7 +488,8 @@ impl RegistryKey {
         Self::fixed(b"pending-proposals")
     }
 
-    /// Record log of all [`SignedStatement`](crate::governance::SignedStatement)s that took effect. Written by execution.
+    /// Record log of all [`SignedStatement`](crate::governance::SignedStatement)s that took effect.
+    /// Written by execution.
     pub fn root_statements() -> StateKey {
         Self::fixed(b"root-statements")
     }
@@ -495,8 +508,8 @@ impl SystemKey {
         StateKey::new(SYSTEM_CONTRACT).component(b"replay").expect("a short name fits a key")
     }
 
-    /// Replay entry of an executed transaction: exists at least until ledger time passes `expires_ms`.
-    /// Value: CBOR unsigned integer, the height.
+    /// Replay entry of an executed transaction: exists at least until ledger time passes
+    /// `expires_ms`. Value: CBOR unsigned integer, the height.
     pub fn replay(expires_ms: u64, id: &crate::transaction::TransactionId) -> StateKey {
         Self::replays()
             .component(&expires_ms.to_be_bytes())

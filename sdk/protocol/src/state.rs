@@ -1,12 +1,12 @@
-//! The state tree: every input of execution under one root, with proofs of presence, of absence
-//! and of completeness.
+//! The state tree: every input of execution under one root, with proofs of presence, of absence and
+//! of completeness.
 //!
 //! # Mental model
-//! A [`Trie`] is a compressed binary (crit-bit) Merkle trie over [`StateKey`]s in byte order. A branch stores the first
-//! bit at which the keys below it differ; their common bits are not stored. The set of entries alone therefore
-//! determines the shape and the root, and *n* keys need *n* leaves and *n* - 1 branches. An [`Entry`] is the digest
-//! stored under a key: that of a plain value or of a *record log* (its length and RFC 6962 root,
-//! [`record_log_digest`]).
+//! A [`Trie`] is a compressed binary (crit-bit) Merkle trie over [`StateKey`]s in byte order. A
+//! branch stores the first bit at which the keys below it differ; their common bits are not stored.
+//! The set of entries alone therefore determines the shape and the root, and *n* keys need *n*
+//! leaves and *n* - 1 branches. An [`Entry`] is the digest stored under a key: that of a plain
+//! value or of a *record log* (its length and RFC 6962 root, [`record_log_digest`]).
 //!
 //! ```text
 //! leaf   = tagged("precinto/state-leaf",  kind u8, key length u16, key, digest)
@@ -18,20 +18,23 @@
 //! one bit where the other is all zeros. It also keeps the trie's order equal to byte order.
 //!
 //! # Why the proofs are sound
-//! Every node computes the roots by execution, and several members attest them, so a malicious *prover* must work with
-//! an honest root. By collision resistance and the domain tags, only the real tree hashes to that root: a leaf cannot
-//! pass as a branch, and no bit index, count or child can be changed.
+//! Every node computes the roots by execution, and several members attest them, so a malicious
+//! *prover* must work with an honest root. By collision resistance and the domain tags, only the
+//! real tree hashes to that root: a leaf cannot pass as a branch, and no bit index, count or child
+//! can be changed.
 //!
-//! * *One key* ([`StateProof::verify_key`]). The path is folded in the directions that the **queried** key takes at
-//!   each branch, never in directions that the prover supplies. If it yields the root, the look-up of the queried key
-//!   ends at the proof's leaf. A look-up ends at the key's own leaf if there is one, so a different key in that leaf
-//!   proves absence. The leaf must agree with the queried key at every branch; the two differ only in bits that the
-//!   trie skips.
-//! * *The number of keys under a prefix* ([`StateProof::verify_count`]). Keys with the prefix take its direction at
-//!   every branch whose bit lies within the prefix, so all of them are below the first branch on the path whose bit is
-//!   at or beyond the prefix's end (or are the leaf itself). All keys below that branch agree on all earlier bits, so
-//!   one witness leaf decides. If it has the prefix, they all do, and the result is the branch's leaf count. If it
-//!   diverges within the skipped bits, none does, and the result is 0.
+//! * *One key* ([`StateProof::verify_key`]). The path is folded in the directions that the
+//!   **queried** key takes at each branch, never in directions that the prover supplies. If it
+//!   yields the root, the look-up of the queried key ends at the proof's leaf. A look-up ends at
+//!   the key's own leaf if there is one, so a different key in that leaf proves absence. The leaf
+//!   must agree with the queried key at every branch; the two differ only in bits that the trie
+//!   skips.
+//! * *The number of keys under a prefix* ([`StateProof::verify_count`]). Keys with the prefix take
+//!   its direction at every branch whose bit lies within the prefix, so all of them are below the
+//!   first branch on the path whose bit is at or beyond the prefix's end (or are the leaf itself).
+//!   All keys below that branch agree on all earlier bits, so one witness leaf decides. If it has
+//!   the prefix, they all do, and the result is the branch's leaf count. If it diverges within the
+//!   skipped bits, none does, and the result is 0.
 //! * *All keys under a prefix* ([`PrefixProof::verify`]). The listed entries determine their
 //!   subtree's hash. Folded with branches whose bits all lie within the prefix, in the prefix's
 //!   directions, it must give the root; then it is that subtree, and a key left out, added or

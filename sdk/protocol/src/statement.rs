@@ -1,5 +1,5 @@
-//! Statements: signed contract calls, encoded as COSE_Sign1 (RFC 9052, EdDSA). Each has the issuer and subject claims
-//! that RFC 9943 requires of an entry in a transparency log.
+//! Statements: signed contract calls, encoded as COSE_Sign1 (RFC 9052, EdDSA). Each has the issuer
+//! and subject claims that RFC 9943 requires of an entry in a transparency log.
 
 use alloc::{string::String, vec::Vec};
 
@@ -18,8 +18,8 @@ use crate::{
 /// Content type in the protected header.
 pub const CONTENT_TYPE: &str = "application/precinto-call+cbor";
 
-/// An officer for whom a member's node signs. The member vouches for the officer, and the signature binds only that
-/// member.
+/// An officer for whom a member's node signs. The member vouches for the officer, and the signature
+/// binds only that member.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct OnBehalf {
     /// Random pseudonym that only the member can resolve.
@@ -40,7 +40,8 @@ pub struct Call {
     /// Name of the contract.
     #[n(1)]
     pub contract: String,
-    /// The contract version that the author expects. The call is rejected if another version is active.
+    /// The contract version that the author expects. The call is rejected if another version is
+    /// active.
     #[n(2)]
     pub contract_version: u32,
     /// Name of the method.
@@ -143,8 +144,8 @@ impl Statement {
         TransactionId(tagged("precinto/transaction", &[&self.signed_bytes()]))
     }
 
-    /// Encodes the statement as a COSE_Sign1 with tag 18 and an empty unprotected header: its wire format and its log
-    /// leaf.
+    /// Encodes the statement as a COSE_Sign1 with tag 18 and an empty unprotected header: its wire
+    /// format and its log leaf.
     pub fn encode(&self) -> Vec<u8> {
         self.encode_with(NoHeader {})
     }
@@ -162,8 +163,8 @@ impl Statement {
         bytes
     }
 
-    /// Decodes a statement, which must be canonical, within the limits, and have exactly Precinto's protected header.
-    /// The caller must check the signature ([`Statement::verify`]).
+    /// Decodes a statement, which must be canonical, within the limits, and have exactly Precinto's
+    /// protected header. The caller must check the signature ([`Statement::verify`]).
     ///
     /// # Errors
     /// See [`StatementError`].
@@ -180,8 +181,8 @@ impl Statement {
         Ok(statement)
     }
 
-    /// Reads a statement from its envelope, and ignores the unprotected header. The caller must check that the whole
-    /// encoding is canonical.
+    /// Reads a statement from its envelope, and ignores the unprotected header. The caller must
+    /// check that the whole encoding is canonical.
     pub(crate) fn from_sign1<U>(sign1: &Sign1<'_, U>) -> Result<Statement, StatementError> {
         let header: Protected<'_> =
             minicbor::decode(sign1.protected).map_err(|_| StatementError::Header)?;

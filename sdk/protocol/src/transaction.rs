@@ -13,8 +13,9 @@ use crate::{
     statement::{Statement, StatementError},
 };
 
-/// Id of a transaction: SHA-256(tag "precinto/transaction", COSE Sig_structure of its statement). It covers the
-/// author's key id, so nobody can consume another author's id. A retry has the same id.
+/// Id of a transaction: SHA-256(tag "precinto/transaction", COSE Sig_structure of its statement).
+/// It covers the author's key id, so nobody can consume another author's id. A retry has the same
+/// id.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode)]
 #[cbor(transparent)]
 pub struct TransactionId(#[n(0)] pub Hash);
@@ -115,8 +116,8 @@ impl Transaction {
         })
     }
 
-    /// Decodes a transaction, and checks its encoding and the order of its endorsements. The caller checks the
-    /// signatures.
+    /// Decodes a transaction, and checks its encoding and the order of its endorsements. The caller
+    /// checks the signatures.
     ///
     /// # Errors
     /// See [`TransactionError`].

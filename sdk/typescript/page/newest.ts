@@ -58,7 +58,9 @@ export class Newest {
     return { proven: { ...own, timeMs: this.#timeMs, signers, claims, removals }, files };
   }
 
-  /** Returns all records under a prefix, and the newest file that lists any part of it; null if no file lists all of it. */
+  /**
+   * Returns all records under a prefix, and the newest file that lists any part of it; null if no file lists all of it.
+   */
   #listing(prefix: Uint8Array): { listing: ProvenListing; file: string } | null {
     const key = toHex(prefix);
     if (this.#merged.has(key)) return this.#merged.get(key) ?? null;

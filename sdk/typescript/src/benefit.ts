@@ -130,7 +130,9 @@ export function benefits({ claims, timeMs, removals }: Proven, question: Benefit
   });
 }
 
-/** The listings of all histories and withholdings of one operator, and of all aliases of one identifier, by lookup tag. */
+/**
+ * The listings of all histories and withholdings of one operator, and of all aliases of one identifier, by lookup tag.
+ */
 export function inputsOf(listings: ProvenListing[]): {
   histories: Map<string, Authorization[]>;
   aliases: Map<string, Alias[]>;
@@ -165,8 +167,8 @@ function reached(
 }
 
 /**
- * The decisions under the tags that govern an authorization, by ascending tag. An alias is no escape from a withholding, so
- * the `others` to which the asked tags lead count too, unless the holder was ever released.
+ * The decisions under the tags that govern an authorization, by ascending tag. An alias is no escape from a
+ * withholding, so the `others` to which the asked tags lead count too, unless the holder was ever released.
  */
 export function governingAmong(
   { withholdings }: Inputs,

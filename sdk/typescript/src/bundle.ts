@@ -21,7 +21,10 @@ import type { Pin, Trust } from "./trust.js";
 
 const LARGEST = 4 * 1024 * 1024;
 const ANSWERS = ["precinto/answer/1", "precinto/answer/2"];
-/** The tag of the hash for each label. A later version has the same body, and only keeps earlier verifiers from unknown entries. */
+/**
+ * The tag of the hash for each label. A later version has the same body, and only keeps earlier verifiers from unknown
+ * entries.
+ */
 const TAGS = new Map([
   ["precinto/proof/1", "precinto/proof"],
   ["precinto/proof/2", "precinto/proof/2"],
@@ -78,7 +81,8 @@ interface Bundle {
 /**
  * Verifies a `.precinto` file. The whole file is refused unless all of its claims are proven.
  *
- * @param options `lookupKey` is the channel's, which only members have. It ties the question to an unpublished identifier
+ * @param options `lookupKey` is the channel's, which only members have. It ties the question to an unpublished
+ * identifier
  * @throws {Refused} with the reason
  */
 export function verify(file: Uint8Array, trust: Trust, options: { lookupKey?: Uint8Array } = {}): Proven {

@@ -62,7 +62,9 @@ export interface ProvenRow {
   holder: Holder | null;
   /** The evidence that the entry names `authorization`; null if the file has none. */
   tie: "number" | "lookup-key" | "published" | "issuer-record" | null;
-  /** The identifiers for which the result is proven. Without the lookup key, only a published or disclosed one can be. */
+  /**
+   * The identifiers for which the result is proven. Without the lookup key, only a published or disclosed one can be.
+   */
   identifiers: Identifier[];
   /** The party's decision, if the reason is "withheld". */
   withheld?: Withholding;

@@ -1,7 +1,9 @@
-//! A crate's public API as lines of text, each an item's path and one fact on which programs can rely.
+//! A crate's public API as lines of text, each an item's path and one fact on which programs can
+//! rely.
 //!
-//! A compatible change only adds lines. The line of an exhaustive type or of a trait therefore names all members that
-//! a program must match, set or implement: one more member replaces that line.
+//! A compatible change only adds lines. The line of an exhaustive type or of a trait therefore
+//! names all members that a program must match, set or implement: one more member replaces that
+//! line.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -74,7 +76,8 @@ fn crate_api(name: &str, modules: &Modules, hidden: Hidden) -> Result<Vec<String
             lines.push(format!("{name}::{ident} macro"));
         }
         let Some((Visibility::Public(_), ident)) = named(item) else { continue };
-        // Without a public path, a `pub` type is still reachable through a field: the lint `unreachable_pub` says so.
+        // Without a public path, a `pub` type is still reachable through a field: the lint
+        // `unreachable_pub` says so.
         let defined = child(module, &ident.to_string());
         if hidden.omits_item(modules, &defined) {
             continue;
@@ -106,7 +109,8 @@ struct Exports<'a> {
 }
 
 impl Exports<'_> {
-    /// Adds the names in `module`, whose public path is `public`. An `omitted` module gives its items no path.
+    /// Adds the names in `module`, whose public path is `public`. An `omitted` module gives its
+    /// items no path.
     fn add(&mut self, module: &[String], public: &str, omitted: bool) -> Result<()> {
         for item in self.modules.0.get(module).into_iter().flatten() {
             if let Some((Visibility::Public(_), name)) = named(item) {
@@ -262,7 +266,8 @@ fn is_public(visibility: &Visibility) -> bool {
     matches!(visibility, Visibility::Public(_))
 }
 
-/// Returns source text that depends neither on formatting nor on imports: a path is reduced to its last segment.
+/// Returns source text that depends neither on formatting nor on imports: a path is reduced to its
+/// last segment.
 fn text(tokens: &impl ToTokens) -> String {
     let is_name = |c: char| c.is_alphanumeric() || c == '_';
     let mut text = String::new();

@@ -1,4 +1,5 @@
-//! Prints the public API of the Rust SDK in a checkout: the file `rust.txt` of `tests/compat/surface`.
+//! Prints the public API of the Rust SDK in a checkout: the file `rust.txt` of
+//! `tests/compat/surface`.
 
 use std::{
     env,

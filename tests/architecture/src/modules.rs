@@ -61,7 +61,8 @@ impl Modules {
         Ok(())
     }
 
-    /// Returns where the item that `module` calls `name` is defined, or `None` for an item of another crate.
+    /// Returns where the item that `module` calls `name` is defined, or `None` for an item of
+    /// another crate.
     pub(crate) fn resolve(&self, module: &[String], name: &[String]) -> Option<ItemPath> {
         let Some((first, rest)) = name.split_first() else { return Some(module.to_vec()) };
         let found = match first.as_str() {
@@ -70,7 +71,8 @@ impl Modules {
             "super" => module.split_last()?.1.to_vec(),
             _ => {
                 let items = self.0.get(module)?;
-                // `mod standing; pub use standing::standing;` defines a name twice: only a module has children.
+                // `mod standing; pub use standing::standing;` defines a name twice: only a module
+                // has children.
                 let is_module = self.0.contains_key(&child(module, first));
                 let mut imports = items.iter().flat_map(imports);
                 match imports.find(|(alias, _)| alias == first) {
@@ -122,7 +124,8 @@ pub(crate) fn attributes(item: &Item) -> &[Attribute] {
     }
 }
 
-/// Returns the names that a `use` item defines, each with the path that it stands for. A glob has the name `*`.
+/// Returns the names that a `use` item defines, each with the path that it stands for. A glob has
+/// the name `*`.
 pub(crate) fn imports(item: &Item) -> Vec<(String, ItemPath)> {
     fn flatten(prefix: &[String], tree: &UseTree) -> Vec<(String, ItemPath)> {
         let path = |name: &Ident| child(prefix, &name.to_string());

@@ -26,8 +26,8 @@ use crate::{dice::Dice, told::Book};
 /// Registers of a round. Few, so that clients meet at each.
 const KEYS: usize = 8;
 
-/// Writes to a register. The contract lets an authorization change 128 times, and with it those that read
-/// its history afford that.
+/// Writes to a register. The contract lets an authorization change 128 times, and with it those
+/// that read its history afford that.
 const MOST_WRITES: u64 = 120;
 
 /// Clients that certify the same operator.
@@ -41,8 +41,8 @@ const CLIENTS: usize = 6;
 const ANSWER_WITHIN: Duration = Duration::from_secs(3);
 const COMMIT_WITHIN: Duration = Duration::from_secs(2);
 
-/// How long a client goes on with one transaction before it turns to something else. What became of it
-/// is asked when the round is over.
+/// How long a client goes on with one transaction before it turns to something else. What became of
+/// it is asked when the round is over.
 const PATIENCE: Duration = Duration::from_secs(6);
 
 /// How long a transaction may remain open once everything is healed.
@@ -193,8 +193,8 @@ impl Office {
         }
     }
 
-    /// Submits the same bytes, at one node and another, until their status is final; `None` if it is not
-    /// within that time.
+    /// Submits the same bytes, at one node and another, until their status is final; `None` if it
+    /// is not within that time.
     async fn submit(
         &self,
         transaction: &Transaction,

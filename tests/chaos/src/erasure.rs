@@ -84,7 +84,8 @@ impl Erasures {
         Erasures { findings, client }
     }
 
-    /// Asserts that both partners declare every destruction, and that no file of their vaults has a trace by then.
+    /// Asserts that both partners declare every destruction, and that no file of their vaults has a
+    /// trace by then.
     pub(crate) async fn check(self, network: &Network) {
         timeout(PATIENCE, self.client)
             .await
@@ -105,7 +106,8 @@ impl Erasures {
     }
 }
 
-/// Flips bits in the database of a stopped node's vault, one at a time. `fsck` must report each flip that costs a record.
+/// Flips bits in the database of a stopped node's vault, one at a time. `fsck` must report each
+/// flip that costs a record.
 pub(crate) fn flip_bits(network: &Network, node: u64, dice: &mut Dice) {
     let directory = network.node(node).directory();
     let holds_data =

@@ -23,8 +23,8 @@ fn unshare() -> Command {
     command
 }
 
-/// Starts this program again, in the same process, inside new namespaces, and there says what can be
-/// done; where the machine does not allow it, nothing of it can, and the reason is given.
+/// Starts this program again, in the same process, inside new namespaces, and there says what can
+/// be done; where the machine does not allow it, nothing of it can, and the reason is given.
 ///
 /// # Errors
 /// If the program cannot be started again, or links cannot be made all the same.

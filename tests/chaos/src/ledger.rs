@@ -17,8 +17,8 @@ pub(crate) struct Ledger {
 }
 
 impl Ledger {
-    /// Reads on at every node, once all have arrived at one height, and asserts that they agree about
-    /// every block that they have: a node that caught up by a snapshot has not all of them.
+    /// Reads on at every node, once all have arrived at one height, and asserts that they agree
+    /// about every block that they have: a node that caught up by a snapshot has not all of them.
     pub(crate) async fn read_on(&mut self, network: &Network) {
         let ids = network.ids();
         let height = audit::assert_agreement(network, &ids).await;

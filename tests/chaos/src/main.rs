@@ -10,8 +10,8 @@ use clap::Parser;
 use precinto_chaos::{Trial, inside, say, site::Means, slow};
 use precinto_cluster_tests::Program;
 
-/// Rounds on one network. Its ledger would fill the disks of more, and a failure is repeated from the
-/// beginning of its network.
+/// Rounds on one network. Its ledger would fill the disks of more, and a failure is repeated from
+/// the beginning of its network.
 const ROUNDS_PER_NETWORK: u64 = 10;
 
 /// Harms a network of real processes under load, round after round, and checks after each that
@@ -28,7 +28,8 @@ struct Options {
     /// During how many seconds of a round faults begin.
     #[arg(long, default_value_t = 8)]
     seconds: u64,
-    /// Run the fixed scenario instead of rounds: import 1,000 records at 200 ms round trip and 2 Mbit/s.
+    /// Run the fixed scenario instead of rounds: import 1,000 records at 200 ms round trip and 2
+    /// Mbit/s.
     #[arg(long, conflicts_with_all = ["rounds", "seed", "seconds"])]
     slow_link: bool,
     /// Binary that the nodes run. The default is the one beside this program.

@@ -1,7 +1,7 @@
 //! Private records that travel while nodes fail.
 //!
-//! Two members and the owner have an agreement, the third voter's has none. One client files findings at the owner's node,
-//! each until the ledger has it.
+//! Two members and the owner have an agreement, the third voter's has none. One client files
+//! findings at the owner's node, each until the ledger has it.
 
 use std::{
     sync::{
@@ -69,7 +69,8 @@ impl Pool {
         }
     }
 
-    /// Lets the client finish, and asserts that partners have every finding, and nobody else has one; how many there are.
+    /// Lets the client finish, and asserts that partners have every finding, and nobody else has
+    /// one; how many there are.
     pub(crate) async fn close(&self, client: JoinHandle<()>, network: &Network) -> usize {
         self.stop.store(true, Ordering::Relaxed);
         client.await.expect("the client does not panic");
@@ -98,7 +99,8 @@ pub(crate) fn finding(reference: &str) -> Box<RawValue> {
     RawValue::from_string(record.to_string()).expect("it is JSON")
 }
 
-/// Whether the ledger has the finding now. The same again changes nothing, so it is filed until it has.
+/// Whether the ledger has the finding now. The same again changes nothing, so it is filed until it
+/// has.
 pub(crate) async fn file(client: &Client, document: &RawValue) -> bool {
     let documents = [document.to_owned()];
     let filing = client.file_records(TYPE, &documents, BatchMode::Strict, Some(COMMIT_WITHIN));

@@ -29,7 +29,8 @@ const BURST: usize = 30;
 pub struct Import {
     /// Duration of the command, or the command's output if not all records were committed.
     pub committed: Result<Duration, String>,
-    /// Time from the command's start until both partners had verified all records. `None` after a failure or timeout.
+    /// Time from the command's start until both partners had verified all records. `None` after a
+    /// failure or timeout.
     pub delivered: Option<Duration>,
     /// Increase of the Raft term in that time.
     pub elections: u64,
@@ -38,7 +39,8 @@ pub struct Import {
 /// Runs the scenario with default settings on [`SlowLink::INTERNATIONAL`].
 ///
 /// # Panics
-/// If the link is faster than specified, a record is not committed or delivered, or an election takes place.
+/// If the link is faster than specified, a record is not committed or delivered, or an election
+/// takes place.
 pub async fn check(links: &Links) {
     let link = SlowLink::INTERNATIONAL;
     let mut network = network(links, link).await;
@@ -84,7 +86,8 @@ pub async fn term(network: &Network) -> u64 {
     term
 }
 
-/// Has the voters' members agree to share control results, and imports [`RECORDS`] samples at a follower.
+/// Has the voters' members agree to share control results, and imports [`RECORDS`] samples at a
+/// follower.
 pub async fn import(network: &Network) -> Import {
     network.pool(TYPE, &VOTERS).await;
     let leader = network.leader_among(&VOTERS).await;
@@ -121,7 +124,8 @@ async fn run(mut command: Command) -> Result<String, String> {
     Err(format!("{printed}{}", String::from_utf8_lossy(&output.stderr)))
 }
 
-/// Waits until the other voters hold all records of `owner`. Returns false after [`DELIVERED_WITHIN`].
+/// Waits until the other voters hold all records of `owner`. Returns false after
+/// [`DELIVERED_WITHIN`].
 async fn await_delivery(network: &Network, owner: u64) -> bool {
     let member = network.member(owner);
     let deadline = Instant::now() + DELIVERED_WITHIN;

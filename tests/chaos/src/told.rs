@@ -14,8 +14,8 @@ use precinto_checkers::{
 use precinto_client::types::{Status, TransactionAnswer};
 use precinto_protocol::transaction::TransactionId;
 
-/// What clients did with a register, with times in microseconds of a [`Book`]. An authorization is a
-/// register: of the number that its terms name, if they name one.
+/// What clients did with a register, with times in microseconds of a [`Book`]. An authorization is
+/// a register: of the number that its terms name, if they name one.
 pub type Done = Interval<RegisterCall<u64>>;
 
 /// Everything that clients were told, written down as they are told it.
@@ -104,8 +104,8 @@ impl Book {
         self.pages().committed
     }
 
-    /// Asserts that each register's history since the last call is that of one register, which began without a
-    /// number; how many operations that are.
+    /// Asserts that each register's history since the last call is that of one register, which
+    /// began without a number; how many operations that are.
     pub fn assert_linearizable(&self) -> usize {
         let history = std::mem::take(&mut self.pages().history);
         let verdict = linear::check(&Register::default(), &history);
@@ -125,7 +125,8 @@ impl Book {
         self.pages().statuses.acknowledged()
     }
 
-    /// The history since it was last checked, one operation per line; also after a client has failed.
+    /// The history since it was last checked, one operation per line; also after a client has
+    /// failed.
     pub fn text(&self) -> String {
         let pages = self.pages.lock().unwrap_or_else(PoisonError::into_inner);
         let mut text = String::from("key invoked_us returned_us call\n");

@@ -20,7 +20,8 @@ use crate::{
 /// Commits that show that clients are served.
 const SOME: usize = 20;
 
-/// Raft entries that nodes keep for others, in networks where a node that was away needs a snapshot.
+/// Raft entries that nodes keep for others, in networks where a node that was away needs a
+/// snapshot.
 const FEW: &str = "16";
 
 /// What a node logs when it has caught up by one.

@@ -1,7 +1,8 @@
 //! The configuration changes only by proposals with enough yes ballots.
 //!
-//! The checker counts committed `vote` calls and applies enacted actions to its own copy of the configuration. It uses
-//! neither the stored proposals nor the rules of `precinto_protocol::governance`.
+//! The checker counts committed `vote` calls and applies enacted actions to its own copy of the
+//! configuration. It uses neither the stored proposals nor the rules of
+//! `precinto_protocol::governance`.
 
 #[cfg(test)]
 mod tests;
@@ -95,7 +96,8 @@ impl BallotChecker {
                 })?;
             }
             "withdraw" => self.motion(cbor::decode(args).map_err(malformed)?)?.closed = true,
-            // A member replaces its own node without ballots. The successor inherits the voter slot.
+            // A member replaces its own node without ballots. The successor inherits the voter
+            // slot.
             "replace-node" => {
                 let ReplaceNode { successor, .. } = cbor::decode(args).map_err(malformed)?;
                 if let Some((_, role)) = nodes.remove(&successor.replaces) {
@@ -114,10 +116,12 @@ impl BallotChecker {
         Ok(())
     }
 
-    /// Applies a proposal that a node enacted at this ledger time and height, and returns its actions.
+    /// Applies a proposal that a node enacted at this ledger time and height, and returns its
+    /// actions.
     ///
     /// # Errors
-    /// The proposal lacks yes ballots, is closed, has expired, is not due yet, or cancels a closed proposal.
+    /// The proposal lacks yes ballots, is closed, has expired, is not due yet, or cancels a closed
+    /// proposal.
     pub fn enacted(
         &mut self,
         id: ProposalId,

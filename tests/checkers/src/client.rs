@@ -66,8 +66,8 @@ impl ClientChecker {
     /// A client was told a status by a node.
     ///
     /// # Errors
-    /// It contradicts a final status that any node told before, or takes back one of this node since
-    /// it started. (Another node, or one that starts again, may be some blocks behind.)
+    /// It contradicts a final status that any node told before, or takes back one of this node
+    /// since it started. (Another node, or one that starts again, may be some blocks behind.)
     pub fn status(&mut self, node: NodeId, id: TransactionId, told: &Told) -> Verdict {
         let told_by = self.told_by.entry(node).or_default();
         if !told.is_final() {
@@ -105,8 +105,8 @@ impl ClientChecker {
         self.heights.remove(&node);
     }
 
-    /// A snapshot took the place of a node's ledger: it holds no outcomes of before any more, and may
-    /// say that it knows nothing of them. Its answers still never go back.
+    /// A snapshot took the place of a node's ledger: it holds no outcomes of before any more, and
+    /// may say that it knows nothing of them. Its answers still never go back.
     pub fn installed(&mut self, node: NodeId) {
         self.told_by.remove(&node);
     }

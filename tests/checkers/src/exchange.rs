@@ -1,4 +1,5 @@
-//! Private records: given and taken where that was agreed, and nowhere else; and what everybody is owed.
+//! Private records: given and taken where that was agreed, and nowhere else; and what everybody is
+//! owed.
 
 use std::collections::BTreeMap;
 
@@ -51,7 +52,8 @@ struct Register {
     records: BTreeMap<(MemberId, RecordId), Version<ControlFacts>>,
 }
 
-/// Knows control results, and agreements without days, scopes or successors. Times are microseconds.
+/// Knows control results, and agreements without days, scopes or successors. Times are
+/// microseconds.
 #[derive(Default)]
 pub struct ExchangeChecker {
     /// After each height that changed it.
@@ -63,8 +65,8 @@ pub struct ExchangeChecker {
 }
 
 impl Register {
-    /// What one member may have of another's records: as much as the best agreement allows that both have signed, and that
-    /// neither suspends or has left.
+    /// What one member may have of another's records: as much as the best agreement allows that
+    /// both have signed, and that neither suspends or has left.
     fn extent(&self, owner: &str, holder: &str) -> Extent {
         if owner == holder {
             return Extent::Whole;
@@ -138,7 +140,8 @@ impl ExchangeChecker {
     /// A node of the owner, which is at a height, gives a record.
     ///
     /// # Errors
-    /// It was not agreed there, or a block was known elsewhere for longer than a second that is not known there.
+    /// It was not agreed there, or a block was known elsewhere for longer than a second that is not
+    /// known there.
     pub fn given(&self, held: &Held, height: u64, now: u64) -> Verdict {
         let next = self.executed.range(height + 1..).next();
         ensure(next.is_none_or(|(_, first)| first + MAX_AGE >= now), CHECKER, || {
@@ -147,7 +150,8 @@ impl ExchangeChecker {
         self.agreed(held, height, held.extent)
     }
 
-    /// A node of the holder, which is at a height, takes a record. How much of it, its owner decides.
+    /// A node of the holder, which is at a height, takes a record. How much of it, its owner
+    /// decides.
     ///
     /// # Errors
     /// It was not agreed there, or is not the notarized record.

@@ -1,4 +1,5 @@
-//! Every active node ends with the whole history, unless a block was lost together with all nodes that held it.
+//! Every active node ends with the whole history, unless a block was lost together with all nodes
+//! that held it.
 
 use std::{collections::BTreeMap, ops::RangeInclusive};
 
@@ -26,7 +27,8 @@ impl HistoryChecker {
         self.replaced.push((node, heights));
     }
 
-    /// Whether some block is neither in the present `ledgers` of the active nodes, nor in their earlier ones.
+    /// Whether some block is neither in the present `ledgers` of the active nodes, nor in their
+    /// earlier ones.
     pub fn is_lost(&self, ledgers: &BTreeMap<NodeId, Heights>) -> bool {
         let earlier = self.replaced.iter().filter(|(node, _)| ledgers.contains_key(node));
         let held: Vec<&Heights> = earlier.map(|(_, it)| it).chain(ledgers.values()).collect();

@@ -70,8 +70,8 @@ impl LedgerChecker {
     /// [`latest_time`].
     ///
     /// # Errors
-    /// A height left out or repeated; a time that does not rise or lies too far ahead; another block
-    /// or root than another node has.
+    /// A height left out or repeated; a time that does not rise or lies too far ahead; another
+    /// block or root than another node has.
     pub fn executed(&mut self, node: NodeId, block: &BlockSeen, latest_ms: u64) -> Verdict {
         let height = self.heights.get(&node).map_or(0, |height| height + 1);
         ensure(block.height == height, CHECKER, || {

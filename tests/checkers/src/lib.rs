@@ -1,10 +1,11 @@
 //! Checkers (test oracles) that decide whether the observed behaviour of a network is correct.
 //!
 //! # Mental model
-//! The test driver (the simulator, or a test with real processes) reports its observations to each checker: a replica's
-//! state, an executed block, a response to a client. A checker retains only the data that it needs, and returns a
-//! [`Violation`] if a report breaks its property. Checkers never access a node directly, and share no code with the
-//! node except the formats and their verifiers.
+//! The test driver (the simulator, or a test with real processes) reports its observations to each
+//! checker: a replica's state, an executed block, a response to a client. A checker retains only
+//! the data that it needs, and returns a [`Violation`] if a report breaks its property. Checkers
+//! never access a node directly, and share no code with the node except the formats and their
+//! verifiers.
 //!
 //! | checker | property |
 //! |---|---|
@@ -22,7 +23,8 @@
 //! | [`history`] | every active node serves every block |
 //!
 //! # Invariants
-//! The same reports give the same results: no clock, randomness or I/O. The driver supplies times, in any unit.
+//! The same reports give the same results: no clock, randomness or I/O. The driver supplies times,
+//! in any unit.
 #![forbid(unsafe_code)]
 
 pub mod ballots;

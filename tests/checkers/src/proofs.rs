@@ -1,4 +1,5 @@
-//! A new proof verifies from the genesis alone, and shows what its node's state holds at that moment.
+//! A new proof verifies from the genesis alone, and shows what its node's state holds at that
+//! moment.
 
 use precinto_protocol::{
     identity::NodeId,
@@ -10,7 +11,8 @@ use crate::{Verdict, Violation, ensure};
 /// The name in this checker's violations.
 pub const CHECKER: &str = "proofs";
 
-/// Checks a node's proof of plain records. `current` has the keys and values that the node would return without a proof.
+/// Checks a node's proof of plain records. `current` has the keys and values that the node would
+/// return without a proof.
 ///
 /// # Errors
 /// The proof does not verify, or lists other records.

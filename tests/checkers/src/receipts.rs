@@ -1,4 +1,5 @@
-//! Every active node issues a receipt for a committed transaction of any age, and the receipts verify from the genesis alone.
+//! Every active node issues a receipt for a committed transaction of any age, and the receipts
+//! verify from the genesis alone.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +18,8 @@ pub const CHECKER: &str = "receipts";
 /// Checks the file with the receipts of the `active` nodes for the transaction `id`.
 ///
 /// # Errors
-/// The file does not verify, has another statement, or lacks a receipt that counts from one of the nodes.
+/// The file does not verify, has another statement, or lacks a receipt that counts from one of the
+/// nodes.
 pub fn expect_valid(
     id: TransactionId,
     genesis: &Trust,

@@ -29,15 +29,16 @@ const WAIT: Duration = Duration::from_secs(2);
 /// Pause before a transaction is submitted again.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// How long a transaction may take, whatever happens to the nodes: a writer's node may be down while a
-/// test waits for something else. Shorter than the expiry of an [`Author`]'s transactions.
+/// How long a transaction may take, whatever happens to the nodes: a writer's node may be down
+/// while a test waits for something else. Shorter than the expiry of an [`Author`]'s transactions.
 const COMMITTED_WITHIN: Duration = Duration::from_secs(240);
 
-/// Commits at full speed beyond those that a test waits for, so that the test's next fault meets transactions in flight.
+/// Commits at full speed beyond those that a test waits for, so that the test's next fault meets
+/// transactions in flight.
 const OVERRUN: usize = 20;
 
-/// Pause of a writer after each further commit. At full speed, the writers would take both cores while a test waits for
-/// something else.
+/// Pause of a writer after each further commit. At full speed, the writers would take both cores
+/// while a test waits for something else.
 const IDLE_PAUSE: Duration = Duration::from_millis(200);
 
 /// A transaction that a node said is committed.
@@ -51,8 +52,8 @@ pub struct Acknowledged {
     pub at: Instant,
 }
 
-/// Writers that submit one transaction after the other, each until it is committed. They run at full speed during
-/// [`Load::goes_on`] and shortly after, and slowly at other times.
+/// Writers that submit one transaction after the other, each until it is committed. They run at
+/// full speed during [`Load::goes_on`] and shortly after, and slowly at other times.
 #[derive(Debug)]
 pub struct Load {
     stop: Arc<AtomicBool>,
@@ -136,8 +137,8 @@ impl Writer {
         contracts.iter().find(|it| it.name == aeo::CONTRACT).expect("aeo is installed").version
     }
 
-    /// Submits the same bytes until they are committed; the height of their block, or `None` after an upgrade of the
-    /// contract.
+    /// Submits the same bytes until they are committed; the height of their block, or `None` after
+    /// an upgrade of the contract.
     async fn submit(&self, transaction: &Transaction) -> Option<u64> {
         loop {
             match self.client.submit(transaction, Some(WAIT)).await {

@@ -35,18 +35,18 @@ pub const VOTERS: [u64; 3] = [1, 2, 3];
 /// Its learner.
 pub const LEARNER: u64 = 4;
 
-/// Networks of one process that run at once: four nodes each, which wait most of the time, are what two
-/// cores carry without elections being lost to waiting.
+/// Networks of one process that run at once: four nodes each, which wait most of the time, are what
+/// two cores carry without elections being lost to waiting.
 pub const MAX_NETWORKS: usize = 3;
 
 static SLOTS: Semaphore = Semaphore::const_new(MAX_NETWORKS);
 
-/// Nodes notarize who read what when a period ends, by default every full hour. A test that counts blocks
-/// or transactions must not meet that: no period of this length ends.
+/// Nodes notarize who read what when a period ends, by default every full hour. A test that counts
+/// blocks or transactions must not meet that: no period of this length ends.
 const NO_READINGS: (&str, u64) = ("reading-period-ms", 1_000_000_000_000_000);
 
-/// How long nodes may take to start, elect a leader and answer. The first start compiles the contracts,
-/// which can take four nodes on a busy machine more than a minute.
+/// How long nodes may take to start, elect a leader and answer. The first start compiles the
+/// contracts, which can take four nodes on a busy machine more than a minute.
 const READY_WITHIN: Duration = Duration::from_secs(180);
 
 /// A network. Dropping it kills its nodes.
@@ -68,8 +68,8 @@ impl Network {
         Self::start_with(&[]).await
     }
 
-    /// Starts the development network without its learner, which saves a quarter of the processor time. A proof then needs
-    /// all three voters.
+    /// Starts the development network without its learner, which saves a quarter of the processor
+    /// time. A proof then needs all three voters.
     pub async fn start_voters() -> Network {
         let mut network = Self::make().await;
         network.nodes.remove(&LEARNER);
@@ -85,7 +85,8 @@ impl Network {
         network
     }
 
-    /// Starts the development network with another election timeout. The first election takes at least that long.
+    /// Starts the development network with another election timeout. The first election takes at
+    /// least that long.
     pub async fn start_with_election_timeout(timeout: Duration) -> Network {
         let mut network = Self::make().await;
         let setting = format!("election_timeout_ms = {}", timeout.as_millis());
@@ -120,8 +121,8 @@ impl Network {
         Self::make_of(DEVELOPMENT).await
     }
 
-    /// The network of `network-configs/<name>.toml`, its nodes not running yet. A path is of a network
-    /// file elsewhere.
+    /// The network of `network-configs/<name>.toml`, its nodes not running yet. A path is of a
+    /// network file elsewhere.
     pub async fn make_of(name: &str) -> Network {
         let address = own_address();
         Self::make_with(name, &[], |_| address).await
@@ -142,9 +143,10 @@ impl Network {
         Self::make_in(address(VOTERS[0]), init).await
     }
 
-    /// Returns the network that `found` creates, with no node running. `found` gets the binary, an empty directory and
-    /// the network's loopback address, and returns a member's network directory, which becomes [`Network::directory`].
-    /// The other members' nodes are added with [`Network::adopt`].
+    /// Returns the network that `found` creates, with no node running. `found` gets the binary, an
+    /// empty directory and the network's loopback address, and returns a member's network
+    /// directory, which becomes [`Network::directory`]. The other members' nodes are added with
+    /// [`Network::adopt`].
     pub async fn founded_by(found: impl FnOnce(&Program, &Path, Ipv4Addr) -> PathBuf) -> Network {
         let address = own_address();
         Self::make_in(address, |program, root| found(program, root, address)).await
@@ -386,7 +388,8 @@ impl Network {
         .await;
     }
 
-    /// Waits until a node can prove a transaction. Until then, the node's other proofs may show an older state.
+    /// Waits until a node can prove a transaction. Until then, the node's other proofs may show an
+    /// older state.
     pub async fn proves(&self, id: u64, transaction: &str) {
         let client = self.client(id);
         eventually(&format!("node {id} proves {transaction}"), READY_WITHIN, async || {

@@ -66,8 +66,8 @@ impl Node {
         std::fs::read_to_string(self.log_file()).unwrap_or_default()
     }
 
-    /// Puts its data and its vault on a disk of their own of that size, from the next start on. The disk lasts as
-    /// long as the process: what it held is gone with it.
+    /// Puts its data and its vault on a disk of their own of that size, from the next start on. The
+    /// disk lasts as long as the process: what it held is gone with it.
     pub(crate) fn use_small_disk(&mut self, mib: u64) {
         self.small_disk_mib = Some(mib);
     }
@@ -145,7 +145,8 @@ impl Node {
         };
         let process = command
             .arg(&self.directory)
-            // A node finds its compiled contracts as in production; `Network` links that directory to the shared one.
+            // A node finds its compiled contracts as in production; `Network` links that directory
+            // to the shared one.
             .env_remove(SHARED_MODULES)
             .env(CLOCK_SHIFT, self.clock_shift_file())
             .envs(environment.iter().cloned())
@@ -183,7 +184,8 @@ impl Node {
     }
 }
 
-/// `node run` in a name space where data and vault are on a new file system, with copies of what was in them.
+/// `node run` in a name space where data and vault are on a new file system, with copies of what
+/// was in them.
 fn on_small_disk(program: &Program, mib: u64) -> Command {
     const SCRIPT: &str = r#"set -e
         rm -rf "$3/data.before" && cp -a "$3/data" "$3/data.before"

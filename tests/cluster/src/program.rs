@@ -38,7 +38,8 @@ impl Program {
         choose_once(&CHOSEN, path, "a binary")
     }
 
-    /// Selects the directory of built contracts for all networks that this process creates from now on.
+    /// Selects the directory of built contracts for all networks that this process creates from now
+    /// on.
     ///
     /// # Errors
     /// If the directory does not exist, or one was already selected.
@@ -46,7 +47,8 @@ impl Program {
         choose_once(&CHOSEN_CONTRACTS, directory, "a directory of contracts")
     }
 
-    /// Selects the directory of network files for all networks that this process creates from now on.
+    /// Selects the directory of network files for all networks that this process creates from now
+    /// on.
     ///
     /// # Errors
     /// If the directory does not exist, or one was already selected.
@@ -129,7 +131,8 @@ pub fn contracts() -> PathBuf {
     contracts
 }
 
-/// Returns the directory of the compiled contracts that all tests share. Compiling them takes a process many seconds.
+/// Returns the directory of the compiled contracts that all tests share. Compiling them takes a
+/// process many seconds.
 pub(crate) fn shared_modules() -> PathBuf {
     build_directory().with_file_name("test-modules")
 }

@@ -8,7 +8,8 @@ use std::{
 use memchr::memmem;
 use rocksdb::{DB, IteratorMode, Options};
 
-/// Byte strings that betray a record: its wrapped key, and the end that all its search tokens share.
+/// Byte strings that betray a record: its wrapped key, and the end that all its search tokens
+/// share.
 #[derive(Debug)]
 pub struct Traces {
     vault: PathBuf,
@@ -16,8 +17,8 @@ pub struct Traces {
 }
 
 impl Traces {
-    /// Reads the traces of the record with this commitment from a node's directory. Returns `None` if the vault does not
-    /// have the record, or changed during the read.
+    /// Reads the traces of the record with this commitment from a node's directory. Returns `None`
+    /// if the vault does not have the record, or changed during the read.
     pub fn read(node: &Path, commitment: &str) -> Option<Traces> {
         let vault = node.join("vault");
         let commitment = hex::decode(commitment).ok()?;
@@ -49,7 +50,8 @@ pub fn database_files(vault: &Path) -> Vec<PathBuf> {
     files
 }
 
-/// Inverts one bit of a file; `bit` is taken modulo the file's length. A second call restores the file.
+/// Inverts one bit of a file; `bit` is taken modulo the file's length. A second call restores the
+/// file.
 pub fn flip_bit(file: &Path, bit: usize) {
     let mut bytes = fs::read(file).expect("the file exists");
     let at = bit / 8 % bytes.len();
@@ -57,7 +59,8 @@ pub fn flip_bit(file: &Path, bit: usize) {
     fs::write(file, bytes).expect("the file is ours");
 }
 
-/// Returns the number of keys, records and search tokens in a stopped node's vault; `None` if any cannot be read.
+/// Returns the number of keys, records and search tokens in a stopped node's vault; `None` if any
+/// cannot be read.
 pub fn count_rows(node: &Path) -> Option<usize> {
     let tables = ["keys", "records", "terms"];
     let db =

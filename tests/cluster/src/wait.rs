@@ -4,13 +4,15 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
-/// Deadline for anything that a test expects to happen. Generous, because many networks share two cores.
+/// Deadline for anything that a test expects to happen. Generous, because many networks share two
+/// cores.
 pub const PATIENCE: Duration = Duration::from_secs(120);
 
 /// How long a request waits for its commit: the longest `timeout_ms` that the API accepts.
 pub const WAIT: Duration = Duration::from_secs(30);
 
-/// The first pause between two probes. Later pauses grow, because a probe takes processor time from the nodes.
+/// The first pause between two probes. Later pauses grow, because a probe takes processor time from
+/// the nodes.
 const FIRST_PAUSE: Duration = Duration::from_millis(20);
 
 const LONGEST_PAUSE: Duration = Duration::from_millis(200);

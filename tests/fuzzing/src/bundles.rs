@@ -33,8 +33,8 @@ pub(crate) static TRUST: LazyLock<Trust> = LazyLock::new(|| {
     }
 });
 
-/// A file is refused or verified, whatever is in it. So that the bytes get beyond its hash and the first
-/// signature, they are taken as what a file wraps, too, and every signature is believed.
+/// A file is refused or verified, whatever is in it. So that the bytes get beyond its hash and the
+/// first signature, they are taken as what a file wraps, too, and every signature is believed.
 pub(crate) fn proof(bytes: &[u8]) {
     if let Ok(bundle) = ProofBundle::decode(bytes) {
         assert_eq!(bundle.encode(), bytes, "one encoding per bundle");

@@ -7,7 +7,8 @@ use precinto_server::{network_config::NetworkConfig, node_config::NodeConfig};
 /// The one contract that is installed: others are unknown ones.
 const AEO: &str = include_str!("../../../contracts/aeo/manifest.toml");
 
-/// Whatever a `node.toml` or a network file says, it is read, or refused with a problem that names the file.
+/// Whatever a `node.toml` or a network file says, it is read, or refused with a problem that names
+/// the file.
 pub(crate) fn config(bytes: &[u8]) {
     let folder = tempfile::tempdir().expect("a temporary directory");
     let file = folder.path().join("written.toml");

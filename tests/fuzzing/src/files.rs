@@ -21,7 +21,8 @@ use zip::{CompressionMethod, ZipWriter, write::SimpleFileOptions};
 /// Separates the parts of an input: a form feed.
 const BREAK: u8 = 0x0c;
 
-/// Returns the named files of an input. A target packs them itself, because a mutation would break an archive's checksums.
+/// Returns the named files of an input. A target packs them itself, because a mutation would break
+/// an archive's checksums.
 fn parts(bytes: &[u8]) -> impl Iterator<Item = (&str, &[u8])> {
     bytes.split(|it| *it == BREAK).filter_map(|part| {
         let end = part.iter().position(|it| *it == b'\n')?;
@@ -83,7 +84,8 @@ pub(crate) fn workbook(bytes: &[u8]) {
     rows(zip.finish().expect("writing to memory cannot fail").get_ref());
 }
 
-/// Applies a mapping, in TOML or JSON, to the table that follows it. Rows survive their way out of a decoder process.
+/// Applies a mapping, in TOML or JSON, to the table that follows it. Rows survive their way out of
+/// a decoder process.
 pub(crate) fn mapping(bytes: &[u8]) {
     let Some(end) = bytes.iter().position(|it| *it == BREAK) else { return };
     let text = String::from_utf8_lossy(&bytes[..end]);
@@ -119,7 +121,8 @@ pub(crate) fn model(bytes: &[u8]) {
     }
 }
 
-/// Checks the input as a backup, and as the content of a backup of each format. A check leaves no file behind.
+/// Checks the input as a backup, and as the content of a backup of each format. A check leaves no
+/// file behind.
 pub(crate) fn backup(bytes: &[u8]) {
     let first =
         cbor::encode(&(tagged("precinto/node-backup", &[bytes]), ByteVec::from(bytes.to_vec())));

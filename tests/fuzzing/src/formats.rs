@@ -133,7 +133,8 @@ pub(crate) fn checkpoint(bytes: &[u8]) {
     }
 }
 
-/// What nodes say to each other about private records. Nothing that was not committed to is proven by it.
+/// What nodes say to each other about private records. Nothing that was not committed to is proven
+/// by it.
 pub(crate) fn exchange_messages(bytes: &[u8]) {
     decoded::<Ask>(bytes);
     decoded::<WantedChunk>(bytes);

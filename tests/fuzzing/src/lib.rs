@@ -1,11 +1,12 @@
 //! The logic of each fuzz target, as a plain function.
 //!
 //! # Mental model
-//! A target is a function that takes bytes and must return for every input; a panic is a failure. The binaries in
-//! `fuzz/` call it with inputs from libFuzzer. This crate's tests call it with every file of the corpus
-//! (`fuzz/corpus/<target>/`), so each finding becomes a regression test. *Decoder* targets use the bytes directly.
-//! *Model* targets derive a test case from the bytes (a tree and a proof, a sequence of calls, a module), and compare
-//! the code with a simpler implementation or with itself.
+//! A target is a function that takes bytes and must return for every input; a panic is a failure.
+//! The binaries in `fuzz/` call it with inputs from libFuzzer. This crate's tests call it with
+//! every file of the corpus (`fuzz/corpus/<target>/`), so each finding becomes a regression test.
+//! *Decoder* targets use the bytes directly. *Model* targets derive a test case from the bytes (a
+//! tree and a proof, a sequence of calls, a module), and compare the code with a simpler
+//! implementation or with itself.
 //!
 //! # What this crate must never depend on
 //! Clocks, randomness or the network: the same input must always cause the same behaviour.

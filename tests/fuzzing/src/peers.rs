@@ -1,4 +1,5 @@
-//! What other nodes send: Raft messages to a live replica, streams of frames, requests, gossip and introductions.
+//! What other nodes send: Raft messages to a live replica, streams of frames, requests, gossip and
+//! introductions.
 
 mod replica;
 
@@ -31,7 +32,8 @@ pub(crate) fn frames(bytes: &[u8]) {
     }
 }
 
-/// Decodes requests, their replies, and gossip. Merging a peer's id keys a second time changes nothing.
+/// Decodes requests, their replies, and gossip. Merging a peer's id keys a second time changes
+/// nothing.
 pub(crate) fn peer_messages(bytes: &[u8]) {
     if let Some(PeerRequest::IdKeys(keys)) = decoded(bytes) {
         let merged = IdKeys::default().merged(&keys);
@@ -49,8 +51,8 @@ pub(crate) fn peer_messages(bytes: &[u8]) {
     let _ = TransparentStatement::decode(bytes);
 }
 
-/// The signed states of the seeds have no nodes, so no input may introduce one. The input is also wrapped as a file,
-/// to pass the file's checksum.
+/// The signed states of the seeds have no nodes, so no input may introduce one. The input is also
+/// wrapped as a file, to pass the file's checksum.
 pub(crate) fn introduction(bytes: &[u8]) {
     let ledger = ledger_with(&RegistryKey::signer_set(), cbor::encode(&TRUST.signers));
     let (file, epoch) = match cbor::decode::<ProofBundle>(bytes) {

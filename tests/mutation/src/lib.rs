@@ -1,11 +1,12 @@
-//! Mutation testing: deliberate bugs that the simulator must find, to show that its checks are effective.
+//! Mutation testing: deliberate bugs that the simulator must find, to show that its checks are
+//! effective.
 //!
 //! # Mental model
-//! A mutation is one line that introduces a plausible bug: `if mutated("skip-fsync") { ... }`. The product crates
-//! enable these lines only with their cargo feature `mutations`. Without the feature, the condition is the constant
-//! `false`, and has no cost in the shipped code. With the feature, a mutation takes effect only on a thread where
-//! [`Active`] enables it. Each simulation run is single-threaded, so several mutations can be tested concurrently in
-//! separate runs.
+//! A mutation is one line that introduces a plausible bug: `if mutated("skip-fsync") { ... }`. The
+//! product crates enable these lines only with their cargo feature `mutations`. Without the
+//! feature, the condition is the constant `false`, and has no cost in the shipped code. With the
+//! feature, a mutation takes effect only on a thread where [`Active`] enables it. Each simulation
+//! run is single-threaded, so several mutations can be tested concurrently in separate runs.
 #![forbid(unsafe_code)]
 
 mod list;

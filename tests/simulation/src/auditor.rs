@@ -1,4 +1,5 @@
-//! An auditor who has only the genesis, and requests the history, receipts and proofs from every node of a settled run.
+//! An auditor who has only the genesis, and requests the history, receipts and proofs from every
+//! node of a settled run.
 
 use precinto_checkers::{Violation, history, proofs, receipts};
 use precinto_core::prove::dated_seals;
@@ -58,7 +59,8 @@ fn check_history(nodes: &[&Process], stage: &mut Stage) -> Step<u64> {
     Ok(1)
 }
 
-/// Returns committed transactions from the height `first` on: the oldest, the newest, and some in between.
+/// Returns committed transactions from the height `first` on: the oldest, the newest, and some in
+/// between.
 fn sample(first: u64, stage: &Stage) -> Vec<TransactionId> {
     let executions = stage.watch.model.executions();
     let all: Vec<_> =
@@ -91,7 +93,8 @@ fn check_receipts(
     Ok(())
 }
 
-/// Counts the seals with a root key's cosignature, except those with which a recovery began an epoch.
+/// Counts the seals with a root key's cosignature, except those with which a recovery began an
+/// epoch.
 fn count_root_seals(seals: &[Seal], stage: &mut Stage) {
     let mut epoch = 0;
     for Seal { head, .. } in seals {

@@ -258,7 +258,8 @@ fn target() -> PathBuf {
     built.expect("contracts are built beside the program: scripts/build-contracts.sh").into()
 }
 
-/// Returns the module to which `probe` is upgraded: the same code, with a custom section that changes its hash.
+/// Returns the module to which `probe` is upgraded: the same code, with a custom section that
+/// changes its hash.
 fn upgrade() -> Vec<u8> {
     [&modules()[PROBE][..], b"\x00\x03\x02v2"].concat()
 }

@@ -1,5 +1,5 @@
-//! Clients: each has one call under way, repeats it elsewhere with the same id when no answer comes,
-//! and keeps what it was told for the checkers.
+//! Clients: each has one call under way, repeats it elsewhere with the same id when no answer
+//! comes, and keeps what it was told for the checkers.
 
 use minicbor::bytes::ByteVec;
 use precinto_checkers::linear::{GrowingCall, Interval, RegisterCall};
@@ -58,7 +58,8 @@ pub(crate) fn call(
     Transaction::new(Statement::sign(call, author))
 }
 
-/// Draws the number of a key. Each epoch has its own keys, because a recovery may cut off acknowledged writes.
+/// Draws the number of a key. Each epoch has its own keys, because a recovery may cut off
+/// acknowledged writes.
 fn key_number(stage: &mut Stage) -> u64 {
     let keys = stage.parameters.keys;
     keys * u64::from(stage.channel.origin.epoch) + stage.random.below(keys)

@@ -35,7 +35,8 @@ impl Contacts {
         self.0.contains_key(&node)
     }
 
-    /// Returns the contacts that the registry lacks, and its learners that are said to be voters by now.
+    /// Returns the contacts that the registry lacks, and its learners that are said to be voters by
+    /// now.
     pub(crate) fn ids(&self, registered: &[Node]) -> BTreeSet<NodeId> {
         let is_news = |id: NodeId, role| match registered.iter().find(|it| it.id == id) {
             Some(known) => known.role == NodeRole::Learner && role == NodeRole::Voter,

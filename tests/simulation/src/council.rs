@@ -1,4 +1,5 @@
-//! The members' admins: they propose changes of the configuration, vote, and start the nodes that were admitted.
+//! The members' admins: they propose changes of the configuration, vote, and start the nodes that
+//! were admitted.
 
 use precinto_protocol::{
     cbor,

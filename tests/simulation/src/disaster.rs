@@ -1,4 +1,5 @@
-//! The loss of a majority of the voters, and the recovery from it, as `precinto root recover`, `sign` and `apply` do it.
+//! The loss of a majority of the voters, and the recovery from it, as `precinto root recover`,
+//! `sign` and `apply` do it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -49,7 +50,8 @@ fn failed(node: NodeId, error: &RecoveryError) -> Stop {
 }
 
 impl World {
-    /// Destroys a majority of the voters, stops the other nodes, and recovers the channel from them.
+    /// Destroys a majority of the voters, stops the other nodes, and recovers the channel from
+    /// them.
     ///
     /// # Errors
     /// The recovery fails, or a checker refuses its result.
@@ -61,7 +63,8 @@ impl World {
         }
         let alive = |it: &NodeId| matches!(self.machines[it].state, State::Up | State::Down);
         let alive: Vec<NodeId> = self.machines.keys().copied().filter(alive).collect();
-        // A founder's ledger lists the node from the start, so it can draft however far behind it is.
+        // A founder's ledger lists the node from the start, so it can draft however far behind it
+        // is.
         let founders = self.stage.channel.genesis.nodes.len() as u64;
         let drafts =
             |it: &NodeId| *it <= founders && !voters.contains(it) && !self.is_replaced(*it);
@@ -174,7 +177,8 @@ impl World {
         Ok(file)
     }
 
-    /// Applies the statement on a disk that fails at each write in turn, with a power failure after every attempt.
+    /// Applies the statement on a disk that fails at each write in turn, with a power failure after
+    /// every attempt.
     fn apply_with_crashes(&mut self, node: NodeId, signed: &SignedStatement) -> Step<Storage> {
         let mut writes = self.stage.random.below(3);
         loop {

@@ -131,8 +131,9 @@ impl World {
     }
 
     /// A minority of clocks may be wrong at a time: more cannot be told from the right ones. Where
-    /// nodes are lost or voted out, none is off by so much that voters refuse its blocks: what such a leader left
-    /// in its own log keeps a last pair of voters from committing until time has got there.
+    /// nodes are lost or voted out, none is off by so much that voters refuse its blocks: what such
+    /// a leader left in its own log keeps a last pair of voters from committing until time has got
+    /// there.
     fn jump_clock(&mut self, node: NodeId) -> bool {
         let wrong = self.machines.values().filter(|machine| machine.skew_ms != 0).count() as u64;
         if wrong >= (self.stage.parameters.voters - 1) / 2 {

@@ -1,4 +1,5 @@
-//! A panic within a process, caught: on a damaged disk it is how a node ends, elsewhere a violation.
+//! A panic within a process, caught: on a damaged disk it is how a node ends, elsewhere a
+//! violation.
 
 use std::{
     cell::RefCell,

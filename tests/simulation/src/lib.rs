@@ -1,11 +1,13 @@
-//! Deterministic simulation of whole nodes, with one virtual clock, one event queue and one seeded random generator.
+//! Deterministic simulation of whole nodes, with one virtual clock, one event queue and one seeded
+//! random generator.
 //!
 //! # Mental model
-//! A seed determines a [simulation run](run), which the code calls a *world*: the number of nodes, clients and keys,
-//! the latency of disks and links, and the faults. The nodes run the real code: consensus, execution with the built
-//! contracts, storage on simulated disks, and the steps of `precinto-core`. Events, processed in the order of virtual
-//! time, replace a node's threads. A run starts with a fault phase (*trouble*). Then all faults are removed, and the
-//! network must converge. The checkers of `precinto-checkers` validate every step and the final state.
+//! A seed determines a [simulation run](run), which the code calls a *world*: the number of nodes,
+//! clients and keys, the latency of disks and links, and the faults. The nodes run the real code:
+//! consensus, execution with the built contracts, storage on simulated disks, and the steps of
+//! `precinto-core`. Events, processed in the order of virtual time, replace a node's threads. A run
+//! starts with a fault phase (*trouble*). Then all faults are removed, and the network must
+//! converge. The checkers of `precinto-checkers` validate every step and the final state.
 //!
 //! ```text
 //!  seed --> parameters --> event queue --> machine: process --> outputs --> event queue
@@ -14,8 +16,10 @@
 //! ```
 //!
 //! # Invariants
-//! * The same seed gives the same trace: a run uses no real clock, no threads, and no order that depends on addresses.
-//! * Faults stay within what the nodes are guaranteed to tolerate: a minority of the clocks and of the disks at a time.
+//! * The same seed gives the same trace: a run uses no real clock, no threads, and no order that
+//!   depends on addresses.
+//! * Faults stay within what the nodes are guaranteed to tolerate: a minority of the clocks and of
+//!   the disks at a time.
 //!
 //! # What this crate must never depend on
 //! `precinto-server`, `precinto-network`, tokio.

@@ -1,5 +1,6 @@
 //! The operators of the administrations: they replace nodes that are lost, one at a time, by
-//! governance as `precinto node replace` and `precinto node promote` do. They also complete stuck seals.
+//! governance as `precinto node replace` and `precinto node promote` do. They also complete stuck
+//! seals.
 
 use precinto_checkers::Verdict;
 use precinto_protocol::{
@@ -65,7 +66,8 @@ impl World {
             && self.keeps_history(|other| other != node)
     }
 
-    /// Whether a running node that `stays` holds the whole history, as the pre-flight check of a retirement demands.
+    /// Whether a running node that `stays` holds the whole history, as the pre-flight check of a
+    /// retirement demands.
     pub(crate) fn keeps_history(&self, stays: impl Fn(NodeId) -> bool) -> bool {
         let staying =
             self.machines.values().filter(|it| stays(it.node) && !self.is_replaced(it.node));

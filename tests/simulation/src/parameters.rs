@@ -173,8 +173,8 @@ pub struct Parameters {
 }
 
 impl Parameters {
-    /// What a node keeps below its synced ledger: bytes of which large blocks have more, and small ones
-    /// less.
+    /// What a node keeps below its synced ledger: bytes of which large blocks have more, and small
+    /// ones less.
     pub(crate) fn margin(&self) -> Margin {
         Margin { entries: self.keep_entries, bytes: self.keep_entries * TYPICAL_BLOCK_BYTES }
     }

@@ -15,8 +15,8 @@ use precinto_vm::limits::THREAD_STACK_BYTES;
 
 use crate::world::{Report, run};
 
-/// Runs the worlds of `seeds` on `threads` threads and hands each report to `each` as it comes, until
-/// that says `false`.
+/// Runs the worlds of `seeds` on `threads` threads and hands each report to `each` as it comes,
+/// until that says `false`.
 ///
 /// # Panics
 /// If a thread cannot be started, or a world panics outside of a node's process.

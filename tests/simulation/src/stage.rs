@@ -124,7 +124,8 @@ impl Stage {
         self.after(delay, Event::Wake(node, life, wake));
     }
 
-    /// Drops the messages and the timers of all nodes. Nodes of different epochs refuse each other's connections.
+    /// Drops the messages and the timers of all nodes. Nodes of different epochs refuse each
+    /// other's connections.
     pub(crate) fn forget_nodes(&mut self) {
         self.queue
             .retain(|_, it| !matches!(it, Event::Arrive(_) | Event::Wake(..) | Event::Start(_)));

@@ -325,8 +325,8 @@ impl World {
         (!is_lost).then(|| format!("the backfill of node {} does not end", node.host.node))
     }
 
-    /// A private record that a node is owed and lacks, or has without its owner knowing. What only a node had that
-    /// was replaced, nobody gets.
+    /// A private record that a node is owed and lacks, or has without its owner knowing. What only
+    /// a node had that was replaced, nobody gets.
     fn undelivered(&self) -> Option<String> {
         let Watch { exchange, .. } = &self.stage.watch;
         let active = || self.stage.watch.nodes().iter().filter(|node| node.is_active());

@@ -1,4 +1,5 @@
-//! A short selection of worlds: they hold, they repeat themselves, and something goes wrong in them.
+//! A short selection of worlds: they hold, they repeat themselves, and something goes wrong in
+//! them.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,8 @@
 //! A client for one gRPC method, etcd's `KV.Put`, over plaintext HTTP/2 (RFC 9113).
 //!
-//! etcd's JSON gateway would triple the server's CPU time per put, and Debian does not ship etcd's benchmark tool.
-//! Like etcd's own client, this one multiplexes its requests over one connection to a member.
+//! etcd's JSON gateway would triple the server's CPU time per put, and Debian does not ship etcd's
+//! benchmark tool. Like etcd's own client, this one multiplexes its requests over one connection to
+//! a member.
 
 use std::{
     collections::BTreeMap,
@@ -16,8 +17,8 @@ use anyhow::{Context, bail, ensure};
 /// Size of each value.
 pub(super) const VALUE_BYTES: usize = 300;
 
-/// Limit that keeps the outstanding requests within HTTP/2's initial window of 64 KiB, so the client need not
-/// track flow control.
+/// Limit that keeps the outstanding requests within HTTP/2's initial window of 64 KiB, so the
+/// client need not track flow control.
 const MAX_CLIENTS: usize = 128;
 
 /// Window granted to the server once: enough for 30 million responses.
@@ -48,8 +49,8 @@ const REQUEST_HEADERS: [(&str, &str); 6] = [
     ("te", "trailers"),
 ];
 
-/// Puts new keys for `time`, with `clients` requests outstanding, and returns the latency of each put. Every client
-/// sends at least one request. A put that fails is an error.
+/// Puts new keys for `time`, with `clients` requests outstanding, and returns the latency of each
+/// put. Every client sends at least one request. A put that fails is an error.
 pub(super) fn put(
     member: SocketAddr,
     clients: usize,
@@ -83,7 +84,8 @@ pub(super) fn put(
         let Frame { kind, flags, stream, payload } =
             connection.receive().with_context(|| format!("no response from etcd at {member}"))?;
         match kind {
-            // Only a successful call has a response message; a failed call has nothing but trailers.
+            // Only a successful call has a response message; a failed call has nothing but
+            // trailers.
             DATA => latencies.extend(outstanding.remove(&stream).map(|sent| sent.elapsed())),
             HEADERS if flags & END_STREAM == 0 => {}
             HEADERS | RST_STREAM if outstanding.contains_key(&stream) => {

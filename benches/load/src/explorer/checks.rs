@@ -22,7 +22,8 @@ const NAMES: usize = 1_000;
 /// An entry with the match that it must have, and the record that it must find or suggest.
 type Case = (String, &'static str, Option<usize>);
 
-/// Times a list of identifiers, its proof and a list of names. The partner reports each name in a result as a read.
+/// Times a list of identifiers, its proof and a list of names. The partner reports each name in a
+/// result as a read.
 pub(super) async fn measure(network: &Network, records: usize) -> anyhow::Result<Vec<TimedCheck>> {
     let partner = recognize(network).await?;
     let record = |row: usize| (row * STEP + 13) % records;
@@ -91,7 +92,8 @@ async fn recognize(network: &Network) -> anyhow::Result<Client> {
     Ok(network.client(VOTERS[1]))
 }
 
-/// Returns the times of checking a list, in milliseconds. The wait for the node's indexes is not timed.
+/// Returns the times of checking a list, in milliseconds. The wait for the node's indexes is not
+/// timed.
 async fn check(client: &Client, cases: &[Case], eligible: usize) -> anyhow::Result<Vec<f64>> {
     let list = ListCheck::new(cases.iter().map(|it| it.0.clone()));
     let mut times = Vec::new();

@@ -1,4 +1,5 @@
-//! The queries `find` and `benefit`: an identifier's authorizations, and their eligibility under an arrangement.
+//! The queries `find` and `benefit`: an identifier's authorizations, and their eligibility under an
+//! arrangement.
 
 use alloc::{collections::BTreeMap, string::String, vec, vec::Vec};
 

@@ -13,7 +13,10 @@ export type Threat = NonNullable<Scored["threats"]>[number];
 export const isRelative = (feature: string): boolean => feature.endsWith("_vs_median");
 
 export interface Wording {
-  /** A reason of a declaration's score, or of one of its threats. For a newer node's feature or threat, the node's sentence. */
+  /**
+   * A reason of a declaration's score, or of one of its threats. For a newer node's feature or threat, the node's
+   * sentence.
+   */
   reason: (reason: Reason, threat?: Threat) => string;
   /** Names fields of a declaration. */
   fields: (names: string[] | undefined) => string;

@@ -21,7 +21,10 @@ import css from "./controls.module.css";
 import { EntryFields } from "./EntryFields";
 import { EditorContext, type Fault, useFaultText } from "./inputs";
 
-/** A new result that answers a partner's. Only the consignment's identifiers are taken over, because the rest is the partner's. */
+/**
+ * A new result that answers a partner's. Only the consignment's identifiers are taken over, because the rest is the
+ * partner's.
+ */
 export function Answer(id: Id): ReactElement {
   const start = (result: Result): JsonObject => ({
     identifiers: listAt(documentOf(result), "/identifiers"),

@@ -1,4 +1,6 @@
-/** The seized quantities of one kind of goods, by route and by concealment. Different goods or units are never added up. */
+/**
+ * The seized quantities of one kind of goods, by route and by concealment. Different goods or units are never added up.
+ */
 import type { ReactElement } from "react";
 import type { Schemas } from "../../api/client";
 import { useOutlineWords } from "../../records/outline";

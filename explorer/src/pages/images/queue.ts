@@ -1,4 +1,6 @@
-/** The gallery's list as an annotator's work queue. A scan's address holds the list's filters in the parameter `list`. */
+/**
+ * The gallery's list as an annotator's work queue. A scan's address holds the list's filters in the parameter `list`.
+ */
 import { useLocation, useSearchParams } from "wouter";
 import { allPending } from "../../records/proposals";
 import { scansOf, type } from "../../records/scans/scans";
@@ -44,7 +46,8 @@ export function useQueue(scan: Scan, captured: string | undefined, task: Task): 
   const filters = [...new URLSearchParams(list)].filter(([name]) => FILTERS.some((it) => it === name));
   const selection: Selection = Object.fromEntries(filters);
   const path = galleryPath(selection);
-  // An adjudicator continues with scans that others have answered. In a list of all states, those are the contested ones.
+  // An adjudicator continues with scans that others have answered. In a list of all states, those are the contested
+  // ones.
   const query = task === "adjudicate" ? { review: "contested", ...selection, answered: false } : queryOf(selection);
   return {
     path,

@@ -100,7 +100,9 @@ interface ChangeDraft<T> {
   draft: Draft<T & { began: number }>;
   /** The changes that were recorded since the user began. */
   notice: ReactNode;
-  /** Sends a change that follows the version which the user has seen. After a conflict, that is the last of the notice. */
+  /**
+   * Sends a change that follows the version which the user has seen. After a conflict, that is the last of the notice.
+   */
   send: (write: (follows: number) => Promise<Schemas["TransactionAnswer"]>) => Promise<void>;
 }
 

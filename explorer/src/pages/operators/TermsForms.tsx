@@ -94,7 +94,8 @@ export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => 
         (await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path: { type: "aeo" } }, body }))).results[0],
       );
     };
-    // The grant and the private record are two transactions. If the second fails, the next attempt repeats only that one.
+    // The grant and the private record are two transactions. If the second fails, the next attempt repeats only that
+    // one.
     if (!granted) {
       if (renews && !isIdentified) {
         const { tags } = await ok(api.POST("/v1/aeo/tags", { body: { identifiers: [{ scheme, identifier }] } }));

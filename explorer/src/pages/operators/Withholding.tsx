@@ -30,7 +30,9 @@ interface Props {
   hasArrangement: boolean;
 }
 
-/** Returns the decisions that a supervisor can take. An own withholding replaces an extension, and outlasts its source. */
+/**
+ * Returns the decisions that a supervisor can take. An own withholding replaces an extension, and outlasts its source.
+ */
 function offered({ withheld, hasArrangement }: Props): Action[] {
   if (withheld) return withheld.extends ? ["release", "withhold"] : ["lift"];
   return hasArrangement ? ["withhold"] : [];

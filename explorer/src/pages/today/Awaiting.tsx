@@ -35,7 +35,9 @@ const APPROVAL_PAGES: Record<string, string> = {
   "reference-data": "/images/approvals",
 };
 
-/** A change or a finding may need a decision too, so with `hasNotices` the page does not say that nothing awaits one. */
+/**
+ * A change or a finding may need a decision too, so with `hasNotices` the page does not say that nothing awaits one.
+ */
 export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement {
   const t = useText("today");
   const c = useText("common");

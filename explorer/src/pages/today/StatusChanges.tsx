@@ -1,4 +1,7 @@
-/** The section with the changes of agreements, arrangements and status, the withholdings and partners' results, until they are dismissed. */
+/**
+ * The section with the changes of agreements, arrangements and status, the withholdings and partners' results, until
+ * they are dismissed.
+ */
 import { type ReactElement, type ReactNode, useRef, useState } from "react";
 import { Link } from "wouter";
 import { useSession } from "../../api/session";

@@ -112,8 +112,8 @@ impl Auditor {
         Ok(Auditor { source, network, tools, steps, findings, agreed, recoveries, recoveries_file })
     }
 
-    /// Audits up to the source's newest block, and waits a moment for a majority of the members to sign
-    /// that one, too.
+    /// Audits up to the source's newest block, and waits a moment for a majority of the members to
+    /// sign that one, too.
     ///
     /// # Errors
     /// If the source does not answer any more, or this machine fails. What was done is kept.
@@ -121,8 +121,8 @@ impl Auditor {
         let mut goal = None;
         let mut goes_on = self.meets_source()?;
         while goes_on {
-            // A running node is asked first, so that it has the blocks of its checkpoints. A directory is asked last, when
-            // the signers are known.
+            // A running node is asked first, so that it has the blocks of its checkpoints. A
+            // directory is asked last, when the signers are known.
             let early = self.source.is_live().then(|| self.checkpoints()).transpose()?;
             goes_on = self.catch_up(u64::MAX, told)?;
             let cosigned = early.map_or_else(|| self.checkpoints(), Ok)?;
@@ -140,11 +140,13 @@ impl Auditor {
         self.summary(goal.map_or(0, |(height, _)| height))
     }
 
-    /// Replays the source's last `blocks` blocks with other modules, given by contract name. Each block starts from its real
-    /// prior state. The directory is audited only up to the start of that window, so that it serves later dry runs.
+    /// Replays the source's last `blocks` blocks with other modules, given by contract name. Each
+    /// block starts from its real prior state. The directory is audited only up to the start of
+    /// that window, so that it serves later dry runs.
     ///
     /// # Errors
-    /// A module is missing or inadmissible, the directory is past the window's start, or the source's blocks are invalid.
+    /// A module is missing or inadmissible, the directory is past the window's start, or the
+    /// source's blocks are invalid.
     pub fn dry_run(
         mut self,
         modules: &BTreeMap<String, Hash>,
@@ -266,7 +268,8 @@ impl Auditor {
         Ok(false)
     }
 
-    /// Executes the blocks that the source has and this ledger has not, up to height `last`. Gives whether there may be more.
+    /// Executes the blocks that the source has and this ledger has not, up to height `last`. Gives
+    /// whether there may be more.
     fn catch_up(&mut self, last: u64, told: Told<'_>) -> anyhow::Result<bool> {
         let source = self.source.clone();
         let keys = self.tools.keys.clone();
@@ -312,8 +315,8 @@ impl Auditor {
         Ok(true)
     }
 
-    /// Executes the next block; gives what is to be written of it, or nothing if it cannot be that. Findings are on
-    /// disk before the block is.
+    /// Executes the next block; gives what is to be written of it, or nothing if it cannot be that.
+    /// Findings are on disk before the block is.
     fn execute(&mut self, height: u64, next: Prepared) -> anyhow::Result<Option<Arc<BlockBatch>>> {
         let Prepared { block, handed, .. } = next;
         let ExecutedBlock { block: bytes, state_root: said } = handed;

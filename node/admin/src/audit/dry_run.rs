@@ -84,7 +84,8 @@ impl Calls {
 }
 
 impl DryRun {
-    /// Adds the differences of one block. Calls of other contracts are compared too, because they may read what differs.
+    /// Adds the differences of one block. Calls of other contracts are compared too, because they
+    /// may read what differs.
     pub(super) fn compare(&mut self, calls: &Calls, real: &BlockEffects, dry: &BlockEffects) {
         let difference = |id: Option<&TransactionId>,
                           kind: &'static str,

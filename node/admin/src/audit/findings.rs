@@ -1,4 +1,5 @@
-//! The findings of an audit. Each is stored in a file with its evidence, so it survives an interruption.
+//! The findings of an audit. Each is stored in a file with its evidence, so it survives an
+//! interruption.
 
 use std::{
     fs, io,
@@ -10,7 +11,8 @@ use precinto_protocol::hash::sha256;
 use precinto_server::files;
 use serde::{Deserialize, Serialize};
 
-/// Findings that are kept: whoever lies in every block is known by then, and a summary stays a short text.
+/// Findings that are kept: whoever lies in every block is known by then, and a summary stays a
+/// short text.
 const MAX_FINDINGS: usize = 100;
 
 /// Characters of the evidence's hash in a file's name.

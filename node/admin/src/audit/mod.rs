@@ -6,8 +6,9 @@
 //!    |              (signatures, all cores)             |
 //!    +--the members' checkpoints---------------------> compare
 //! ```
-//! A [`Source`] supplies blocks, contract modules and checkpoints, all untrusted. [`precinto_core::audit`] implements
-//! the steps. This module supplies the threads, and the directory from which an interrupted audit resumes:
+//! A [`Source`] supplies blocks, contract modules and checkpoints, all untrusted.
+//! [`precinto_core::audit`] implements the steps. This module supplies the threads, and the
+//! directory from which an interrupted audit resumes:
 //!
 //! ```text
 //! genesis.cbor     the channel's genesis

@@ -1,4 +1,5 @@
-//! The threads that move blocks from the source to execution and to the disk, and the contract modules that they need.
+//! The threads that move blocks from the source to execution and to the disk, and the contract
+//! modules that they need.
 
 use std::{
     fs, io,
@@ -22,8 +23,8 @@ use super::source::Source;
 /// Ranges of blocks that may wait to be prepared, each of some megabytes.
 const RANGES_AHEAD: usize = 2;
 
-/// Prepared blocks that may wait to be executed. Few: signatures by keys that execution has not met yet
-/// are not checked ahead.
+/// Prepared blocks that may wait to be executed. Few: signatures by keys that execution has not met
+/// yet are not checked ahead.
 const BLOCKS_AHEAD: usize = 16;
 
 /// Executed blocks that may wait to be written.
@@ -42,8 +43,8 @@ pub(super) struct Prepared {
 /// The thread that writes, and whether it could write everything.
 pub(super) type Written<'scope> = ScopedJoinHandle<'scope, Result<(), StorageError>>;
 
-/// Starts the threads that bring blocks from height `from` on, up to the source's newest. They end when
-/// nobody takes the blocks any more.
+/// Starts the threads that bring blocks from height `from` on, up to the source's newest. They end
+/// when nobody takes the blocks any more.
 pub(super) fn start<'scope>(
     scope: &'scope Scope<'scope, '_>,
     source: Arc<dyn Source>,
@@ -58,7 +59,8 @@ pub(super) fn start<'scope>(
     Ok(prepared)
 }
 
-/// Starts the thread that puts executed blocks into `ledger`. It ends when nobody has more, or with the first error.
+/// Starts the thread that puts executed blocks into `ledger`. It ends when nobody has more, or with
+/// the first error.
 pub(super) fn write<'scope>(
     scope: &'scope Scope<'scope, '_>,
     ledger: Ledger,

@@ -1,6 +1,7 @@
 //! The summary of an audit, and the auditor's signature of it.
 //!
-//! The signed form is a C2SP signed note whose text is JSON, so people, `jq` and signed-note tools can read it.
+//! The signed form is a C2SP signed note whose text is JSON, so people, `jq` and signed-note tools
+//! can read it.
 
 use std::path::Path;
 
@@ -72,7 +73,8 @@ pub struct Summary {
     pub signers: Vec<Vouched>,
     /// What differs, by height.
     pub findings: Vec<Finding>,
-    /// The recoveries that the audit crossed. The signed note omits them, because earlier releases refuse unknown fields.
+    /// The recoveries that the audit crossed. The signed note omits them, because earlier releases
+    /// refuse unknown fields.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub recoveries: Vec<Recovered>,
 }

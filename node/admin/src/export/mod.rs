@@ -1,7 +1,9 @@
-//! `precinto node export`: a member's own records and files in plaintext, from a stopped node or a backup.
+//! `precinto node export`: a member's own records and files in plaintext, from a stopped node or a
+//! backup.
 //!
-//! `source` opens each channel's vault and ledger read-only, `selection` determines the status of each document, and `output`
-//! writes one document or chunk at a time. Only a ledger shows which documents are current. docs/operating/RECOVERY.md has the layout.
+//! `source` opens each channel's vault and ledger read-only, `selection` determines the status of
+//! each document, and `output` writes one document or chunk at a time. Only a ledger shows which
+//! documents are current. docs/operating/RECOVERY.md has the layout.
 
 mod output;
 mod selection;
@@ -28,7 +30,8 @@ pub struct Options<'a> {
     pub identity: Option<PathBuf>,
     /// Keys that are tried before the source's own.
     pub keys: &'a VaultKeys,
-    /// A stopped node or a ledger archive, whose ledgers apply where they are newer than the source's.
+    /// A stopped node or a ledger archive, whose ledgers apply where they are newer than the
+    /// source's.
     pub ledger_from: Option<PathBuf>,
     /// Whether a channel is exported although no ledger is available.
     pub unverified: bool,
@@ -83,10 +86,12 @@ pub struct AsOf {
     pub time_ms: u64,
 }
 
-/// Exports the node directory or backup file `from` into the new directory `to`. The report names what could not be read.
+/// Exports the node directory or backup file `from` into the new directory `to`. The report names
+/// what could not be read.
 ///
 /// # Errors
-/// If no channel can be opened, a ledger is damaged, or `to` cannot be written. Nothing is left behind then.
+/// If no channel can be opened, a ledger is damaged, or `to` cannot be written. Nothing is left
+/// behind then.
 pub fn export(from: &Path, to: &Path, options: &Options<'_>) -> anyhow::Result<Report> {
     let real = from.canonicalize().with_context(|| format!("cannot read {}", from.display()))?;
     let parent = std::path::absolute(to)?.ancestors().find_map(|it| it.canonicalize().ok());

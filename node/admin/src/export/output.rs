@@ -20,7 +20,8 @@ use sha2::{Digest, Sha256};
 use super::ChannelReport;
 use crate::setup::backup::create_below;
 
-/// Size at which the next file of documents begins, because `precinto record file` reads a file whole.
+/// Size at which the next file of documents begins, because `precinto record file` reads a file
+/// whole.
 const PART_BYTES: usize = 32 << 20;
 
 /// Problems that the report repeats.
@@ -70,7 +71,8 @@ struct Part {
     bytes: usize,
 }
 
-/// Writer of one channel. Its methods fail if they cannot write, and record a problem if they cannot read.
+/// Writer of one channel. Its methods fail if they cannot write, and record a problem if they
+/// cannot read.
 pub(super) struct Output {
     directory: PathBuf,
     open: BTreeMap<String, BufWriter<File>>,
@@ -89,8 +91,8 @@ impl Output {
         Ok(Output { directory, open, parts: BTreeMap::new(), report })
     }
 
-    /// Writes a document with its files. Unless it is current or unverified, the document is nested in its line of the index,
-    /// which `precinto record file` refuses.
+    /// Writes a document with its files. Unless it is current or unverified, the document is nested
+    /// in its line of the index, which `precinto record file` refuses.
     pub(super) fn document(
         &mut self,
         vault: &Vault,
@@ -112,7 +114,8 @@ impl Output {
         if let Opening::Secret(secret) = &entry.opening {
             line["secret"] = json!(hex::encode(secret));
         }
-        // Attaching a document's file is optional, and a node copies only the files of newest versions.
+        // Attaching a document's file is optional, and a node copies only the files of newest
+        // versions.
         let is_required = is_listed && record_type != RecordType::Document;
         let owner = format!("{record_type} {}", entry.id);
         for digest in &entry.files {
@@ -223,7 +226,8 @@ impl Output {
         Ok(writeln!(file, "{line}")?)
     }
 
-    /// Decrypts a file to `path` and checks its digest. Returns the path at which the export has the file.
+    /// Decrypts a file to `path` and checks its digest. Returns the path at which the export has
+    /// the file.
     fn file(
         &mut self,
         vault: Option<&Vault>,

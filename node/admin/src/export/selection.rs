@@ -23,7 +23,8 @@ pub(super) fn export(channel: &Channel, mut output: Output) -> anyhow::Result<Ch
     if let Some(ledger) = ledger {
         let duplicates = vault.map(|it| Duplicates::new(ledger.view(), it)).transpose()?;
         let vault = vault.zip(duplicates.as_ref());
-        // By the ledger, so that a missing record is noticed and damage elsewhere in the vault costs no current record.
+        // By the ledger, so that a missing record is noticed and damage elsewhere in the vault
+        // costs no current record.
         ledger
             .each_record(member, |record_type, it| current(vault, record_type, &it, &mut output))?;
     }
@@ -78,7 +79,8 @@ fn current(
             let mut status = Status::Current;
             match duplicates.of(record_type, &it) {
                 Ok(None) => {}
-                // An import would turn either record into a correction of the other, or undo an erasure.
+                // An import would turn either record into a correction of the other, or undo an
+                // erasure.
                 Ok(Some(other)) => {
                     status = Status::Duplicate;
                     output.problem(format!("{name} {other}, and is only in index.jsonl"))?;
@@ -177,7 +179,8 @@ fn by_vault(
     })
 }
 
-/// Whether a published digest names a table's file. A member can publish any digest, including that of a partner's scan.
+/// Whether a published digest names a table's file. A member can publish any digest, including that
+/// of a partner's scan.
 fn is_table_file(vault: &Vault, ledger: &OfflineLedger, version: &TableVersion) -> bool {
     let describes = |entry: Entry| {
         record_of(&entry).is_ok_and(|record| {

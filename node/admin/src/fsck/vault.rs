@@ -1,4 +1,5 @@
-//! Checks of the vault: its own consistency, and that it has the member's records as the ledger commits to them.
+//! Checks of the vault: its own consistency, and that it has the member's records as the ledger
+//! commits to them.
 
 use std::time::Instant;
 
@@ -18,10 +19,12 @@ use precinto_storage::{
 
 use super::Timed;
 
-/// Findings that a check names. An operator needs the ids of the missing records to file them again.
+/// Findings that a check names. An operator needs the ids of the missing records to file them
+/// again.
 const MAX_NAMED: usize = 10_000;
 
-/// Runs the checks `vault` and `own-records`. Also returns why the vault could not be opened, unless that is damage.
+/// Runs the checks `vault` and `own-records`. Also returns why the vault could not be opened,
+/// unless that is damage.
 pub(super) fn check(
     config: &NodeConfig,
     ledger: Option<LedgerView>,
@@ -68,7 +71,8 @@ fn finding(Defect { kind, table, key, detail }: Defect) -> Finding {
     Finding { problem, severity: Severity::Vault, table, key: hex::encode(key), detail }
 }
 
-/// Names each own record whose newest version the vault cannot produce, or whose reference exists twice.
+/// Names each own record whose newest version the vault cannot produce, or whose reference exists
+/// twice.
 fn compare(
     vault: Option<&Vault>,
     view: LedgerView,

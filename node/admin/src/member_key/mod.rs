@@ -1,7 +1,8 @@
 //! A key that a person holds for a member, such as the root key or an admin key.
 //!
-//! A command names such a key by a file or by a PKCS#11 URI ([`token`]). A file is plaintext, or encrypted with a
-//! passphrase in the format of age. A file with only the public key stands for a key that is on another machine.
+//! A command names such a key by a file or by a PKCS#11 URI ([`token`]). A file is plaintext, or
+//! encrypted with a passphrase in the format of age. A file with only the public key stands for a
+//! key that is on another machine.
 
 mod token;
 

@@ -58,7 +58,8 @@ impl TokenKey {
 pub(super) struct Uri(BTreeMap<&'static str, Vec<u8>>);
 
 impl Uri {
-    /// Parses what follows the scheme. An attribute that is not implemented is refused, because it could select another key.
+    /// Parses what follows the scheme. An attribute that is not implemented is refused, because it
+    /// could select another key.
     pub(super) fn parse(text: &str) -> anyhow::Result<Uri> {
         let (path, query) = text.split_once('?').unwrap_or((text, ""));
         let mut attributes = BTreeMap::new();

@@ -32,7 +32,8 @@ pub enum Outcome {
     Survivor,
     /// The node joins the new epoch in place of a lost one.
     Successor,
-    /// The node has executed transactions beyond the cut. It cannot continue, and its ledger is unchanged.
+    /// The node has executed transactions beyond the cut. It cannot continue, and its ledger is
+    /// unchanged.
     BeyondCut,
 }
 
@@ -53,8 +54,8 @@ pub struct Applied {
     pub report: Option<String>,
 }
 
-/// Applies the recovery in `file` to the stopped survivor or the successor in `dir`. A successor that starts the new
-/// Raft group takes its ledger from `archive`.
+/// Applies the recovery in `file` to the stopped survivor or the successor in `dir`. A successor
+/// that starts the new Raft group takes its ledger from `archive`.
 pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<Applied> {
     let file = read_statement(file)?;
     let statement = &file.signed.statement;
@@ -111,7 +112,8 @@ pub fn apply(file: &Path, dir: &Path, archive: Option<&Path>) -> anyhow::Result<
     at_survivor(&file, &storage, dir, applied)
 }
 
-/// Returns whether the node has stored this statement. Fails if it has stored another one for the same epoch.
+/// Returns whether the node has stored this statement. Fails if it has stored another one for the
+/// same epoch.
 fn is_stored(file: &StatementFile, dir: &Path) -> anyhow::Result<bool> {
     let place = dir.join(RECOVERY_FILE);
     if !place.exists() {

@@ -1,4 +1,5 @@
-//! Recovery from an archive, when no node survives. Nothing in an archive is trusted: its blocks are executed again.
+//! Recovery from an archive, when no node survives. Nothing in an archive is trusted: its blocks
+//! are executed again.
 
 use std::{
     fs,
@@ -24,7 +25,8 @@ use super::{
 };
 use crate::audit::{Auditor, Source, StoppedNode, Summary, Verdict};
 
-/// Returns a warning if `dir` holds a node that was restored from a backup whose ledger continues beyond `cut`.
+/// Returns a warning if `dir` holds a node that was restored from a backup whose ledger continues
+/// beyond `cut`.
 pub fn newer_backup(dir: &Path, cut: &Checkpoint) -> Option<String> {
     let config = NodeConfig::read(&dir.join(NODE_FILE)).ok()?;
     let end =
@@ -66,7 +68,8 @@ impl Audited {
         Ok(Audited { source, code, directory, summary })
     }
 
-    /// Gives a successor the archive's modules and its ledger, which must end at `cut`. An interrupted call can be repeated.
+    /// Gives a successor the archive's modules and its ledger, which must end at `cut`. An
+    /// interrupted call can be repeated.
     pub(super) fn import(&self, cut: &Checkpoint, into: &Storage) -> anyhow::Result<()> {
         let Summary { height, log_size, log_root, .. } = &self.summary;
         if (*log_size, log_root) != (cut.size, &cut.root.to_hex()) {

@@ -1,5 +1,6 @@
-//! Root calls. A call is valid in one channel, so a change has one file for each: `FILE`, and `FILE.NAME` beside it. Separate
-//! files let a member hand the call of `main` to a partner that must not learn of the other channels.
+//! Root calls. A call is valid in one channel, so a change has one file for each: `FILE`, and
+//! `FILE.NAME` beside it. Separate files let a member hand the call of `main` to a partner that
+//! must not learn of the other channels.
 
 use std::{
     collections::BTreeMap,
@@ -34,10 +35,12 @@ const CALL_VALID_MS: u64 = 7 * DAY_MS;
 #[derive(Debug, clap::Args)]
 #[group(required = true, multiple = false)]
 pub struct NextKey {
-    /// Key file or PKCS#11 URI to create; a file gets a passphrase if the root key has one, or is in a token
+    /// Key file or PKCS#11 URI to create; a file gets a passphrase if the root key has one, or is
+    /// in a token
     #[arg(long, value_name = "KEY")]
     pub new_key: Option<PathBuf>,
-    /// Existing key to register instead: one from `precinto key create`, or in a channel that missed the change
+    /// Existing key to register instead: one from `precinto key create`, or in a channel that
+    /// missed the change
     #[arg(long, value_name = "KEY")]
     pub key: Option<PathBuf>,
 }
@@ -76,8 +79,8 @@ pub fn channels_of(node_dir: &Path) -> anyhow::Result<BTreeMap<Hash, Genesis>> {
     files.map(|file| read_genesis(&file).map(|it| (it.hash(), it))).collect()
 }
 
-/// Returns the channel and the file of each call: `to` for the first of `geneses`, then the others, with the channels of the
-/// member's nodes that are in the directory of the first.
+/// Returns the channel and the file of each call: `to` for the first of `geneses`, then the others,
+/// with the channels of the member's nodes that are in the directory of the first.
 pub fn call_files(
     geneses: &[PathBuf],
     member: &str,
@@ -111,7 +114,8 @@ pub fn call_files(
     Ok(files)
 }
 
-/// Writes the root calls that register one key in several channels. A failure leaves no file behind.
+/// Writes the root calls that register one key in several channels. A failure leaves no file
+/// behind.
 pub fn call(
     files: &[(Hash, PathBuf)],
     member: &str,
@@ -148,7 +152,8 @@ pub fn call(
     Ok(calls)
 }
 
-/// Returns the calls beside `file` that make the change of `first` in other channels, each with its channel's name.
+/// Returns the calls beside `file` that make the change of `first` in other channels, each with its
+/// channel's name.
 pub fn calls_beside(file: &Path, first: &RootRequest) -> anyhow::Result<Vec<(String, RootCall)>> {
     let prefix = format!("{}.", file.file_name().unwrap_or_default().to_string_lossy());
     let mut found = Vec::new();

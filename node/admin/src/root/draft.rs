@@ -93,8 +93,9 @@ fn unsigned(
     Ok(StatementFile { signed, configuration, cut_off: Vec::new() })
 }
 
-/// Drafts a recovery from the ledger of the stopped node in `dir`. `successors` are request files of replacement nodes.
-/// If that node does not survive, `dir` is an archive: it is audited within `scratch`, and the audit's summary is returned.
+/// Drafts a recovery from the ledger of the stopped node in `dir`. `successors` are request files
+/// of replacement nodes. If that node does not survive, `dir` is an archive: it is audited within
+/// `scratch`, and the audit's summary is returned.
 pub fn recover(
     dir: &Path,
     survivors: Membership,
@@ -152,8 +153,9 @@ fn successor(
     Ok(NewNode { member: old.member.clone(), role, request })
 }
 
-/// Adds a member's signature to a statement file. A recovery or a seal is first verified with the ledger in `against`,
-/// unless the signer accepts it `unverified`. Returns the member and the decision.
+/// Adds a member's signature to a statement file. A recovery or a seal is first verified with the
+/// ledger in `against`, unless the signer accepts it `unverified`. Returns the member and the
+/// decision.
 pub fn sign(
     file: &Path,
     key: &crate::member_key::MemberKey,

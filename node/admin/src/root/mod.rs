@@ -1,7 +1,8 @@
 //! Root statements and root calls: the files that members sign offline with their root keys.
 //!
-//! The rules are in [`precinto_protocol::governance`] and [`precinto_core::recovery`]. This module reads and writes the files
-//! and the directories of stopped nodes. A refusal is an [`Objection`](precinto_protocol::governance::Objection).
+//! The rules are in [`precinto_protocol::governance`] and [`precinto_core::recovery`]. This module
+//! reads and writes the files and the directories of stopped nodes. A refusal is an
+//! [`Objection`](precinto_protocol::governance::Objection).
 
 mod apply;
 mod archive;

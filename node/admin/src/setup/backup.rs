@@ -1,7 +1,8 @@
 //! `precinto node backup`: one file with everything of a node that its peers cannot supply.
 //!
-//! `contents` selects the files, `archive` writes and reads the present format, and `first` reads format 1. A backup never
-//! has the Raft log or the node's signing keys: a restored node is a new node, and only reads blocks from a backup's `ledger`.
+//! `contents` selects the files, `archive` writes and reads the present format, and `first` reads
+//! format 1. A backup never has the Raft log or the node's signing keys: a restored node is a new
+//! node, and only reads blocks from a backup's `ledger`.
 
 mod archive;
 mod completeness;
@@ -62,7 +63,8 @@ pub struct Description {
     pub channels: Vec<SavedChannel>,
     /// SHA-256 of the token in each file of `tokens/`, by file name.
     pub tokens: BTreeMap<String, String>,
-    /// The source of the key that encrypts the backup's keys, in words; absent if they are plaintext.
+    /// The source of the key that encrypts the backup's keys, in words; absent if they are
+    /// plaintext.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key_source: Option<String>,
 }
@@ -83,7 +85,8 @@ pub struct SavedChannel {
     /// The ledger, if the backup has it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ledger: Option<SavedLedger>,
-    /// Number of the member's own records that the ledger lists and the vault lacks; absent if they were not compared.
+    /// Number of the member's own records that the ledger lists and the vault lacks; absent if they
+    /// were not compared.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub missing_records: Option<u64>,
     /// Digest of those records; known only while the backup is created.
@@ -102,7 +105,8 @@ impl SavedChannel {
     }
 }
 
-/// Writes a backup of the node in `dir`, running or not, to the new file `to`. Returns the description and warnings.
+/// Writes a backup of the node in `dir`, running or not, to the new file `to`. Returns the
+/// description and warnings.
 ///
 /// # Errors
 /// If `to` exists, or anything cannot be read or written. No file is left then.
@@ -190,7 +194,8 @@ fn publish(file: &File, unfinished: &Path, to: &Path) -> anyhow::Result<()> {
     Ok(files::sync_parent(to)?)
 }
 
-/// Reads a backup of any format into the directory `to`. `accept` sees the description before anything is written.
+/// Reads a backup of any format into the directory `to`. `accept` sees the description before
+/// anything is written.
 pub(super) fn unpack(
     file: &Path,
     identity: Option<&Path>,

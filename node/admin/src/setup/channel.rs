@@ -1,9 +1,11 @@
-//! `precinto channel draft` and `precinto channel join`: members create an additional channel together.
+//! `precinto channel draft` and `precinto channel join`: members create an additional channel
+//! together.
 //!
-//! A draft of the genesis passes from member to member as a file. Each node adds itself, with new keys for this channel
-//! that never leave its machine. When the genesis is complete, each node creates its storage. Nothing is written to the
-//! ledger of `main`, so other members do not learn of the channel. The last node generates the lookup key and encrypts
-//! it to every node. A draft of format 1, from an earlier release, carries that key in plaintext.
+//! A draft of the genesis passes from member to member as a file. Each node adds itself, with new
+//! keys for this channel that never leave its machine. When the genesis is complete, each node
+//! creates its storage. Nothing is written to the ledger of `main`, so other members do not learn
+//! of the channel. The last node generates the lookup key and encrypts it to every node. A draft of
+//! format 1, from an earlier release, carries that key in plaintext.
 //!
 //! ```text
 //! <node>/channels/<name>.joining/   while the draft is on its way: node.toml and keys/
@@ -75,7 +77,8 @@ pub struct Draft {
     plaintext: Option<[u8; 32]>,
 }
 
-/// Format 1. Such a draft keeps its format, because other members may run the release that created it.
+/// Format 1. Such a draft keeps its format, because other members may run the release that created
+/// it.
 #[derive(Encode, Decode)]
 struct FirstFormat {
     #[n(0)]
@@ -91,14 +94,16 @@ struct FirstFormat {
 /// What a node brings to a draft when it is added.
 #[derive(Debug, clap::Args)]
 pub struct Joining {
-    /// Address on which the node listens for the channel's peers; the port must differ from that of `main`
+    /// Address on which the node listens for the channel's peers; the port must differ from that of
+    /// `main`
     #[arg(long)]
     pub p2p: Option<SocketAddr>,
-    /// Address at which peers reach the node (host:port), if different from the listen address; may be repeated
+    /// Address at which peers reach the node (host:port), if different from the listen address; may
+    /// be repeated
     #[arg(long, value_name = "HOST:PORT")]
     pub address: Vec<String>,
-    /// Key of the member's admin, or its public file; required when the node first joins the draft. This key also enrols the
-    /// member's keys in the new channel
+    /// Key of the member's admin, or its public file; required when the node first joins the draft.
+    /// This key also enrols the member's keys in the new channel
     #[arg(long, value_name = "KEY")]
     pub admin_key: Option<PathBuf>,
 }
@@ -118,7 +123,8 @@ pub enum Joined {
 }
 
 impl Draft {
-    /// Of a channel of some members of the network `main`, with the contracts and parameters that it has now.
+    /// Of a channel of some members of the network `main`, with the contracts and parameters that
+    /// it has now.
     pub fn new(
         name: &str,
         members: &[MemberId],
@@ -195,8 +201,9 @@ impl Draft {
         self.plaintext.is_some()
     }
 
-    /// Returns the problems of the members, policies and parameters that the channel inherits from `main`. They do not
-    /// prevent its creation: a method whose policy needs more members is merely unavailable.
+    /// Returns the problems of the members, policies and parameters that the channel inherits from
+    /// `main`. They do not prevent its creation: a method whose policy needs more members is merely
+    /// unavailable.
     pub fn warnings(&self) -> Vec<String> {
         let inherited = Configuration::of_genesis(&self.outline());
         let nothing = Configuration {
@@ -235,9 +242,11 @@ impl Draft {
         members.filter(|id| nodes(id) < self.nodes_each as usize).cloned().collect()
     }
 
-    /// Adds the node in `dir`, unless it is in the draft already; makes the channel there once all nodes are.
+    /// Adds the node in `dir`, unless it is in the draft already; makes the channel there once all
+    /// nodes are.
     ///
-    /// The draft is written to `file` before the channel is created, so that an interrupted join can be repeated.
+    /// The draft is written to `file` before the channel is created, so that an interrupted join
+    /// can be repeated.
     pub fn join(&mut self, dir: &Path, joining: &Joining, file: &Path) -> anyhow::Result<Joined> {
         let files = ChannelFiles::read(dir)?;
         let main = files.configuration()?;
@@ -278,7 +287,8 @@ impl Draft {
         Ok(Problems::check(format!("the draft of {}", self.genesis.name), problems)?)
     }
 
-    /// Refuses a draft that is not for this node, or that its node could not run; says whose the node is.
+    /// Refuses a draft that is not for this node, or that its node could not run; says whose the
+    /// node is.
     fn check(&self, files: &ChannelFiles, main: &Configuration) -> anyhow::Result<MemberId> {
         let name = &self.genesis.name;
         let node = files.config.node;
@@ -397,7 +407,8 @@ p2p = \"{p2p}\"
         Ok(())
     }
 
-    /// Makes genesis and storage beside the keys that the node has in `dir`; returns the lookup key's fingerprint.
+    /// Makes genesis and storage beside the keys that the node has in `dir`; returns the lookup
+    /// key's fingerprint.
     fn make(&self, id: u64, dir: &Path) -> anyhow::Result<Hash> {
         let genesis = &self.genesis;
         let config = NodeConfig::read(&dir.join(NODE_FILE)).context(
@@ -413,7 +424,8 @@ p2p = \"{p2p}\"
         }
         let lookup_key = config.key("lookup.key")?;
         if config.data.exists() {
-            // Left by an attempt that was interrupted. No node has used it: it is opened under its final name alone.
+            // Left by an attempt that was interrupted. No node has used it: it is opened under its
+            // final name alone.
             fs::remove_dir_all(&config.data)?;
         }
         fs::write(dir.join(GENESIS_FILE), cbor::encode(genesis))?;
@@ -424,7 +436,8 @@ p2p = \"{p2p}\"
     }
 }
 
-/// Refuses an admin key that has ended in `main`, because the new channel would accept it permanently.
+/// Refuses an admin key that has ended in `main`, because the new channel would accept it
+/// permanently.
 fn check_admin(main: &NodeConfig, key: &[u8; 32], advice: &str) -> anyhow::Result<()> {
     let file = main.data.join(ADMINS_FILE);
     if !file.exists() {

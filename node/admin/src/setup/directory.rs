@@ -1,8 +1,8 @@
 //! Writes a network directory in steps that can be repeated after an interruption.
 //!
-//! A node is *pending* while it has keys and `node.toml.pending`. It becomes `node.toml` last, so commands and
-//! `node run` see only complete nodes. The storage of a complete node is never created again: an empty Raft log under
-//! the same identity would forget its votes.
+//! A node is *pending* while it has keys and `node.toml.pending`. It becomes `node.toml` last, so
+//! commands and `node run` see only complete nodes. The storage of a complete node is never created
+//! again: an empty Raft log under the same identity would forget its votes.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -124,7 +124,8 @@ pub(super) fn write_modules(dir: &Path, modules: &[ByteVec]) -> anyhow::Result<(
     Ok(())
 }
 
-/// Writes what a node that joins a running channel needs to reach its peers, into the node's directory `place`.
+/// Writes what a node that joins a running channel needs to reach its peers, into the node's
+/// directory `place`.
 pub fn write_contacts(place: &Path, nodes: &[Node], epoch: u32) -> anyhow::Result<()> {
     if epoch > 0 {
         write_public(&place.join(EPOCH_FILE), format!("{epoch}\n").as_bytes())?;
@@ -204,7 +205,8 @@ pub(super) fn prepare_node(
     NodeKeys::at(&config_of(dir, entry.id)?)
 }
 
-/// Changes the listen addresses of a pending node. For a complete node, they must be those that it has.
+/// Changes the listen addresses of a pending node. For a complete node, they must be those that it
+/// has.
 pub(super) fn set_sockets(
     dir: &Path,
     entry: NodeEntry,

@@ -1,8 +1,9 @@
 //! Distributes a channel's lookup key through files that anybody may read.
 //!
-//! The key is encrypted to each recipient with the X25519 construction of age: an ephemeral key agreement,
-//! HKDF-SHA-256 salted with both public keys, and ChaCha20-Poly1305 with a zero nonce. A recipient's X25519 key is
-//! derived from the seed of one of its signing keys, so it needs no file of its own.
+//! The key is encrypted to each recipient with the X25519 construction of age: an ephemeral key
+//! agreement, HKDF-SHA-256 salted with both public keys, and ChaCha20-Poly1305 with a zero nonce. A
+//! recipient's X25519 key is derived from the seed of one of its signing keys, so it needs no file
+//! of its own.
 
 use anyhow::{Context, ensure};
 use chacha20poly1305::{ChaCha20Poly1305, KeyInit, Nonce, aead::Aead};
@@ -137,7 +138,8 @@ impl SealedKey {
         Ok(sealed)
     }
 
-    /// Checks that one of the public keys `senders` signed for `context`, and decrypts the envelope of `owner`.
+    /// Checks that one of the public keys `senders` signed for `context`, and decrypts the envelope
+    /// of `owner`.
     pub(super) fn open(
         &self,
         owner: &SigningKey,

@@ -1,12 +1,14 @@
-//! `precinto network draft` and `precinto network join`: members found a network, and no private key leaves its owner.
+//! `precinto network draft` and `precinto network join`: members found a network, and no private
+//! key leaves its owner.
 //!
-//! A draft passes from member to member. Each member adds its public keys, and signs them together with the terms. The
-//! last member generates the lookup key and encrypts it to all members. Each member records the terms and the entries
-//! that it has seen in `founding.cbor`, and refuses a draft that contradicts them. A member cannot authenticate an entry
-//! that it sees for the first time, so the members finally compare the genesis hash over another medium.
+//! A draft passes from member to member. Each member adds its public keys, and signs them together
+//! with the terms. The last member generates the lookup key and encrypts it to all members. Each
+//! member records the terms and the entries that it has seen in `founding.cbor`, and refuses a
+//! draft that contradicts them. A member cannot authenticate an entry that it sees for the first
+//! time, so the members finally compare the genesis hash over another medium.
 //!
-//! If a member's root and admin keys are on another machine, its entry first goes there unsigned. Its first node then takes
-//! the part of those keys in the distribution of the lookup key.
+//! If a member's root and admin keys are on another machine, its entry first goes there unsigned.
+//! Its first node then takes the part of those keys in the distribution of the lookup key.
 
 use std::{fs, net::SocketAddr, path::Path};
 
@@ -137,7 +139,8 @@ impl Entry {
         Ok(())
     }
 
-    /// Returns the key in `dir` that takes the part of the member's `root` or `admin` key for the lookup key.
+    /// Returns the key in `dir` that takes the part of the member's `root` or `admin` key for the
+    /// lookup key.
     fn local_key(&self, purpose: &str, dir: &Path) -> anyhow::Result<SigningKey> {
         if let Some(node) = self.founder.nodes.first() {
             let identity = directory::config_of(dir, node.id)?.signing_key("identity.key")?;
@@ -210,7 +213,8 @@ impl Draft {
         Ok(handover::Handover::read(file, "network draft or request")?.kind == KIND)
     }
 
-    /// Returns the member whose entry awaits its signatures, and the id of each of its nodes' identity keys.
+    /// Returns the member whose entry awaits its signatures, and the id of each of its nodes'
+    /// identity keys.
     pub fn unsigned(&self) -> anyhow::Result<(&str, Vec<(NodeId, KeyId)>)> {
         let entry = self.unsigned.as_ref().context(
             "the draft has nothing to sign: it is signed already, or `precinto network join` has not added your public keys",
@@ -243,8 +247,9 @@ impl Draft {
         ids.filter(|id| entry_of(&self.entries, id).is_none()).collect()
     }
 
-    /// Adds a member to the draft in `file`, with keys in the network directory `dir`. Once all members have joined,
-    /// creates the member's nodes. Repeating the call changes nothing that exists.
+    /// Adds a member to the draft in `file`, with keys in the network directory `dir`. Once all
+    /// members have joined, creates the member's nodes. Repeating the call changes nothing that
+    /// exists.
     pub fn join(&mut self, file: &Path, joining: &Joining, dir: &Path) -> anyhow::Result<Joined> {
         let member = self.member(joining)?;
         let id = member.id.as_str();
@@ -328,7 +333,8 @@ impl Draft {
         })
     }
 
-    /// Returns the record of `dir`, which is empty for an unused directory. Refuses a draft that contradicts it.
+    /// Returns the record of `dir`, which is empty for an unused directory. Refuses a draft that
+    /// contradicts it.
     fn record(&self, member: &str, dir: &Path) -> anyhow::Result<Record> {
         let file = dir.join(RECORD_FILE);
         let terms = self.plan.terms();
@@ -365,7 +371,8 @@ impl Draft {
         Ok(record)
     }
 
-    /// Returns the member's entry, with its signatures if the draft has them or the keys are at hand.
+    /// Returns the member's entry, with its signatures if the draft has them or the keys are at
+    /// hand.
     fn own_entry(
         &self,
         member: &Member,
@@ -430,8 +437,8 @@ impl Draft {
         Ok(entry)
     }
 
-    /// Generates the lookup key and encrypts it to all members. A member that completes a second copy of the draft
-    /// uses the key that its nodes already have.
+    /// Generates the lookup key and encrypts it to all members. A member that completes a second
+    /// copy of the draft uses the key that its nodes already have.
     fn seal(&self, own: &Entry, channel: &Hash, dir: &Path) -> anyhow::Result<SealedKey> {
         let mut nodes = own.founder.nodes.iter();
         let lookup_key =

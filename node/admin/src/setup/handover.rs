@@ -1,4 +1,5 @@
-//! Files that members pass to each other: drafts, requests and welcomes. A checksum detects damage in transit.
+//! Files that members pass to each other: drafts, requests and welcomes. A checksum detects damage
+//! in transit.
 
 use std::path::Path;
 

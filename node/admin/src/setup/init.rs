@@ -25,7 +25,8 @@ use precinto_server::{
 
 use super::{directory, plan::Plan};
 
-/// Returns the directory of a node: `nodes/<id>`, or `<id>` in a flat layout, where each node has its own genesis file.
+/// Returns the directory of a node: `nodes/<id>`, or `<id>` in a flat layout, where each node has
+/// its own genesis file.
 pub fn node_dir(network: &Path, node: NodeId) -> PathBuf {
     let flat = network.join(node.to_string());
     if flat.join(NODE_FILE).exists() { flat } else { network.join("nodes").join(node.to_string()) }
@@ -139,7 +140,8 @@ pub(super) mod tests {
         assert!(genesis.identities.iter().all(|identity| identity.valid_until_ms == NO_END_MS));
     }
 
-    /// A network file with the members `a`, `b` and `c`, each with one voter. It ends in the table of parameters.
+    /// A network file with the members `a`, `b` and `c`, each with one voter. It ends in the table
+    /// of parameters.
     pub(in crate::setup) fn small_network() -> String {
         let mut text = String::from("name = \"small\"\n");
         for (node, id) in [(1, "a"), (2, "b"), (3, "c")] {

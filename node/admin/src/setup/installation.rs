@@ -18,8 +18,9 @@ use precinto_server::{
     temporary::Temporary,
 };
 
-/// Reads `NAME.wasm` and the manifest `NAME.toml` beside it, and returns the installation and the module. A method that
-/// the contract has in `current` keeps its policy; a new method gets the policy of the manifest.
+/// Reads `NAME.wasm` and the manifest `NAME.toml` beside it, and returns the installation and the
+/// module. A method that the contract has in `current` keeps its policy; a new method gets the
+/// policy of the manifest.
 ///
 /// # Errors
 /// If the module is unreadable or too large, or the manifest is missing or invalid.
@@ -46,7 +47,8 @@ pub fn read(module: &Path, current: &[ContractEntry]) -> anyhow::Result<(Install
     Ok((installation, bytes))
 }
 
-/// Runs the nodes' check of a module's methods, so that members sign no statement that the nodes would refuse.
+/// Runs the nodes' check of a module's methods, so that members sign no statement that the nodes
+/// would refuse.
 ///
 /// # Errors
 /// If the module lacks a method of its manifest, or fails admission.

@@ -74,7 +74,8 @@ impl NodeKeys {
         }
     }
 
-    /// Returns the node's registration in a running channel, with the proofs of possession of its keys.
+    /// Returns the node's registration in a running channel, with the proofs of possession of its
+    /// keys.
     pub(super) fn registration(
         &self,
         id: NodeId,
@@ -102,7 +103,8 @@ impl NodeKeys {
     }
 }
 
-/// Refuses addresses that peers cannot dial, that are repeated, or that an active node among `others` has.
+/// Refuses addresses that peers cannot dial, that are repeated, or that an active node among
+/// `others` has.
 pub fn check_addresses<'a>(
     addresses: &[String],
     others: impl IntoIterator<Item = &'a Node>,

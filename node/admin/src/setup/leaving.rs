@@ -1,7 +1,8 @@
 //! `precinto channel leave`: removes an additional channel from a node.
 //!
-//! The command writes a marker file into the channel's directory. A running node then stops serving the channel and
-//! closes its storage, and no node opens it again. Once the storage is closed, the directory is moved away.
+//! The command writes a marker file into the channel's directory. A running node then stops serving
+//! the channel and closes its storage, and no node opens it again. Once the storage is closed, the
+//! directory is moved away.
 
 use std::{
     fs,
@@ -18,14 +19,15 @@ use precinto_server::{
 use precinto_storage::{ChannelDirectory, StorageError};
 use tokio::time::{Instant, sleep};
 
-/// How long a node may take to close a channel: it hands leadership over, and ends what clients and peers have asked.
+/// How long a node may take to close a channel: it hands leadership over, and ends what clients and
+/// peers have asked.
 const CLOSED_WITHIN: Duration = Duration::from_secs(30);
 
 /// Pause between two looks.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// Lets the node whose directory is `dir` leave the channel `name`; says where the channel's directory is then, unless it was
-/// to be deleted.
+/// Lets the node whose directory is `dir` leave the channel `name`; says where the channel's
+/// directory is then, unless it was to be deleted.
 ///
 /// # Errors
 /// If the node is in no such channel, or does not let go of it.

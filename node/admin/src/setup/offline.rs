@@ -10,8 +10,8 @@ use crate::member_key::{MemberKey, Named};
 /// Where the keys of a new member and its node are.
 #[derive(Debug, Default, clap::Args)]
 pub struct KeyOptions {
-    /// Your member's root key from `precinto key create`: its public file, or the key itself; default: a new plaintext
-    /// file in --dir
+    /// Your member's root key from `precinto key create`: its public file, or the key itself;
+    /// default: a new plaintext file in --dir
     #[arg(long, value_name = "KEY", requires = "admin_key")]
     pub root_key: Option<PathBuf>,
     /// Your member's admin key, in the same way

@@ -27,7 +27,8 @@ use super::{
 /// A network before its members have keys.
 #[derive(Clone, Encode, Decode)]
 pub(super) struct Plan {
-    /// The genesis with placeholder keys, so that the rules of a genesis apply before any key exists.
+    /// The genesis with placeholder keys, so that the rules of a genesis apply before any key
+    /// exists.
     #[n(0)]
     pub(super) outline: Genesis,
     /// Id, default listen address and default API address of each node.
@@ -49,7 +50,8 @@ pub(super) struct Founder {
 }
 
 impl Plan {
-    /// Reads and checks a network file, with the modules `<contract>.wasm` and their manifests in `contracts`.
+    /// Reads and checks a network file, with the modules `<contract>.wasm` and their manifests in
+    /// `contracts`.
     pub(super) fn read(file: &Path, contracts: &Path) -> anyhow::Result<Plan> {
         let config = NetworkConfig::read(file, contracts)?;
         let mut entries = Vec::new();
@@ -145,8 +147,8 @@ impl Plan {
         self.outline.nodes.iter().filter(|node| node.member == member).map(entry).collect()
     }
 
-    /// Creates the keys of a member and of its nodes in the network directory `dir`; keeps those that exist.
-    /// `given` are the public root and admin keys of a member that has its own.
+    /// Creates the keys of a member and of its nodes in the network directory `dir`; keeps those
+    /// that exist. `given` are the public root and admin keys of a member that has its own.
     pub(super) fn create_founder(
         &self,
         member: &Member,

@@ -1,4 +1,5 @@
-//! `precinto node protect-keys`: encrypts the secret files of a node and its channels, or changes their key.
+//! `precinto node protect-keys`: encrypts the secret files of a node and its channels, or changes
+//! their key.
 
 use std::{
     fs,
@@ -20,11 +21,13 @@ use zeroize::Zeroizing;
 
 use super::{backup::contents::list, handover};
 
-/// Stores every secret of the node in `dir` as `source` requires, by default the node's own `key_source`. Returns the files
-/// that changed. The setting changes last, so the same command completes an interrupted one.
+/// Stores every secret of the node in `dir` as `source` requires, by default the node's own
+/// `key_source`. Returns the files that changed. The setting changes last, so the same command
+/// completes an interrupted one.
 ///
 /// # Errors
-/// If a file cannot be decrypted, or the source is to change at a running node. Nothing has changed then.
+/// If a file cannot be decrypted, or the source is to change at a running node. Nothing has changed
+/// then.
 pub fn protect(dir: &Path, source: Option<&KeySource>) -> anyhow::Result<Vec<PathBuf>> {
     ensure!(
         node_of(dir).is_none(),
@@ -68,7 +71,8 @@ fn lock(node: &NodeConfig) -> anyhow::Result<Option<fs::File>> {
         .map(Some)
 }
 
-/// Rewrites the files that are not stored as `after` requires, and returns them. Writes nothing unless it can read all.
+/// Rewrites the files that are not stored as `after` requires, and returns them. Writes nothing
+/// unless it can read all.
 pub(super) fn reencrypt(
     files: impl IntoIterator<Item = PathBuf>,
     before: &Secrets,
@@ -86,7 +90,8 @@ pub(super) fn reencrypt(
     changes.into_iter().map(|(file, stored)| rewrite(&file, &stored).map(|()| file)).collect()
 }
 
-/// Replaces a file, and keeps its owner: the command may run as root, and the node must read the file.
+/// Replaces a file, and keeps its owner: the command may run as root, and the node must read the
+/// file.
 fn rewrite(file: &Path, text: &str) -> anyhow::Result<()> {
     let real = file.canonicalize()?;
     let owner = fs::metadata(&real)?.uid();

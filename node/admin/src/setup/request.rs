@@ -1,4 +1,5 @@
-//! `precinto network request`: the keys of a new member or node, and its request to join a running network.
+//! `precinto network request`: the keys of a new member or node, and its request to join a running
+//! network.
 
 use std::{
     net::SocketAddr,
@@ -56,8 +57,8 @@ pub struct Asking {
     /// Address at which peers reach the node; may be repeated
     #[arg(long, required = true, value_name = "HOST:PORT")]
     pub address: Vec<String>,
-    /// Address on which the node listens for peers; default: the first --address, or its port on all interfaces if it
-    /// has a host name other than localhost
+    /// Address on which the node listens for peers; default: the first --address, or its port on
+    /// all interfaces if it has a host name other than localhost
     #[arg(long, value_name = "IP:PORT")]
     pub listen: Option<SocketAddr>,
     /// Address on which the node listens for clients
@@ -77,8 +78,8 @@ fn role(text: &str) -> Result<NodeRole, &'static str> {
 }
 
 impl Asking {
-    /// Checks what the genesis alone can tell; the proposal checks the request against the current configuration.
-    /// Returns the new member, if there is one, without its root key.
+    /// Checks what the genesis alone can tell; the proposal checks the request against the current
+    /// configuration. Returns the new member, if there is one, without its root key.
     fn check(&self, genesis: &Genesis) -> anyhow::Result<Option<Member>> {
         let id = &self.member;
         let node = self.node;
@@ -103,7 +104,8 @@ impl Asking {
         let member = Member { id: id.clone(), name, country, root_key: [0; 32] };
         let mut after = before.clone();
         after.members.push(member.clone());
-        // These problems name the member. Others may differ from before merely in the count of members.
+        // These problems name the member. Others may differ from before merely in the count of
+        // members.
         let own = format!("member {id}:");
         let problems: Vec<_> =
             after.problems().into_iter().filter(|it| it.starts_with(&own)).collect();
@@ -127,8 +129,8 @@ pub struct Request {
 }
 
 impl Request {
-    /// Creates the keys in the network directory `dir` and writes the new request `file`. A repeated request for a
-    /// node that has not joined yet uses the same keys.
+    /// Creates the keys in the network directory `dir` and writes the new request `file`. A
+    /// repeated request for a node that has not joined yet uses the same keys.
     pub fn create(asking: &Asking, dir: &Path, file: &Path) -> anyhow::Result<Request> {
         ensure!(!file.exists(), "{} already exists", file.display());
         let genesis = read_genesis(&asking.genesis)?;

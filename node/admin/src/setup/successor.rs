@@ -1,4 +1,5 @@
-//! A node that takes the place of another one: created from a backup or from the old directory, registered by its member.
+//! A node that takes the place of another one: created from a backup or from the old directory,
+//! registered by its member.
 //!
 //! ```text
 //! <dir>/node.toml             as the old one's, with the new id and addresses
@@ -46,7 +47,8 @@ use super::{
     protection::reencrypt,
 };
 
-/// The registration of a new node, in its directory: CBOR of [`precinto_protocol::governance::ReplaceNode`].
+/// The registration of a new node, in its directory: CBOR of
+/// [`precinto_protocol::governance::ReplaceNode`].
 pub const REQUEST_FILE: &str = "replace-node.cbor";
 
 /// A node to be made.
@@ -61,8 +63,8 @@ pub struct NewNode {
     /// Address on which the new node listens for clients; default: the same as the old node
     #[arg(long)]
     pub api: Option<SocketAddr>,
-    /// Address at which peers reach the node (host:port), if different from the listen address; may be repeated. Default
-    /// of `restore` without --p2p: the old node's registered addresses
+    /// Address at which peers reach the node (host:port), if different from the listen address; may
+    /// be repeated. Default of `restore` without --p2p: the old node's registered addresses
     #[arg(long, value_name = "HOST:PORT")]
     pub address: Vec<String>,
     /// Source of the key that encrypts the new node's keys; default: the old node's key_source
@@ -160,7 +162,8 @@ fn drop_keys(dir: &Path) -> std::io::Result<()> {
     if journal.try_exists()? { fs::remove_dir_all(journal) } else { Ok(()) }
 }
 
-/// Creates a node in the new directory `dir` from the directory of the old node, whose data may be missing.
+/// Creates a node in the new directory `dir` from the directory of the old node, whose data may be
+/// missing.
 ///
 /// # Errors
 /// If the old directory or an argument is unusable. Nothing is left behind then.
@@ -175,7 +178,8 @@ pub fn prepare(from: &Path, new: &NewNode, dir: &Path) -> anyhow::Result<Success
     let mut successor = build(dir, |place| {
         contents.copy_to(place)?;
         let before = Old { node: old.config.node, secrets: old.config.secrets.clone() };
-        // The file of an additional channel lacks these settings, and the new directory may have no node above it yet.
+        // The file of an additional channel lacks these settings, and the new directory may have no
+        // node above it yet.
         let api = new.api.or(Some(old.config.api));
         let key_source = new
             .key_source
@@ -214,7 +218,8 @@ fn check_number(new: &NewNode, old: NodeId) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Lets `fill` write a directory beside `dir`, then renames that directory. After a failure, removes all that was created.
+/// Lets `fill` write a directory beside `dir`, then renames that directory. After a failure,
+/// removes all that was created.
 pub(crate) fn build<T>(
     dir: &Path,
     fill: impl FnOnce(&Path) -> anyhow::Result<T>,
@@ -245,7 +250,8 @@ struct Old {
     secrets: Secrets,
 }
 
-/// Turns the old node's files in `place` into the new node: configuration, keys, empty storage and registration.
+/// Turns the old node's files in `place` into the new node: configuration, keys, empty storage and
+/// registration.
 fn succeed(place: &Path, old: &Old, new: &NewNode, code: &str) -> anyhow::Result<NodeConfig> {
     let file = place.join(NODE_FILE);
     let text = files::read_small_text(&file).context("cannot read the old node.toml")?;
@@ -284,7 +290,8 @@ fn succeed(place: &Path, old: &Old, new: &NewNode, code: &str) -> anyhow::Result
     Ok(config)
 }
 
-/// Does the same for an additional channel, which follows the node to other hosts and keeps its own ports.
+/// Does the same for an additional channel, which follows the node to other hosts and keeps its own
+/// ports.
 fn succeed_in_channel(
     place: &Path,
     old: &Old,
@@ -333,7 +340,8 @@ fn accounts(
     Ok(())
 }
 
-/// Writes the genesis that `--dir` and `--at` need, if `dir` is `<network>/nodes/<node>` and the network has none.
+/// Writes the genesis that `--dir` and `--at` need, if `dir` is `<network>/nodes/<node>` and the
+/// network has none.
 fn complete_network(dir: &Path, node: NodeId) -> anyhow::Result<()> {
     let dir = std::path::absolute(dir)?;
     if dir.ends_with(format!("nodes/{node}"))

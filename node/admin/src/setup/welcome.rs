@@ -1,4 +1,5 @@
-//! `precinto network welcome`: what a newly registered node needs from a member before it can start.
+//! `precinto network welcome`: what a newly registered node needs from a member before it can
+//! start.
 
 use std::{iter::once, path::Path};
 
@@ -51,7 +52,8 @@ struct Welcome {
     node: NodeId,
     #[n(2)]
     registry: Registry,
-    /// The modules of the genesis and of the active contracts. The node fetches any others from its peers.
+    /// The modules of the genesis and of the active contracts. The node fetches any others from its
+    /// peers.
     #[n(3)]
     modules: Vec<ByteVec>,
     /// Signed by the sponsor's node for [`context`].
@@ -63,7 +65,8 @@ fn context(channel: &Hash, registry: &Registry) -> Hash {
     tagged("precinto/welcome", &[channel.as_bytes(), cbor::encode(registry).as_slice()])
 }
 
-/// Writes the new welcome `file` for a request, with the lookup key and modules of the node in `sponsor`.
+/// Writes the new welcome `file` for a request, with the lookup key and modules of the node in
+/// `sponsor`.
 pub fn create(
     request: &Request,
     sponsor: &Path,

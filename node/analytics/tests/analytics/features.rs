@@ -76,7 +76,8 @@ fn a_row_sees_neither_its_own_day_nor_a_late_entry() {
             day.iter().map(|at| scorer.by_line(cases[*at])[0].1[3]).collect()
         })
     };
-    // (findings / overall rate + 10) / (controls + 10), where the overall rate is (findings + 1) / (controls + 2).
+    // (findings / overall rate + 10) / (controls + 10), where the overall rate is (findings + 1) /
+    // (controls + 2).
     let expected = [1.0, 1.0, 1.0, 1.0, (2.0 / 0.6 + 10.0) / 12.0, (3.0 * 7.0 / 4.0 + 10.0) / 14.0];
     assert_eq!(rates(1), expected.map(|it: f64| it as f32));
     // (2 + 1) / (2 × 2/3 + 1) and (3 + 1) / (4 × 3/5 + 1), rounded to a power of 1.2.

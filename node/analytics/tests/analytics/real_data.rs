@@ -36,7 +36,8 @@ fn with(mut document: Value, place: &str, value: impl Into<Value>) -> Value {
     document
 }
 
-/// Returns the random controls of one year. `goods` gives each one's declaration and chance of a finding.
+/// Returns the random controls of one year. `goods` gives each one's declaration and chance of a
+/// finding.
 fn year(count: u32, goods: impl Fn(u32) -> (Value, f64)) -> Vec<Value> {
     let control = |number| {
         let (mut declaration, rate) = goods(number);

@@ -130,7 +130,8 @@ fn the_verdict_follows_the_newest_controls_that_no_model_filtered() {
     }
 }
 
-/// Returns the controls of a second year: 5 % drawn at random, the tenth that `model` scores highest, and a fifth of the rest.
+/// Returns the controls of a second year: 5 % drawn at random, the tenth that `model` scores
+/// highest, and a fifth of the rest.
 fn year_in_use(
     seed: u32,
     first: &[Value],

@@ -48,7 +48,8 @@ impl Caller {
         Ok(officer)
     }
 
-    /// The caller as the author of calls that are only simulated. The account need not have the role.
+    /// The caller as the author of calls that are only simulated. The account need not have the
+    /// role.
     pub(crate) fn simulating(&self, role: Role, channel: &Hash) -> OnBehalf {
         self.0.account.on_behalf(role, channel)
     }
@@ -124,8 +125,9 @@ pub(crate) fn require_account(state: &AppState, request: &mut Request) -> Result
     Ok(())
 }
 
-/// Admits a request for `/metrics` from a monitoring token or an auditor, or from this machine if the node's configuration allows that. A
-/// request that a proxy on this machine forwarded is not local.
+/// Admits a request for `/metrics` from a monitoring token or an auditor, or from this machine if
+/// the node's configuration allows that. A request that a proxy on this machine forwarded is not
+/// local.
 pub(crate) async fn require_metrics_access(
     State(state): State<AppState>,
     request: Request,
@@ -170,7 +172,8 @@ pub(crate) fn bearer_token(header: &HeaderValue) -> Option<&str> {
     scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
 }
 
-/// Returns the client's address, for throttling only. `X-Forwarded-For` is trusted only from the configured proxy.
+/// Returns the client's address, for throttling only. `X-Forwarded-For` is trusted only from the
+/// configured proxy.
 pub(crate) fn source(state: &AppState, extensions: &Extensions, headers: &HeaderMap) -> IpAddr {
     // Only without a socket, in tests.
     let peer = peer(extensions).unwrap_or(Ipv4Addr::UNSPECIFIED.into());
@@ -184,8 +187,8 @@ pub(crate) fn source(state: &AppState, extensions: &Extensions, headers: &Header
     added.map_or(peer, |address| address.to_canonical())
 }
 
-/// Returns the peer's canonical address. A dual-stack socket reports IPv4 peers as `::ffff:192.0.2.1`, which would put
-/// them all in one IPv6 network.
+/// Returns the peer's canonical address. A dual-stack socket reports IPv4 peers as
+/// `::ffff:192.0.2.1`, which would put them all in one IPv6 network.
 fn peer(extensions: &Extensions) -> Option<IpAddr> {
     extensions.get::<ConnectInfo<SocketAddr>>().map(|ConnectInfo(peer)| peer.ip().to_canonical())
 }

@@ -31,7 +31,8 @@ pub(crate) fn set(request: &HeaderMap, token: Option<&str>) -> HeaderValue {
     write(request, SESSION, token, token.is_none().then_some(0))
 }
 
-/// Returns the `Set-Cookie` value that stores a started single sign-on login, or that removes the cookie.
+/// Returns the `Set-Cookie` value that stores a started single sign-on login, or that removes the
+/// cookie.
 pub(crate) fn set_attempt(request: &HeaderMap, value: Option<&str>) -> HeaderValue {
     write(request, ATTEMPT, value, Some(value.map_or(0, |_| SSO_ATTEMPT.as_secs())))
 }

@@ -1,4 +1,5 @@
-//! Audited reads: each read of records adds an entry to the audit trail before the response is sent.
+//! Audited reads: each read of records adds an entry to the audit trail before the response is
+//! sent.
 
 use std::{
     collections::BTreeMap,
@@ -33,13 +34,15 @@ use crate::{
 /// Idle time after which an account's next request for a chunk counts as a new read of the file.
 const FILE_PAUSE: Duration = Duration::from_secs(10 * 60);
 
-/// Maximum tracked reads, a few hundred bytes each. At the limit all are forgotten, so a read may be reported twice.
+/// Maximum tracked reads, a few hundred bytes each. At the limit all are forgotten, so a read may
+/// be reported twice.
 const MAX_FILES_READ: usize = 10_000;
 
 /// An account, and the file of a record that it reads.
 pub(crate) type FileRead = (String, RecordRef, Hash);
 
-/// The file reads in progress. Files are served in chunks, and only a read's first chunk is reported to the owner.
+/// The file reads in progress. Files are served in chunks, and only a read's first chunk is
+/// reported to the owner.
 #[derive(Default)]
 pub(crate) struct FilesRead(Mutex<BTreeMap<FileRead, Instant>>);
 
@@ -76,8 +79,9 @@ pub(crate) struct Reading {
 }
 
 impl Reading {
-    /// Records the query, the height and the number of results. Erasure never reaches the trail, so operators are named
-    /// by lookup tag, and a search for text, a reference or a consignment passes the ids of its matches, not its input.
+    /// Records the query, the height and the number of results. Erasure never reaches the trail, so
+    /// operators are named by lookup tag, and a search for text, a reference or a consignment
+    /// passes the ids of its matches, not its input.
     ///
     /// # Errors
     /// `audit-unavailable`: the handler must then withhold its result.
@@ -106,7 +110,8 @@ impl FromRequestParts<AppState> for Reading {
     }
 }
 
-/// Yields `None` for an unauthenticated client on a route that admits one: public reads are not recorded.
+/// Yields `None` for an unauthenticated client on a route that admits one: public reads are not
+/// recorded.
 impl OptionalFromRequestParts<AppState> for Reading {
     type Rejection = ApiError;
 

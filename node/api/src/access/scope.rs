@@ -1,4 +1,5 @@
-//! The scopes of the tokens without roles. Everything that this file does not list is refused to them.
+//! The scopes of the tokens without roles. Everything that this file does not list is refused to
+//! them.
 
 use axum::extract::{MatchedPath, Request};
 use precinto_protocol::{governance::CONTRACT, transaction::Transaction};
@@ -8,7 +9,8 @@ use crate::{access::auth::Caller, codes, error::ApiError, ports::port::QueryCall
 /// The one task of a token without roles.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Scope {
-    /// A partner that replaces a lost node reads the list of nodes, and relays two calls that its own admin key must sign.
+    /// A partner that replaces a lost node reads the list of nodes, and relays two calls that its
+    /// own admin key must sign.
     Restore,
     /// A monitoring system reads the node's metrics, status and problems.
     Monitoring,

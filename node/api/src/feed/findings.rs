@@ -1,4 +1,5 @@
-//! Links findings to the operators of the register, for the explorer's Today page, the feed and list checks.
+//! Links findings to the operators of the register, for the explorer's Today page, the feed and
+//! list checks.
 
 use std::{
     collections::BTreeSet,
@@ -38,7 +39,8 @@ pub(crate) struct FindingAnswer {
     version: u32,
     /// Time at which the ledger recorded that version, Unix time in milliseconds.
     recorded_ms: u64,
-    /// Time of the control, Unix time in milliseconds; the start of its month if the time is withheld.
+    /// Time of the control, Unix time in milliseconds; the start of its month if the time is
+    /// withheld.
     controlled_ms: u64,
     /// Day of that time where the control took place, `YYYY-MM-DD`.
     #[schema(required = false)]
@@ -72,12 +74,14 @@ impl From<&Finding> for FindingAnswer {
 /// What became of a firm after a finding on it was replaced.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct Measures {
-    /// Present and true if the result's findings no longer name this holder, as far as the node can read them.
+    /// Present and true if the result's findings no longer name this holder, as far as the node can
+    /// read them.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     former: bool,
-    /// With a replaced finding: the time at which this member suspended, revoked or annulled the authorization after the
-    /// result was first recorded, if that decision stands. Unix time in milliseconds.
+    /// With a replaced finding: the time at which this member suspended, revoked or annulled the
+    /// authorization after the result was first recorded, if that decision stands. Unix time in
+    /// milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     suspended_ms: Option<u64>,
     /// The same for this member's withholding of the holder's benefits.
@@ -98,8 +102,8 @@ impl From<&Holder> for Measures {
 /// The partners whose results are never findings.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct Unpermitted {
-    /// Ids of the partners that share control results, but neither for `mutual-recognition` nor for `joint-operation`. Their
-    /// results are not among the findings.
+    /// Ids of the partners that share control results, but neither for `mutual-recognition` nor for
+    /// `joint-operation`. Their results are not among the findings.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     findings_not_permitted: Vec<String>,
@@ -217,7 +221,8 @@ impl Linker {
         Ok(Unpermitted { findings_not_permitted })
     }
 
-    /// Counts one read of each finding, by a reader with these roles, for its owner's access report.
+    /// Counts one read of each finding, by a reader with these roles, for its owner's access
+    /// report.
     pub(crate) async fn report(
         &self,
         roles: Vec<Role>,

@@ -37,8 +37,9 @@ pub(crate) struct FeedPage {
 /// The present state of one key, or a mark. Ignore an item of an unknown kind.
 #[derive(Default, Serialize, ToSchema)]
 pub(crate) struct FeedItem {
-    /// `authorization`, `record` or `finding`: store the item. `gone`: delete the key, which you may never have had.
-    /// `reset`: a list of everything follows. `synced`: that list is complete, so delete the keys that it did not have.
+    /// `authorization`, `record` or `finding`: store the item. `gone`: delete the key, which you
+    /// may never have had. `reset`: a list of everything follows. `synced`: that list is complete,
+    /// so delete the keys that it did not have.
     #[schema(example = "authorization")]
     kind: &'static str,
     /// `<type>/<member>/<number or id>`; absent for `reset` and `synced`.
@@ -54,7 +55,8 @@ pub(crate) struct FeedItem {
     /// The outline of a record's newest version.
     #[serde(skip_serializing_if = "Option::is_none")]
     record: Option<RecordAnswer>,
-    /// A digest that changes whenever the visible fields of the record do. Fetch the document only then.
+    /// A digest that changes whenever the visible fields of the record do. Fetch the document only
+    /// then.
     #[serde(skip_serializing_if = "Option::is_none")]
     digest: Option<String>,
     /// Present if the record may be used for the requested `purpose`.
@@ -63,7 +65,8 @@ pub(crate) struct FeedItem {
     /// A partner's result with an irregularity that names an own AEO or a watched firm.
     #[serde(skip_serializing_if = "Option::is_none")]
     finding: Option<FeedFinding>,
-    /// With a `finding`, or a finding that is `gone`: the owner's correction or withdrawal of the last 90 days.
+    /// With a `finding`, or a finding that is `gone`: the owner's correction or withdrawal of the
+    /// last 90 days.
     #[serde(skip_serializing_if = "Option::is_none")]
     revision: Option<FeedRevision>,
     /// With `gone`: the owner of the record.
@@ -72,8 +75,9 @@ pub(crate) struct FeedItem {
     /// With `gone`: the id of the record.
     #[serde(skip_serializing_if = "Option::is_none")]
     id: Option<String>,
-    /// With `gone`: `erased`; `expired`, after the retention period; `not-held`, if the node does not have the newest
-    /// version; `unrelated`, if a result no longer counts as a finding on these operators.
+    /// With `gone`: `erased`; `expired`, after the retention period; `not-held`, if the node does
+    /// not have the newest version; `unrelated`, if a result no longer counts as a finding on these
+    /// operators.
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<&'static str>,
 }
@@ -89,8 +93,8 @@ struct FeedAuthorization {
     consent: bool,
     /// Number of entries in the authorization's history.
     transitions: usize,
-    /// The lookup tags under which this node finds the authorization: `operator`, and the aliases in force for the node's
-    /// member. Compare them with `lookups` of `/v1/aeo/tags`.
+    /// The lookup tags under which this node finds the authorization: `operator`, and the aliases
+    /// in force for the node's member. Compare them with `lookups` of `/v1/aeo/tags`.
     #[schema(required = false)]
     tags: Vec<String>,
 }
@@ -98,7 +102,8 @@ struct FeedAuthorization {
 /// The use of a record for one purpose.
 #[derive(Serialize, ToSchema)]
 struct FeedUse {
-    /// Digest of the fields for this purpose. If it differs from the item's digest, fetch the record with `purpose`.
+    /// Digest of the fields for this purpose. If it differs from the item's digest, fetch the
+    /// record with `purpose`.
     digest: String,
     /// End of the use, Unix time in milliseconds; absent if there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -138,7 +143,8 @@ impl From<Holder> for FeedOperator {
 /// A correction or a withdrawal that replaced a finding.
 #[derive(Serialize, ToSchema)]
 struct FeedRevision {
-    /// `corrected`; `moved`, if the correction names other firms; `cleared`, if it has no irregularity; `withdrawn`.
+    /// `corrected`; `moved`, if the correction names other firms; `cleared`, if it has no
+    /// irregularity; `withdrawn`.
     #[schema(example = "cleared")]
     change: &'static str,
     /// Number of the newest version.

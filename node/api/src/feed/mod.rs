@@ -1,10 +1,12 @@
-//! The feed: the present state of everything that changed, with which a national system keeps a copy.
+//! The feed: the present state of everything that changed, with which a national system keeps a
+//! copy.
 //!
-//! Three journals in memory order the last change of each key: `precinto_register::Rows` for authorizations, the
-//! server's `services::records::changes` for own and received records (read with `RecordsPort::changes`), and
-//! [`findings`] for partners' findings. A cursor is a position in each journal. `reading` fills a page after a cursor,
-//! and `items` defines its JSON. `GET /v1/feed` (`routes::feed`) and webhooks (`webhooks::pages`) deliver the pages.
-//! Nothing is stored, so a restart resets all cursors.
+//! Three journals in memory order the last change of each key: `precinto_register::Rows` for
+//! authorizations, the server's `services::records::changes` for own and received records (read
+//! with `RecordsPort::changes`), and [`findings`] for partners' findings. A cursor is a position in
+//! each journal. `reading` fills a page after a cursor, and `items` defines its JSON.
+//! `GET /v1/feed` (`routes::feed`) and webhooks (`webhooks::pages`) deliver the pages. Nothing is
+//! stored, so a restart resets all cursors.
 
 pub(crate) mod findings;
 mod items;

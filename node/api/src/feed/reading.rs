@@ -21,8 +21,8 @@ use crate::{
     routes::{aeo::names::Names, register::rows::Rows},
 };
 
-/// Interval between the checks of a waiting request, and its longest wait for an index: a change of status must not queue
-/// behind a pass over all records.
+/// Interval between the checks of a waiting request, and its longest wait for an index: a change of
+/// status must not queue behind a pass over all records.
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 
 /// Longest wait of a node for the state that a consumer has seen at another node.
@@ -54,7 +54,8 @@ struct Place {
     records: u64,
     #[n(4)]
     findings: u64,
-    /// The last change of the findings before the consumer had any, and so could need to delete one.
+    /// The last change of the findings before the consumer had any, and so could need to delete
+    /// one.
     #[n(5)]
     first_findings: Option<u64>,
     /// The newest state that the consumer has seen at any node.
@@ -72,7 +73,8 @@ struct Seen {
     epoch: u32,
     #[n(2)]
     height: u64,
-    /// The time of the last scheduled change. A node that is cut off applies such changes by its clock.
+    /// The time of the last scheduled change. A node that is cut off applies such changes by its
+    /// clock.
     #[n(3)]
     turn_ms: u64,
 }
@@ -162,10 +164,12 @@ impl StateFeed {
         }
     }
 
-    /// Waits until the node has the state that a consumer has seen, and returns that state in the node's epoch.
+    /// Waits until the node has the state that a consumer has seen, and returns that state in the
+    /// node's epoch.
     ///
     /// # Errors
-    /// `not-caught-up`, so that a node never moves a copy back in time. Only a recovery, which raises the epoch, does that.
+    /// `not-caught-up`, so that a node never moves a copy back in time. Only a recovery, which
+    /// raises the epoch, does that.
     async fn reach(&self, seen: Option<Seen>) -> Result<Seen, ApiError> {
         let until = Instant::now() + CATCH_UP_WITHIN;
         loop {
@@ -232,12 +236,14 @@ impl StateFeed {
             let mut shown = Vec::new();
             for (number, key, linked) in it.links.after(page.place.findings) {
                 let may_have_key = number > first && !it.links.is_new(key);
-                // The node cannot tell whose firms an erased finding named, so every consumer may have been told of it.
+                // The node cannot tell whose firms an erased finding named, so every consumer may
+                // have been told of it.
                 let may_be_told = may_have_key || it.links.is_erased(key);
                 audience.told = may_be_told.then(|| key.clone()).into_iter().collect();
                 let revised =
                     it.links.notice(key, &view, &audience).filter(|it| !it.earlier.is_empty());
-                // A consumer learns of a retraction also after a reset, when it has no key to delete.
+                // A consumer learns of a retraction also after a reset, when it has no key to
+                // delete.
                 let is_retracted = revised.is_some_and(|it| {
                     it.change() != ResultChange::Corrected || it.standing.is_none()
                 });

@@ -1,4 +1,5 @@
-//! Routing by channel: `main` at the root, and others under `/channels/<name>`. All share accounts and audit trail.
+//! Routing by channel: `main` at the root, and others under `/channels/<name>`. All share accounts
+//! and audit trail.
 
 use std::{
     collections::BTreeMap,
@@ -12,10 +13,12 @@ use tower::ServiceExt;
 
 use crate::{codes, error::ApiError, state::Shared};
 
-/// The channels of a node besides `main` by name: the genesis hash of each, or why it cannot be served.
+/// The channels of a node besides `main` by name: the genesis hash of each, or why it cannot be
+/// served.
 pub type FurtherChannels = BTreeMap<String, Result<Hash, String>>;
 
-/// Lets the APIs of a node's channels read each other, without keeping a closed channel alive. `main` is the first.
+/// Lets the APIs of a node's channels read each other, without keeping a closed channel alive.
+/// `main` is the first.
 #[derive(Clone, Default)]
 pub struct Siblings(Arc<RwLock<Vec<Weak<Shared>>>>);
 
@@ -48,7 +51,8 @@ impl Shared {
 pub struct Channels {
     main: Router,
     served: RwLock<Served>,
-    /// Publishes the channel list to the APIs. They must not own each other: a node stops only once they are dropped.
+    /// Publishes the channel list to the APIs. They must not own each other: a node stops only once
+    /// they are dropped.
     told: watch::Sender<FurtherChannels>,
 }
 
@@ -60,7 +64,8 @@ struct Served {
 }
 
 impl Channels {
-    /// Serves only `main` at first. Channels that are added later are announced to all APIs through `told`.
+    /// Serves only `main` at first. Channels that are added later are announced to all APIs through
+    /// `told`.
     pub fn new(main: Router, told: watch::Sender<FurtherChannels>) -> Arc<Channels> {
         let served = RwLock::new(Served { further: BTreeMap::new(), all: main.clone() });
         Arc::new(Channels { main, served, told })
@@ -102,7 +107,8 @@ impl Channels {
     }
 }
 
-/// Returns the router of a channel that failed to start. It omits the reason, which is internal to the member.
+/// Returns the router of a channel that failed to start. It omits the reason, which is internal to
+/// the member.
 fn closed(name: &str) -> Router {
     let detail = format!("channel {name} failed to start");
     Router::new().fallback(move || async move { ApiError::new(codes::CHANNEL_CLOSED, detail) })

@@ -1,4 +1,5 @@
-//! The headers with which a node reports that it is cut off, and with which a client limits the age of a result.
+//! The headers with which a node reports that it is cut off, and with which a client limits the age
+//! of a result.
 
 use axum::{
     extract::{MatchedPath, Request},
@@ -7,14 +8,15 @@ use axum::{
 
 use crate::{codes, error::ApiError, ports::port::CutOff};
 
-/// Response header: the start of the outage, the node's present, and `; stale` once the outage has lasted for the configured age.
+/// Response header: the start of the outage, the node's present, and `; stale` once the outage has
+/// lasted for the configured age.
 const CUT_OFF: HeaderName = HeaderName::from_static("precinto-cut-off");
 
 /// Request header: the longest outage that the caller accepts, in seconds, or `configured`.
 const MAX_AGE: HeaderName = HeaderName::from_static("precinto-max-age");
 
-/// The paths below `/v1/` that describe the node or its network. An operator needs them during an outage, so they ignore
-/// [`MAX_AGE`].
+/// The paths below `/v1/` that describe the node or its network. An operator needs them during an
+/// outage, so they ignore [`MAX_AGE`].
 const DIAGNOSTIC: [&str; 13] = [
     "channels",
     "checkpoint",

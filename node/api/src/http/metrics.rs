@@ -78,7 +78,8 @@ impl HttpMetrics {
         OpenStream(self.streams.clone())
     }
 
-    /// Records a request. `route` is the matched pattern: the path would create one label per identifier.
+    /// Records a request. `route` is the matched pattern: the path would create one label per
+    /// identifier.
     pub(crate) fn observe(&self, method: &str, route: &str, status: StatusCode, took: Duration) {
         self.requests.with_label_values(&[method, route, status.as_str()]).inc();
         self.seconds.with_label_values(&[route]).observe(took.as_secs_f64());

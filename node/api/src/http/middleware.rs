@@ -1,7 +1,9 @@
-//! The middleware for requests: metrics, concurrency limit, deadline, authentication, load shedding.
+//! The middleware for requests: metrics, concurrency limit, deadline, authentication, load
+//! shedding.
 //!
-//! Axum clones all inner layers each time a request enters a layer. A route of an account therefore has only two:
-//! [`observe`], and one of [`for_account`], [`for_reader`], [`for_preview`] and [`for_writer`].
+//! Axum clones all inner layers each time a request enters a layer. A route of an account therefore
+//! has only two: [`observe`], and one of [`for_account`], [`for_reader`], [`for_preview`] and
+//! [`for_writer`].
 
 use std::time::{Duration, Instant};
 
@@ -35,10 +37,11 @@ use crate::{
     state::AppState,
 };
 
-/// Counts the request, logs it with its outcome, and sets the default body limit and the headers of every response.
+/// Counts the request, logs it with its outcome, and sets the default body limit and the headers of
+/// every response.
 ///
-/// A response is valid for one moment and one account, so no cache may store it. No browser may guess its media type,
-/// and no header allows other origins (CORS).
+/// A response is valid for one moment and one account, so no cache may store it. No browser may
+/// guess its media type, and no header allows other origins (CORS).
 pub(crate) async fn observe(
     State(state): State<AppState>,
     mut request: Request,
@@ -105,14 +108,16 @@ pub(crate) async fn for_preview(
     served.ok_or_else(|| preview_timed_out("reading the file", PREVIEW_TIMEOUT))
 }
 
-/// Returns the error of a preview that ran out of time. It is not retryable, because a repetition only adds load.
+/// Returns the error of a preview that ran out of time. It is not retryable, because a repetition
+/// only adds load.
 pub(crate) fn preview_timed_out(step: &str, limit: Duration) -> ApiError {
     let detail = format!("{step} timed out after {} s; nothing was imported", limit.as_secs());
     let hint = "Split the file, or import it with the command line, which reads the file locally.";
     ApiError::new(codes::REQUEST_TIMEOUT, detail).with_hint(hint)
 }
 
-/// Serves a write request of an account, or refuses it without parsing the body if the node is overloaded.
+/// Serves a write request of an account, or refuses it without parsing the body if the node is
+/// overloaded.
 pub(crate) async fn for_writer(
     State(state): State<AppState>,
     mut request: Request,
@@ -129,14 +134,16 @@ pub(crate) async fn for_writer(
     Ok(bounded(&state, idempotency::serve(&state, request, next)).await)
 }
 
-/// Whether a write is small and an admin's: the CLI submits governance calls as signed transactions.
+/// Whether a write is small and an admin's: the CLI submits governance calls as signed
+/// transactions.
 fn may_be_governance(request: &Request) -> bool {
     let caller = request.extensions().get::<Caller>();
     caller.is_some_and(|caller| caller.roles().contains(&Role::Admin))
         && request.body().size_hint().upper().is_some_and(|bytes| bytes <= MAX_EXEMPT_BYTES)
 }
 
-/// Reads a body without storing it: hyper closes a connection whose request was not read to its end.
+/// Reads a body without storing it: hyper closes a connection whose request was not read to its
+/// end.
 async fn discard(body: Body) {
     let mut chunks = body.into_data_stream();
     let mut bytes = 0;
@@ -153,7 +160,8 @@ pub(crate) async fn bound(State(state): State<AppState>, request: Request, next:
     bounded(&state, next.run(request)).await
 }
 
-/// Limits the number of concurrent requests and the duration of each. A streaming response counts until it begins.
+/// Limits the number of concurrent requests and the duration of each. A streaming response counts
+/// until it begins.
 async fn bounded(state: &AppState, serve: impl Future<Output = Response>) -> Response {
     within(state, REQUEST_TIMEOUT, serve).await.unwrap_or_else(|| {
         let detail = format!("the request timed out after {} s", REQUEST_TIMEOUT.as_secs());
@@ -173,7 +181,8 @@ async fn within(
     timeout(limit, serve).await.ok()
 }
 
-/// Limits unauthenticated requests, each until its last byte is sent, so slow readers cannot take unbounded memory.
+/// Limits unauthenticated requests, each until its last byte is sent, so slow readers cannot take
+/// unbounded memory.
 pub(crate) async fn bound_strangers(
     State(state): State<AppState>,
     request: Request,

@@ -27,8 +27,8 @@ pub enum OutboundError {
     Client(#[from] reqwest::Error),
 }
 
-/// HTTP client for webhooks, witnesses and the identity provider. It follows no redirect, has a deadline, and uses the
-/// environment's proxy for every host but this machine.
+/// HTTP client for webhooks, witnesses and the identity provider. It follows no redirect, has a
+/// deadline, and uses the environment's proxy for every host but this machine.
 #[derive(Clone)]
 pub struct Outbound {
     local: Client,
@@ -36,7 +36,8 @@ pub struct Outbound {
 }
 
 impl Outbound {
-    /// Creates a client that trusts the system's CA certificates. If the system has none, only `https` requests fail.
+    /// Creates a client that trusts the system's CA certificates. If the system has none, only
+    /// `https` requests fail.
     ///
     /// # Errors
     /// If TLS cannot be set up.
@@ -110,7 +111,8 @@ fn explain_no_ca(error: BoxError) -> BoxError {
     )
 }
 
-/// Replaces rustls's `UnknownIssuer` and `UnsupportedSignatureAlgorithm` with a cause that an operator can act on.
+/// Replaces rustls's `UnknownIssuer` and `UnsupportedSignatureAlgorithm` with a cause that an
+/// operator can act on.
 fn explain(error: BoxError, cause: &str) -> BoxError {
     if error.to_string().contains("UnsupportedSignatureAlgorithm") {
         return format!("the server's TLS certificate {}", crate::http::tls::UNSUPPORTED_SIGNATURE)

@@ -7,7 +7,8 @@ use crate::access::accounts::random_bytes;
 /// The header that carries the id in every response.
 pub(crate) const X_REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 
-/// 64 random bits in hexadecimal. An id that the client sends is ignored, because it could imitate another request's.
+/// 64 random bits in hexadecimal. An id that the client sends is ignored, because it could imitate
+/// another request's.
 #[derive(Clone)]
 pub(crate) struct RequestId(pub(crate) String);
 

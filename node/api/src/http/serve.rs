@@ -1,4 +1,5 @@
-//! The HTTP server on hyper. Unlike `axum::serve`, it has TLS and limits connections, header time and unread responses.
+//! The HTTP server on hyper. Unlike `axum::serve`, it has TLS and limits connections, header time
+//! and unread responses.
 
 use std::{io, net::SocketAddr, sync::Arc};
 
@@ -24,21 +25,25 @@ use crate::{
     },
 };
 
-/// Pause after a failed accept, usually for lack of file descriptors: an immediate retry would occupy a core.
+/// Pause after a failed accept, usually for lack of file descriptors: an immediate retry would
+/// occupy a core.
 const ACCEPT_PAUSE: std::time::Duration = std::time::Duration::from_millis(100);
 
 /// First byte of every TLS connection: the content type of a handshake record.
 const TLS_HANDSHAKE: u8 = 22;
 
-/// A TCP connection with a deadline for writes. TLS is layered on top, so its flushes have the deadline too.
+/// A TCP connection with a deadline for writes. TLS is layered on top, so its flushes have the
+/// deadline too.
 type Socket = Impatient<TokioIo<TcpStream>>;
 
-/// Serves `router` until `shutdown` completes, then gives open requests [`SHUTDOWN_GRACE`] to finish.
+/// Serves `router` until `shutdown` completes, then gives open requests [`SHUTDOWN_GRACE`] to
+/// finish.
 pub async fn serve(listener: TcpListener, router: Router, shutdown: impl Future<Output = ()>) {
     serve_with(listener, None, router, shutdown).await;
 }
 
-/// Serves as [`serve`] does; with `tls`, serves HTTPS only and reloads the certificate when its files change.
+/// Serves as [`serve`] does; with `tls`, serves HTTPS only and reloads the certificate when its
+/// files change.
 pub async fn serve_with(
     listener: TcpListener,
     tls: Option<Tls>,
@@ -139,7 +144,8 @@ async fn handshake(stream: TcpStream, tls: TlsAcceptor) -> io::Result<Opened> {
     Ok(Opened::Tls(Box::new(tls.accept(TokioIo::new(socket(stream))).await?)))
 }
 
-/// Responds to a plain HTTP request on the TLS port. A redirect would let a client keep sending its token unencrypted.
+/// Responds to a plain HTTP request on the TLS port. A redirect would let a client keep sending its
+/// token unencrypted.
 async fn tls_required() -> impl IntoResponse {
     let detail = "this port serves HTTPS, but the request was plain HTTP";
     ([(header::CONNECTION, "close")], ApiError::new(codes::TLS_REQUIRED, detail))

@@ -1,9 +1,10 @@
 //! Load shedding: decides whether the node takes another write request.
 //!
-//! The limit on the backlog is the number of transactions that finished in the last [`WINDOW`], so it follows the speed
-//! of the machine and of the network. A follower measures its own transactions, and therefore the wait of its own
-//! clients. The leader's backlog also holds the transactions that followers forwarded; [`OWN_SHARE`] keeps those from
-//! locking out the leader's own clients.
+//! The limit on the backlog is the number of transactions that finished in the last [`WINDOW`], so
+//! it follows the speed of the machine and of the network. A follower measures its own
+//! transactions, and therefore the wait of its own clients. The leader's backlog also holds the
+//! transactions that followers forwarded; [`OWN_SHARE`] keeps those from locking out the leader's
+//! own clients.
 
 use std::{
     cell::Cell,
@@ -20,7 +21,8 @@ use crate::{
     ports::port::{Backlog, Health, NodePort},
 };
 
-/// Time in which the backlog must drain: well below the usual expiry of a transaction, which is 20 seconds or more.
+/// Time in which the backlog must drain: well below the usual expiry of a transaction, which is 20
+/// seconds or more.
 const WINDOW: Duration = Duration::from_secs(4);
 
 /// Shortest interval between two samples; bounds the history to 17 samples.
@@ -32,18 +34,22 @@ const OWN_SHARE: u64 = 4;
 /// Shortest interval between two privileged requests that pass in spite of overload.
 const EXEMPT_EVERY: Duration = Duration::from_secs(1);
 
-/// Pause of a thread that has refused one of very many writes. The admitted writes then wait for seconds anyway.
+/// Pause of a thread that has refused one of very many writes. The admitted writes then wait for
+/// seconds anyway.
 const PAUSE: Duration = Duration::from_millis(25);
 
 thread_local! {
-    /// Whether this thread has refused a write since its last pause, because [`MAX_WRITES`] were in progress.
+    /// Whether this thread has refused a write since its last pause, because [`MAX_WRITES`] were in
+    /// progress.
     static IS_FLOODED: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Returns the time for which a thread of the HTTP server must sleep before it waits for the next request.
+/// Returns the time for which a thread of the HTTP server must sleep before it waits for the next
+/// request.
 ///
-/// In a flood of small writes, a thread that wakes for each request takes the processor and its caches from the
-/// transactions that were admitted. After a pause, the thread refuses many requests in one turn.
+/// In a flood of small writes, a thread that wakes for each request takes the processor and its
+/// caches from the transactions that were admitted. After a pause, the thread refuses many requests
+/// in one turn.
 pub fn pause_before_idle() -> Option<Duration> {
     IS_FLOODED.take().then_some(PAUSE)
 }
@@ -58,7 +64,8 @@ struct History {
 }
 
 impl History {
-    /// Records `backlog`, and returns whether a write request is admitted while `writes` others are in progress.
+    /// Records `backlog`, and returns whether a write request is admitted while `writes` others are
+    /// in progress.
     fn admits(&mut self, now: Instant, backlog: Backlog, writes: usize) -> bool {
         while self.samples.front().is_some_and(|(at, _)| now.duration_since(*at) > WINDOW) {
             self.samples.pop_front();
@@ -96,7 +103,8 @@ pub(crate) struct Shedder {
 pub(crate) struct Admitted<'a>(&'a AtomicUsize);
 
 impl Shedder {
-    /// Admits a write request, or returns `None` if the node is overloaded. A privileged request may be a governance call.
+    /// Admits a write request, or returns `None` if the node is overloaded. A privileged request
+    /// may be a governance call.
     pub(crate) fn admit(&self, node: &dyn NodePort, is_privileged: bool) -> Option<Admitted<'_>> {
         let writes = self.writes.fetch_add(1, Ordering::Relaxed);
         let admitted = Admitted(&self.writes);
@@ -123,7 +131,8 @@ impl Drop for Admitted<'_> {
     }
 }
 
-/// Whether the backlog has another cause than load. The node then queues the write, or refuses it with that cause.
+/// Whether the backlog has another cause than load. The node then queues the write, or refuses it
+/// with that cause.
 fn is_stopped(health: &Health) -> bool {
     !health.leader_known || health.halted.is_some() || health.disputed || health.disk_full
 }

@@ -23,7 +23,8 @@ impl<T> Impatient<T> {
         Impatient { io, patience, waiting: None }
     }
 
-    /// Passes on the result of a write, or fails with `TimedOut` once writes have been blocked for `patience`.
+    /// Passes on the result of a write, or fails with `TimedOut` once writes have been blocked for
+    /// `patience`.
     fn bounded(
         &mut self,
         written: Poll<io::Result<usize>>,

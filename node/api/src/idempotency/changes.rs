@@ -1,4 +1,5 @@
-//! The calls of which the `aeo` contract commits at most one attempt, because each names the version that it follows.
+//! The calls of which the `aeo` contract commits at most one attempt, because each names the
+//! version that it follows.
 
 use std::ops::RangeInclusive;
 
@@ -29,7 +30,8 @@ pub(super) enum Change {
 }
 
 impl Change {
-    /// Reads a call. A change of an authorization must have the guarded form, which early modules do not accept.
+    /// Reads a call. A change of an authorization must have the guarded form, which early modules
+    /// do not accept.
     pub(super) fn of(call: &OfficerCall) -> Option<Change> {
         let args = &call.args;
         match (call.contract.as_str(), call.method.as_str()) {
@@ -85,7 +87,8 @@ impl Change {
         })
     }
 
-    /// Refuses the call if it may repeat a change in the `unseen` blocks: one of the same officer with the same method.
+    /// Refuses the call if it may repeat a change in the `unseen` blocks: one of the same officer
+    /// with the same method.
     pub(super) async fn check_unseen(
         &self,
         node: &dyn NodePort,

@@ -1,8 +1,9 @@
 //! The stored outcomes of requests with an idempotency key.
 //!
-//! The journal has two append-only files, `current` and `previous`. A file starts with the time from which it covers
-//! requests. Each further line is an [`Entry`] in CBOR and base64, and replaces earlier lines with the same key. When
-//! `current` is a day old or full, it replaces `previous`. Memory holds only the position of each key's line.
+//! The journal has two append-only files, `current` and `previous`. A file starts with the time
+//! from which it covers requests. Each further line is an [`Entry`] in CBOR and base64, and
+//! replaces earlier lines with the same key. When `current` is a day old or full, it replaces
+//! `previous`. Memory holds only the position of each key's line.
 
 use std::{
     collections::HashMap,
@@ -23,7 +24,8 @@ use crate::{
     ports::records::Filed,
 };
 
-/// What a request with a key has submitted. An entry holds only hashes and ids, because no erasure reaches the journal.
+/// What a request with a key has submitted. An entry holds only hashes and ids, because no erasure
+/// reaches the journal.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
 pub(super) struct Entry {
     /// Hash of the account and the key.
@@ -44,7 +46,8 @@ pub(super) struct Entry {
     /// For each change of a record, its result unless the node has refused the change.
     #[n(5)]
     pub(super) records: Vec<Option<Filed>>,
-    /// Whether the contract commits at most one attempt of each call, so that a lost call can be signed again.
+    /// Whether the contract commits at most one attempt of each call, so that a lost call can be
+    /// signed again.
     #[n(6)]
     pub(super) is_guarded: Option<bool>,
 }
@@ -73,7 +76,8 @@ impl Entry {
 struct Segment {
     file: Arc<File>,
     since_ms: u64,
-    /// End of the last whole line. The next line overwrites what a crash or a failed write has left after it.
+    /// End of the last whole line. The next line overwrites what a crash or a failed write has left
+    /// after it.
     end: u64,
     /// Offset and length of each key's newest line.
     lines: HashMap<Hash, (u64, usize)>,
@@ -93,7 +97,8 @@ impl Segment {
                 let stated = String::from_utf8_lossy(&line).trim_end().parse();
                 segment.since_ms = stated.unwrap_or(since_ms);
             } else if let Some(entry) = Entry::parse(&line) {
-                // A power failure can damage the lines after the last sync, and no submission has relied on those.
+                // A power failure can damage the lines after the last sync, and no submission has
+                // relied on those.
                 segment.lines.insert(entry.key, (segment.end, line.len()));
             }
             segment.end += line.len() as u64;
@@ -130,7 +135,8 @@ impl Journal {
         let previous = directory.join("previous");
         let previous = previous.try_exists()?.then(|| Segment::open(&previous, since_ms));
         let previous = previous.transpose()?;
-        // After an interrupted replacement, an early time would cause another one, which would drop recent keys.
+        // After an interrupted replacement, an early time would cause another one, which would drop
+        // recent keys.
         let since_ms = if previous.is_some() { crate::clock::now_ms() } else { since_ms };
         Ok(Journal {
             previous,
@@ -154,7 +160,8 @@ impl Journal {
         Entry::parse(&line).map(Some).ok_or_else(|| io::Error::other("an entry is damaged"))
     }
 
-    /// Appends an entry, and returns its file, which the caller can sync without holding the journal.
+    /// Appends an entry, and returns its file, which the caller can sync without holding the
+    /// journal.
     pub(super) fn append(&mut self, entry: &Entry, now_ms: u64) -> io::Result<Arc<File>> {
         let age_ms = now_ms.saturating_sub(self.current.since_ms);
         if u128::from(age_ms) >= KEY_RETENTION.as_millis() || self.current.end >= KEY_JOURNAL_BYTES

@@ -1,9 +1,11 @@
-//! The header `Idempotency-Key`: a repeated write gets the transactions of its first attempt, at any node of the member.
+//! The header `Idempotency-Key`: a repeated write gets the transactions of its first attempt, at
+//! any node of the member.
 //!
-//! The key cannot determine a transaction's id, because a statement also holds its signer, its expiry and arguments that
-//! depend on the state. [`serve`] looks the key up, and runs the handler with an [`Attempt`] in a task-local variable.
-//! Handlers write to the ledger only through [`submit`] and [`change_records`], which skip each item that an earlier
-//! attempt has submitted. Each mechanism covers one state of the first attempt:
+//! The key cannot determine a transaction's id, because a statement also holds its signer, its
+//! expiry and arguments that depend on the state. [`serve`] looks the key up, and runs the handler
+//! with an [`Attempt`] in a task-local variable. Handlers write to the ledger only through
+//! [`submit`] and [`change_records`], which skip each item that an earlier attempt has submitted.
+//! Each mechanism covers one state of the first attempt:
 //!
 //! | The first attempt | Is recognized by |
 //! |---|---|
@@ -14,11 +16,13 @@
 //! | Changed records at another node | The documents' content (see the server's `services::records`) |
 //!
 //! # Invariants
-//! * Attempts with one key submit one after the other, and a submission ends even if its client disconnects.
-//! * The key is on disk before a call without a version is signed. If the node stops before it has recorded the
-//!   transactions, a repetition fails with `outcome-unknown`, unless the ledger has the call.
-//! * For calls with a version and for changes of records, the key is stored afterwards, and a change whose transaction was
-//!   lost is sent again.
+//! * Attempts with one key submit one after the other, and a submission ends even if its client
+//!   disconnects.
+//! * The key is on disk before a call without a version is signed. If the node stops before it has
+//!   recorded the transactions, a repetition fails with `outcome-unknown`, unless the ledger has
+//!   the call.
+//! * For calls with a version and for changes of records, the key is stored afterwards, and a
+//!   change whose transaction was lost is sent again.
 
 mod changes;
 mod journal;
@@ -221,7 +225,8 @@ fn wait_of(parts: &Parts) -> Option<Duration> {
     )
 }
 
-/// Drops the guarded calls that must be signed again from a journal's entry, and adds the calls that the ledger has.
+/// Drops the guarded calls that must be signed again from a journal's entry, and adds the calls
+/// that the ledger has.
 async fn complete(node: &dyn NodePort, nonces: &Nonces, entry: &mut Entry) -> Result<(), ApiError> {
     if entry.is_guarded == Some(true) {
         let views = node.wait(entry.calls.iter().flatten().copied().collect(), NO_WAIT).await?;
@@ -239,7 +244,8 @@ async fn complete(node: &dyn NodePort, nonces: &Nonces, entry: &mut Entry) -> Re
     Ok(())
 }
 
-/// Returns the hashes of a request's key and content. The time that a client waits is not part of the content.
+/// Returns the hashes of a request's key and content. The time that a client waits is not part of
+/// the content.
 fn identify(parts: &Parts, body: &[u8]) -> Result<(Hash, Hash), ApiError> {
     let key = read_key(&parts.headers)?;
     let account = parts.extensions.get::<Caller>().map_or("", Caller::name);
@@ -271,7 +277,8 @@ pub(crate) fn is_keyed() -> bool {
     ATTEMPT.try_with(|_| ()).is_ok()
 }
 
-/// Shortens a wait for outcomes by the time that the submission of the present request has already waited.
+/// Shortens a wait for outcomes by the time that the submission of the present request has already
+/// waited.
 pub(crate) fn remaining(wait: Wait) -> Wait {
     let spent = ATTEMPT.try_with(|it| it.spent.get().copied()).ok().flatten();
     Wait { within: wait.within.saturating_sub(spent.unwrap_or_default()), ..wait }
@@ -282,7 +289,8 @@ pub(crate) fn is_repetition() -> bool {
     ATTEMPT.try_with(|it| it.entry.is_used()).unwrap_or(false)
 }
 
-/// Returns the transaction that an earlier attempt of the present request has submitted for its first call.
+/// Returns the transaction that an earlier attempt of the present request has submitted for its
+/// first call.
 pub(crate) fn earlier_transaction() -> Option<TransactionId> {
     ATTEMPT.try_with(|it| *it.entry.calls.first()?).ok().flatten()
 }
@@ -296,8 +304,8 @@ pub(crate) enum Reply {
     Custom,
 }
 
-/// Has the node sign and submit the valid calls, except those that an earlier attempt has submitted. Returns one result
-/// for each call. A request may submit only once.
+/// Has the node sign and submit the valid calls, except those that an earlier attempt has
+/// submitted. Returns one result for each call. A request may submit only once.
 pub(crate) async fn submit(
     node: &dyn NodePort,
     officer: OnBehalf,
@@ -325,8 +333,8 @@ pub(crate) async fn submit_one(
     result.unwrap_or_else(|| Err(miscounted().into()))
 }
 
-/// Makes the changes of records that no earlier attempt has made, and returns one result for each of `items`. A request
-/// may submit only once.
+/// Makes the changes of records that no earlier attempt has made, and returns one result for each
+/// of `items`. A request may submit only once.
 pub(crate) async fn change_records<T: Send + 'static, F>(
     items: Vec<T>,
     change: impl FnOnce(Vec<T>) -> F + Send + 'static,
@@ -354,7 +362,8 @@ where
     submission.await.unwrap_or_else(|error| vec![Err(error.into()); count])
 }
 
-/// Like [`change_records`], for one change. `change` is not polled if an earlier attempt has made it.
+/// Like [`change_records`], for one change. `change` is not polled if an earlier attempt has made
+/// it.
 pub(crate) async fn change_record(
     change: impl Future<Output = Result<Filed, Unfiled>> + Send + 'static,
 ) -> Result<Filed, Unfiled> {
@@ -441,7 +450,8 @@ async fn call_valid(
     checked.into_iter().map(|it| it.and_then(|()| next())).collect()
 }
 
-/// Forgets the changes whose transactions the node has lost in a restart, so that this attempt makes them again.
+/// Forgets the changes whose transactions the node has lost in a restart, so that this attempt
+/// makes them again.
 async fn forget_lost(node: &dyn NodePort, records: &mut [Option<Filed>]) -> Result<(), NodeError> {
     let sent = |it: &Option<Filed>| it.as_ref()?.transaction;
     let ids: Vec<_> = records.iter().filter_map(sent).collect();

@@ -3,7 +3,8 @@
 //! ```text
 //! nonce = key (7 bytes) | request (3) | position (2) | MARKER (4)
 //! ```
-//! The first two parts are digests under the account's secret seed, so that other members cannot test a guess of either.
+//! The first two parts are digests under the account's secret seed, so that other members cannot
+//! test a guess of either.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,8 @@
 //! Sends the calls of a keyed request, in as many rounds as their versions need.
 //!
-//! A round reads the versions first, and looks the key up afterwards. Another attempt has then either been executed and
-//! is found, or it competes for the same version, and the contract rejects the second of the two.
+//! A round reads the versions first, and looks the key up afterwards. Another attempt has then
+//! either been executed and is found, or it competes for the same version, and the contract rejects
+//! the second of the two.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -53,7 +54,8 @@ pub(super) struct Rounds<'a> {
 }
 
 impl Rounds<'_> {
-    /// Sends the calls, and returns the last result of each. `sent` gets the results so far before each wait.
+    /// Sends the calls, and returns the last result of each. `sent` gets the results so far before
+    /// each wait.
     pub(super) async fn run<F: Future<Output = ()>>(
         &self,
         mut open: Vec<Open>,
@@ -156,7 +158,8 @@ pub(super) fn is_overtaken(view: &TransactionView) -> bool {
     ApiError::of_transaction(view).is_some_and(|it| it.problem().code == codes::NOT_NEWEST)
 }
 
-/// Returns the calls of the next round, and those that must wait for an earlier call of the request on the same log.
+/// Returns the calls of the next round, and those that must wait for an earlier call of the request
+/// on the same log.
 fn split(open: Vec<Open>) -> (Vec<Open>, Vec<Open>) {
     let mut changing = BTreeSet::new();
     let mut waiting = BTreeSet::new();

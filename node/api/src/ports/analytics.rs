@@ -33,7 +33,8 @@ pub trait AnalyticsPort: Send + Sync + 'static {
     /// Checks that a registered model is an external one.
     fn check_external(&self, id: RecordId) -> PortFuture<'_, ()>;
 
-    /// Checks, if a card is that of an external model, that the member may train on each record of its uploaded manifest.
+    /// Checks, if a card is that of an external model, that the member may train on each record of
+    /// its uploaded manifest.
     fn check_card(&self, card: String) -> PortFuture<'_, ()>;
 
     /// Returns the hit rates of one member or of all, and whether the node has counted all results.
@@ -91,8 +92,8 @@ pub struct EvaluationQuery {
 /// The node's own test of a model on the controls since its training.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct ModelStanding {
-    /// `works`, `too-few-cases`, `not-better-than-random` or `worse-than-card`. It is `pending` while the node tests the
-    /// model on new results, and `unknown` if the test failed.
+    /// `works`, `too-few-cases`, `not-better-than-random` or `worse-than-card`. It is `pending`
+    /// while the node tests the model on new results, and `unknown` if the test failed.
     #[schema(example = "works")]
     pub verdict: &'static str,
     /// The verdict and its figures in English.
@@ -172,14 +173,16 @@ pub struct ThreatAnswer {
     pub score: f64,
     /// Number of that line.
     pub line: u16,
-    /// The features that moved this score most, the strongest first. Their findings are those of this threat.
+    /// The features that moved this score most, the strongest first. Their findings are those of
+    /// this threat.
     pub reasons: Vec<ScoreReason>,
     /// For revenue, the HS codes that controls found under the line's declared code, at most three.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub found_codes: Vec<String>,
 }
 
-/// The sum over the lines of the score for revenue, times the value, times the share of the value that findings recovered.
+/// The sum over the lines of the score for revenue, times the value, times the share of the value
+/// that findings recovered.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct MoneyAtStake {
     /// The amount, as a decimal number.
@@ -200,7 +203,8 @@ pub struct ModelHealth {
     pub uncovered: u64,
     /// Members whose results are in the rates, but were not in the training data.
     pub new_members: Vec<String>,
-    /// Warnings: `not-better-than-random`, `worse-than-card`, `not-evaluated`, `uncovered-data`, `new-members`.
+    /// Warnings: `not-better-than-random`, `worse-than-card`, `not-evaluated`, `uncovered-data`,
+    /// `new-members`.
     pub warnings: Vec<ModelWarning>,
     /// Whether the model still works.
     #[schema(required = false)]
@@ -223,13 +227,14 @@ pub struct ScoreReason {
     /// Name of the feature (docs/using/ANALYTICS.md).
     #[schema(example = "rate_exporter_hs6")]
     pub feature: &'static str,
-    /// TreeSHAP contribution to the log-odds of the score. A positive contribution raises the score.
+    /// TreeSHAP contribution to the log-odds of the score. A positive contribution raises the
+    /// score.
     pub contribution: f64,
     /// Value of the feature; absent if the declaration lacks the fields for it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub value: Option<f64>,
-    /// Currency of a value that is the logarithm of an amount of money. Without a `value`, the amount has no exchange rate
-    /// to this currency.
+    /// Currency of a value that is the logarithm of an amount of money. Without a `value`, the
+    /// amount has no exchange rate to this currency.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub currency: Option<String>,
     /// Number of controls on which a rate is based; 0 for features that are not rates.

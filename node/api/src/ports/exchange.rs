@@ -10,13 +10,14 @@ use precinto_protocol::{
 use serde::Serialize;
 use utoipa::ToSchema;
 
-/// Counts of the records exchanged between this node's member and a partner. Each time is the ledger
-/// time at which the oldest of the counted records was recorded, Unix time in milliseconds.
+/// Counts of the records exchanged between this node's member and a partner. Each time is the
+/// ledger time at which the oldest of the counted records was recorded, Unix time in milliseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
 pub struct Deliveries {
     /// Number of records delivered to the partner and verified by the partner.
     pub given: u64,
-    /// Number of records pending delivery: the partner may receive them, but has not acknowledged them.
+    /// Number of records pending delivery: the partner may receive them, but has not acknowledged
+    /// them.
     pub owed: u64,
     /// Recorded time of the oldest record that is pending delivery.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -27,7 +28,8 @@ pub struct Deliveries {
     pub refused: u64,
     /// Number of the partner's records that this node holds.
     pub held: u64,
-    /// Number of missing records: the partner's records that this node may receive but does not hold.
+    /// Number of missing records: the partner's records that this node may receive but does not
+    /// hold.
     pub lacking: u64,
     /// Recorded time of the oldest missing record.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -49,8 +51,8 @@ pub struct ExchangeStatus {
     pub recovery: Option<Recovery>,
 }
 
-/// The records of one owner whose newest version, or a file of it, no node can deliver. A loss ends when
-/// the owner supplies the content again, or withdraws the record.
+/// The records of one owner whose newest version, or a file of it, no node can deliver. A loss ends
+/// when the owner supplies the content again, or withdraws the record.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct LostRecords {
     /// Id of the member that owns the records.
@@ -82,8 +84,9 @@ pub struct Recovery {
     pub awaited: Vec<u64>,
 }
 
-/// The records that this node delivered to a partner, that were then withdrawn for the reason `rights`,
-/// lost a needed consent or got an order to erase their replaced versions, and whose erasure a node of the partner has not declared.
+/// The records that this node delivered to a partner, that were then withdrawn for the reason
+/// `rights`, lost a needed consent or got an order to erase their replaced versions, and whose
+/// erasure a node of the partner has not declared.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct OutstandingErasures {
     /// Id of the partner member.
@@ -102,7 +105,8 @@ pub struct UnerasedRecord {
     pub record_type: &'static str,
     /// Id of the record.
     pub id: String,
-    /// Time of the withdrawal of the record or the consent, or of the order, Unix time in milliseconds.
+    /// Time of the withdrawal of the record or the consent, or of the order, Unix time in
+    /// milliseconds.
     pub since_ms: u64,
 }
 
@@ -114,11 +118,12 @@ pub struct Partner {
     pub member: MemberId,
     /// Totals for all agreements.
     pub total: Deliveries,
-    /// Counts by agreement id, for each agreement that covers records. A record that several agreements
-    /// cover is counted under the agreement that withholds the least.
+    /// Counts by agreement id, for each agreement that covers records. A record that several
+    /// agreements cover is counted under the agreement that withholds the least.
     pub agreements: BTreeMap<String, Deliveries>,
-    /// Time up to which all of the partner's nodes have delivered their access reports (who read this
-    /// member's records), Unix time in milliseconds. Absent if one of these nodes has not reported yet.
+    /// Time up to which all of the partner's nodes have delivered their access reports (who read
+    /// this member's records), Unix time in milliseconds. Absent if one of these nodes has not
+    /// reported yet.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub told_ms: Option<u64>,
     /// Number of periods for which a node of the partner notarized an access report, but did not
@@ -147,7 +152,8 @@ pub struct Holder {
     pub readers: Vec<ReadBy>,
 }
 
-/// The owner's order to erase a record's replaced versions, at one holder. Times are Unix time in milliseconds.
+/// The owner's order to erase a record's replaced versions, at one holder. Times are Unix time in
+/// milliseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct ReplacedErasure {
     /// Number of the first version that stays.

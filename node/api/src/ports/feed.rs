@@ -1,4 +1,5 @@
-//! The query and the result of `RecordsPort::changes`, from which the feed reads the changes of records.
+//! The query and the result of `RecordsPort::changes`, from which the feed reads the changes of
+//! records.
 
 use std::time::Duration;
 
@@ -13,7 +14,8 @@ use crate::ports::records::KeptRecord;
 /// A query for a page of record changes.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ChangesQuestion {
-    /// The number of the last change that the consumer has. Numbers start at 1 with each start of the node.
+    /// The number of the last change that the consumer has. Numbers start at 1 with each start of
+    /// the node.
     pub after: u64,
     /// Only records of these types.
     pub types: Vec<RecordType>,
@@ -42,6 +44,7 @@ pub struct ShownRecord {
     pub kept: KeptRecord,
     /// A digest that changes whenever the visible fields do.
     pub digest: Hash,
-    /// If the record may be used for the purpose: the digest of the fields for that purpose, and the end of that use.
+    /// If the record may be used for the purpose: the digest of the fields for that purpose, and
+    /// the end of that use.
     pub usable: Option<(Hash, Option<u64>)>,
 }

@@ -73,7 +73,8 @@ pub struct ProposalPage {
     pub state: GovernanceState,
     /// Newest first.
     pub proposals: Vec<Proposal>,
-    /// The `before` of the next page. A filtered page can be short, or empty, and still have a next one.
+    /// The `before` of the next page. A filtered page can be short, or empty, and still have a next
+    /// one.
     pub next: Option<ProposalId>,
 }
 
@@ -122,7 +123,8 @@ impl PendingSeal {
         }
     }
 
-    /// Returns the time after which the seal is overdue. Enough connected signers may still have to catch up.
+    /// Returns the time after which the seal is overdue. Enough connected signers may still have to
+    /// catch up.
     pub fn patience(&self) -> Duration {
         Duration::from_secs(if self.signing.len() < self.needed { 5 } else { 60 })
     }

@@ -1,4 +1,5 @@
-//! The calls with an idempotency key that the member's nodes have signed, as a node finds them in its blocks.
+//! The calls with an idempotency key that the member's nodes have signed, as a node finds them in
+//! its blocks.
 
 use std::ops::RangeInclusive;
 
@@ -16,11 +17,12 @@ pub const MARKER: [u8; 4] = *b"\xF7key";
 /// The executed calls with one key.
 #[derive(Debug, Default)]
 pub struct KeyedCalls {
-    /// For each nonce, the committed transaction, or else the last rejected one. A rejection with `not-newest` does not
-    /// count, because the node may sign that call again.
+    /// For each nonce, the committed transaction, or else the last rejected one. A rejection with
+    /// `not-newest` does not count, because the node may sign that call again.
     pub calls: Vec<(Nonce, TransactionId)>,
     /// The ledger time from which the node knows every keyed call.
     pub since_ms: u64,
-    /// The ledger times of the retention period whose blocks the node lacks, because it started from a snapshot.
+    /// The ledger times of the retention period whose blocks the node lacks, because it started
+    /// from a snapshot.
     pub unseen: Option<RangeInclusive<u64>>,
 }

@@ -9,7 +9,8 @@ use crate::ports::port::PortFuture;
 
 /// The scans that the node's member may use now.
 pub trait LibraryPort: Send + Sync + 'static {
-    /// Returns up to `limit` matching scans that follow `after`. `tables` name the classes of the labels.
+    /// Returns up to `limit` matching scans that follow `after`. `tables` name the classes of the
+    /// labels.
     fn scans(
         &self,
         tables: Arc<LabelTables>,
@@ -21,6 +22,7 @@ pub trait LibraryPort: Send + Sync + 'static {
     /// Counts the scans. A label with fewer than `few` own images can be a gap.
     fn report(&self, tables: Arc<LabelTables>, few: u64) -> PortFuture<'_, LibraryReport>;
 
-    /// Returns a PNG preview of a record's file, which the node fetches from the owner if necessary.
+    /// Returns a PNG preview of a record's file, which the node fetches from the owner if
+    /// necessary.
     fn preview(&self, record: RecordRef, file: Hash, size: PreviewSize) -> PortFuture<'_, Vec<u8>>;
 }

@@ -5,11 +5,12 @@ use utoipa::ToSchema;
 
 use crate::state::AppState;
 
-/// The progress of an index that the node is loading: after a start, after a change of an agreement, or at midnight UTC.
+/// The progress of an index that the node is loading: after a start, after a change of an
+/// agreement, or at midnight UTC.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 pub struct LoadProgress {
-    /// The index: `control-results` (counts, and rates for scoring), `deliveries` (exchange status), `feed`, `findings`, `names`, `register` or
-    /// `scans`. Later releases may add indexes.
+    /// The index: `control-results` (counts, and rates for scoring), `deliveries` (exchange
+    /// status), `feed`, `findings`, `names`, `register` or `scans`. Later releases may add indexes.
     pub index: String,
     /// Number of records that the node has examined.
     pub done: u64,

@@ -1,4 +1,5 @@
-//! The ports: traits through which handlers use the node, and the types that cross them. The server implements them.
+//! The ports: traits through which handlers use the node, and the types that cross them. The server
+//! implements them.
 
 pub(crate) mod analytics;
 pub(crate) mod exchange;

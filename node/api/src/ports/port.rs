@@ -1,4 +1,5 @@
-//! `NodePort`: transactions, queries, blocks, events and status. The server implements it in `node::port`.
+//! `NodePort`: transactions, queries, blocks, events and status. The server implements it in
+//! `node::port`.
 
 use std::{collections::BTreeMap, fmt, str::FromStr, time::Duration};
 
@@ -32,14 +33,16 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// The node's member.
     fn member(&self) -> MemberId;
 
-    /// Returns a normalized identifier's [tag](precinto_protocol::aeo::lookup_tag). The lookup key stays in the node.
+    /// Returns a normalized identifier's [tag](precinto_protocol::aeo::lookup_tag). The lookup key
+    /// stays in the node.
     fn lookup_tag(&self, scheme: Scheme, identifier: &str) -> Hash;
 
-    /// Returns the channel's [TIN length limit](precinto_protocol::registry::parameter::TIN_MAX_LENGTH), in characters.
+    /// Returns the channel's [TIN length
+    /// limit](precinto_protocol::registry::parameter::TIN_MAX_LENGTH), in characters.
     fn tin_max_length(&self) -> usize;
 
-    /// Admits encoded [`Transaction`]s and forwards them to the leader. Returns one result per item, in order. A known
-    /// id is accepted again, and keeps its status.
+    /// Admits encoded [`Transaction`]s and forwards them to the leader. Returns one result per
+    /// item, in order. A known id is accepted again, and keeps its status.
     fn submit(
         &self,
         transactions: Vec<Vec<u8>>,
@@ -52,8 +55,8 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
         transactions: Vec<Vec<u8>>,
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>>;
 
-    /// Signs calls with the node's identity on behalf of a logged-in officer, collects the required endorsements and
-    /// submits the calls. Returns one result per call, in order.
+    /// Signs calls with the node's identity on behalf of a logged-in officer, collects the required
+    /// endorsements and submits the calls. Returns one result per call, in order.
     fn call_as(
         &self,
         officer: OnBehalf,
@@ -66,22 +69,25 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
         calls: Vec<OfficerCall>,
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>>;
 
-    /// Runs calls as the next block would, each against the present state, and returns one result for each. The calls are
-    /// never submitted, and never leave the node.
+    /// Runs calls as the next block would, each against the present state, and returns one result
+    /// for each. The calls are never submitted, and never leave the node.
     fn simulate_as(
         &self,
         officer: OnBehalf,
         calls: Vec<OfficerCall>,
     ) -> BoxFuture<'_, Vec<Result<(), NodeError>>>;
 
-    /// Returns this node's view of a transaction, with [`Status::Unknown`] if the node does not know it.
+    /// Returns this node's view of a transaction, with [`Status::Unknown`] if the node does not
+    /// know it.
     fn transaction(&self, id: TransactionId) -> PortFuture<'_, TransactionView>;
 
-    /// Returns each [`NodePort::transaction`] in order, once all meet the condition of `wait` or the wait times out.
+    /// Returns each [`NodePort::transaction`] in order, once all meet the condition of `wait` or
+    /// the wait times out.
     fn wait(&self, ids: Vec<TransactionId>, wait: Wait) -> PortFuture<'_, Vec<TransactionView>>;
 
-    /// Returns an encoded [`ProofBundle`](precinto_protocol::proof::ProofBundle) for `what`, from the newest state that
-    /// members have signed. If the subject changed since, waits briefly for signatures, then fails (`not-attested`).
+    /// Returns an encoded [`ProofBundle`](precinto_protocol::proof::ProofBundle) for `what`, from
+    /// the newest state that members have signed. If the subject changed since, waits briefly for
+    /// signatures, then fails (`not-attested`).
     fn prove(&self, what: Vec<ProofOf>) -> PortFuture<'_, Vec<u8>>;
 
     /// Runs a contract's query.
@@ -90,11 +96,13 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// The block at `height`, `None` if the node does not have it.
     fn block(&self, height: u64) -> PortFuture<'_, Option<BlockDetail>>;
 
-    /// Returns up to `limit` blocks, ascending from height `from` or the node's first block, whichever is later.
+    /// Returns up to `limit` blocks, ascending from height `from` or the node's first block,
+    /// whichever is later.
     fn blocks(&self, from: u64, limit: u32) -> PortFuture<'_, Vec<BlockSummary>>;
 
-    /// Returns whole blocks from height `from` (at least 1), up to `max_bytes` in total but always the first block. A
-    /// node that started from a snapshot refuses older heights with `history-not-held`.
+    /// Returns whole blocks from height `from` (at least 1), up to `max_bytes` in total but always
+    /// the first block. A node that started from a snapshot refuses older heights with
+    /// `history-not-held`.
     fn whole_blocks(&self, from: u64, max_bytes: usize) -> PortFuture<'_, BlockRange>;
 
     /// The contract module with this SHA-256, `None` if the node does not have it.
@@ -116,10 +124,12 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
         calls: Vec<(Nonce, OfficerCall)>,
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>>;
 
-    /// Returns the member's calls of the retention period whose nonces start with `key`, from all executed blocks.
+    /// Returns the member's calls of the retention period whose nonces start with `key`, from all
+    /// executed blocks.
     fn keyed_calls(&self, key: [u8; KEY_BYTES]) -> PortFuture<'_, KeyedCalls>;
 
-    /// Returns the length of a contract's record log, and its entries from a ledger time on, newest first.
+    /// Returns the length of a contract's record log, and its entries from a ledger time on, newest
+    /// first.
     fn record_log(
         &self,
         contract: &'static str,
@@ -127,7 +137,8 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
         since_ms: u64,
     ) -> PortFuture<'_, (u64, Vec<precinto_protocol::state::RecordLogEntry>)>;
 
-    /// Returns all decisions to withhold operators' benefits, or to lift a withholding, in the order of their recording.
+    /// Returns all decisions to withhold operators' benefits, or to lift a withholding, in the
+    /// order of their recording.
     fn withholdings(
         &self,
     ) -> PortFuture<'_, std::sync::Arc<precinto_protocol::aeo::withholding::Withholdings>>;
@@ -150,17 +161,19 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// The file of the evidence with this number; `None` if there is none.
     fn evidence_file(&self, number: u64) -> PortFuture<'_, Option<Vec<u8>>>;
 
-    /// Returns up to `limit` events at or after `from`, in order; fewer if there are no more yet. A cursor before
-    /// [`NodePort::first_height`] is refused with `history-not-held`.
+    /// Returns up to `limit` events at or after `from`, in order; fewer if there are no more yet. A
+    /// cursor before [`NodePort::first_height`] is refused with `history-not-held`.
     fn events(&self, from: Cursor, limit: usize) -> PortFuture<'_, Vec<EventView>>;
 
-    /// Height of the first block that the node has, or will have. A snapshot raises it, and the backfill lowers it again.
+    /// Height of the first block that the node has, or will have. A snapshot raises it, and the
+    /// backfill lowers it again.
     fn first_height(&self) -> PortFuture<'_, u64>;
 
     /// Whether the node expects to receive the blocks below [`NodePort::first_height`].
     fn expects_history(&self) -> bool;
 
-    /// Watches the applied height, which changes once the block's events can be read. Closes when the node stops.
+    /// Watches the applied height, which changes once the block's events can be read. Closes when
+    /// the node stops.
     fn heights(&self) -> watch::Receiver<u64>;
 
     /// Returns since when the node is cut off. Called for each request, so it must be cheap.
@@ -169,14 +182,16 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// Whether the node can serve.
     fn health(&self) -> Health;
 
-    /// Returns the counts by which writes are shed. Called for each write request, so it must be cheap.
+    /// Returns the counts by which writes are shed. Called for each write request, so it must be
+    /// cheap.
     fn backlog(&self) -> Backlog;
 }
 
 /// Counts of a node's transactions on one channel.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Backlog {
-    /// Number of transactions that wait at the node; at the leader, including those that followers forwarded.
+    /// Number of transactions that wait at the node; at the leader, including those that followers
+    /// forwarded.
     pub unfinished: u64,
     /// Number of transactions that stopped waiting since the node started.
     pub finished: u64,
@@ -293,7 +308,8 @@ pub struct TransactionView {
     pub status: Status,
     /// Present once it was executed.
     pub outcome: Option<OutcomeRecord>,
-    /// Whether the channel's required number of members have signed a history that contains the transaction.
+    /// Whether the channel's required number of members have signed a history that contains the
+    /// transaction.
     pub attested: bool,
     /// The transaction itself, if the node has it available.
     pub transaction: Option<Transaction>,
@@ -354,7 +370,8 @@ pub struct NodeView {
     pub lag: Option<u64>,
     /// Human-readable reason why its last connection was refused.
     pub refused: Option<String>,
-    /// 0 if it holds the whole history, otherwise the height of its first block; `None` if this node does not know.
+    /// 0 if it holds the whole history, otherwise the height of its first block; `None` if this
+    /// node does not know.
     pub history_from: Option<u64>,
 }
 
@@ -525,7 +542,8 @@ pub struct EventView {
 pub struct Health {
     /// Whether it knows a leader.
     pub leader_known: bool,
-    /// Whether that leader can serve linearizable reads, because it has committed an entry in its term.
+    /// Whether that leader can serve linearizable reads, because it has committed an entry in its
+    /// term.
     pub leader_settled: bool,
     /// Committed Raft entries not executed yet.
     pub lag: u64,
@@ -547,12 +565,14 @@ pub struct Health {
     pub problems: BTreeMap<crate::problems::Code, String>,
 }
 
-/// Present while no quorum confirms the node's copy of the ledger. The response may lack later changes.
+/// Present while no quorum confirms the node's copy of the ledger. The response may lack later
+/// changes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize, utoipa::ToSchema)]
 pub struct CutOff {
     /// Time up to which the node has every change, Unix time in milliseconds.
     pub since_ms: u64,
-    /// The present by the node's clock, at which expiries and scheduled changes take effect. Unix time in milliseconds.
+    /// The present by the node's clock, at which expiries and scheduled changes take effect. Unix
+    /// time in milliseconds.
     pub now_ms: u64,
     /// Whether the outage has lasted for the node's setting `cut_off.max_age_seconds`.
     pub stale: bool,

@@ -32,11 +32,13 @@ pub(crate) const MEDIA_TYPE: &str = "application/vnd.precinto.proof";
 
 /// Direct state reads, with which a proof request finds its keys without a contract call.
 pub trait ProofPort {
-    /// Returns the plain value under a key of `contract` in the node's newest state. Returns `None` if
-    /// there is none or it cannot be read; the caller then runs the contract's query, which reports why.
+    /// Returns the plain value under a key of `contract` in the node's newest state. Returns `None`
+    /// if there is none or it cannot be read; the caller then runs the contract's query, which
+    /// reports why.
     fn state_value(&self, contract: &str, components: &[&[u8]]) -> Option<StateValue>;
 
-    /// Returns the plain values under a prefix of `contract` in the node's newest state, 4,096 at most.
+    /// Returns the plain values under a prefix of `contract` in the node's newest state, 4,096 at
+    /// most.
     ///
     /// # Errors
     /// The contract is not active, or the state cannot be read.
@@ -64,7 +66,8 @@ pub struct StateValue {
     pub height: u64,
 }
 
-/// Looks up a normalized number in the contract's index. Returns the operator's tag and the height read.
+/// Looks up a normalized number in the contract's index. Returns the operator's tag and the height
+/// read.
 pub(crate) fn operator_of(node: &dyn NodePort, member: &str, number: &str) -> Option<(Hash, u64)> {
     let key = [aeo::NUMBER, member.as_bytes(), number.as_bytes()];
     let found = node.state_value(aeo::CONTRACT, &key)?;
@@ -97,8 +100,9 @@ pub(crate) async fn bundle(
     Ok(download(name, file))
 }
 
-/// The client that requests a proof. The SDKs before release 0.4 decode what they fetch, and know only bare
-/// bundles. They do not name themselves, so their HTTP library's `User-Agent` identifies them.
+/// The client that requests a proof. The SDKs before release 0.4 decode what they fetch, and know
+/// only bare bundles. They do not name themselves, so their HTTP library's `User-Agent` identifies
+/// them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Recipient {
     /// Sends no `User-Agent`.
@@ -175,7 +179,8 @@ pub(crate) async fn answer(
     Ok(download(name, file))
 }
 
-/// Returns the bundle that proves `what` and the records of some details, with the details that it supports.
+/// Returns the bundle that proves `what` and the records of some details, with the details that it
+/// supports.
 pub(crate) async fn with_details(
     node: &dyn NodePort,
     format: ProofParam,
@@ -189,7 +194,8 @@ pub(crate) async fn with_details(
     Ok((bundle, details))
 }
 
-/// Checks the final size of a proof file. The node has checked only the part that comes from the ledger.
+/// Checks the final size of a proof file. The node has checked only the part that comes from the
+/// ledger.
 fn check_size(file: &[u8], added: &str) -> Result<(), ApiError> {
     if file.len() > MAX_BUNDLE_BYTES {
         let message = format!("with {added}, the proof exceeds {MAX_BUNDLE_BYTES} bytes");
@@ -248,12 +254,14 @@ pub(crate) fn of_record(contract: &str, member: &str, id: &RecordId) -> ProofOf 
     ProofOf::Records { contract: contract.into(), components }
 }
 
-/// Selects the histories of all authorizations of an operator, which determine each one's status at any time.
+/// Selects the histories of all authorizations of an operator, which determine each one's status at
+/// any time.
 fn of_operator(operator: &Hash) -> ProofOf {
     of_aeo([aeo::HISTORY, operator.as_bytes()])
 }
 
-/// Selects the operator with this `tag`. If the identifier resolves to other operators, adds those and its aliases.
+/// Selects the operator with this `tag`. If the identifier resolves to other operators, adds those
+/// and its aliases.
 pub(crate) fn of_identifier(tag: Hash, operators: impl Iterator<Item = Hash>) -> Vec<ProofOf> {
     let others: BTreeSet<Hash> = operators.filter(|operator| *operator != tag).collect();
     let mut what = vec![of_operator(&tag)];
@@ -264,8 +272,9 @@ pub(crate) fn of_identifier(tag: Hash, operators: impl Iterator<Item = Hash>) ->
     what
 }
 
-/// All inputs of a benefit decision, for any time and any two `parties`: the arrangement, the aliases of
-/// the identifier, and the histories of every operator that a party ever declared it to mean.
+/// All inputs of a benefit decision, for any time and any two `parties`: the arrangement, the
+/// aliases of the identifier, and the histories of every operator that a party ever declared it to
+/// mean.
 pub(crate) fn of_benefit(
     node: &dyn NodePort,
     tag: Hash,

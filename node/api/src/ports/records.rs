@@ -1,6 +1,8 @@
-//! `RecordsPort`: files, finds and reads private records. The server implements it in `services::records`.
+//! `RecordsPort`: files, finds and reads private records. The server implements it in
+//! `services::records`.
 //!
-//! A search is a `RecordQuestion`: search terms (`precinto_records::Terms`), and other filters as separate fields.
+//! A search is a `RecordQuestion`: search terms (`precinto_records::Terms`), and other filters as
+//! separate fields.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -33,7 +35,8 @@ use crate::{
     },
 };
 
-/// The HTTP API's access to private records, for types with a notarizing [`contract`](precinto_records::contract).
+/// The HTTP API's access to private records, for types with a notarizing
+/// [`contract`](precinto_records::contract).
 pub trait RecordsPort: Send + Sync + 'static {
     /// Validates documents and compares each with its record; nothing is filed.
     fn check(
@@ -42,12 +45,13 @@ pub trait RecordsPort: Send + Sync + 'static {
         documents: Vec<Submission>,
     ) -> PortFuture<'_, Vec<Checked>>;
 
-    /// Stores and notarizes documents on behalf of an officer. Returns one result per document, in order. A changed
-    /// document with a known reference becomes a new version. With `strict`, nothing is filed if any is invalid.
+    /// Stores and notarizes documents on behalf of an officer. Returns one result per document, in
+    /// order. A changed document with a known reference becomes a new version. With `strict`,
+    /// nothing is filed if any is invalid.
     ///
-    /// A document with [`Submission::follows`] fails with `not-newest` if that version is not the newest, and
-    /// with `pending-exists` if another person's change awaits approval. Any other document fails with
-    /// `earlier-version` if it repeats a replaced version.
+    /// A document with [`Submission::follows`] fails with `not-newest` if that version is not the
+    /// newest, and with `pending-exists` if another person's change awaits approval. Any other
+    /// document fails with `earlier-version` if it repeats a replaced version.
     fn file(
         &self,
         officer: OnBehalf,
@@ -59,7 +63,8 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// Returns all members' published tables of labels.
     fn label_tables(&self) -> BoxFuture<'_, Arc<LabelTables>>;
 
-    /// Withdraws a record on behalf of an officer. Fails with `not-newest` if `follows` is not the newest version.
+    /// Withdraws a record on behalf of an officer. Fails with `not-newest` if `follows` is not the
+    /// newest version.
     fn withdraw(
         &self,
         officer: OnBehalf,
@@ -69,8 +74,8 @@ pub trait RecordsPort: Send + Sync + 'static {
         follows: Option<u32>,
     ) -> BoxFuture<'_, Result<Filed, Unfiled>>;
 
-    /// Orders on behalf of an officer that every holder erases a record's replaced versions. Fails with `not-newest` if
-    /// `follows` is not the newest version.
+    /// Orders on behalf of an officer that every holder erases a record's replaced versions. Fails
+    /// with `not-newest` if `follows` is not the newest version.
     fn erase_replaced(
         &self,
         officer: OnBehalf,
@@ -79,16 +84,19 @@ pub trait RecordsPort: Send + Sync + 'static {
         follows: Option<u32>,
     ) -> BoxFuture<'_, Result<Filed, Unfiled>>;
 
-    /// Checks an order to erase the member's copies of another member's records, and returns its call.
+    /// Checks an order to erase the member's copies of another member's records, and returns its
+    /// call.
     fn copies_erasure(&self, order: EraseCopies) -> PortFuture<'_, OfficerCall>;
 
     /// Counts the records of one owner of which this node holds a version.
     fn count_copies(&self, owner: MemberId) -> PortFuture<'_, u64>;
 
-    /// Returns a page of the stored documents that mention a person or a firm, from a commitment on.
+    /// Returns a page of the stored documents that mention a person or a firm, from a commitment
+    /// on.
     fn mentions(&self, query: Mention, from: Hash) -> PortFuture<'_, Mentions>;
 
-    /// Returns a page of the proposals that await four-eyes approval, starting after the record `after`.
+    /// Returns a page of the proposals that await four-eyes approval, starting after the record
+    /// `after`.
     fn pending(
         &self,
         record_type: RecordType,
@@ -96,7 +104,8 @@ pub trait RecordsPort: Send + Sync + 'static {
         limit: usize,
     ) -> PortFuture<'_, PendingPage>;
 
-    /// Approves others' proposals as `officer`, and executes them on their behalf. Returns one result each, in order.
+    /// Approves others' proposals as `officer`, and executes them on their behalf. Returns one
+    /// result each, in order.
     fn approve(
         &self,
         officer: OnBehalf,
@@ -107,14 +116,16 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// Drops a proposal.
     fn decline(&self, record_type: RecordType, proposed: Proposed) -> PortFuture<'_, ()>;
 
-    /// Finds the records whose newest version matches, newest first unless [`RecordQuestion::oldest_first`] is set.
+    /// Finds the records whose newest version matches, newest first unless
+    /// [`RecordQuestion::oldest_first`] is set.
     fn find(
         &self,
         record_type: RecordType,
         question: RecordQuestion,
     ) -> PortFuture<'_, RecordsFound>;
 
-    /// Discloses the fields at or below each JSON pointer in `fields`, from a version of a record (default: newest).
+    /// Discloses the fields at or below each JSON pointer in `fields`, from a version of a record
+    /// (default: newest).
     fn disclose(
         &self,
         record: RecordRef,
@@ -133,10 +144,12 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// Returns a version of a record (default: newest); `None` if there is none.
     fn show(&self, record: RecordRef, version: Option<u32>) -> PortFuture<'_, Option<KeptRecord>>;
 
-    /// Returns the newest version with the fields that are shared for a purpose; `None` if it may not be used for that.
+    /// Returns the newest version with the fields that are shared for a purpose; `None` if it may
+    /// not be used for that.
     fn show_for(&self, record: RecordRef, purpose: Purpose) -> PortFuture<'_, Option<KeptRecord>>;
 
-    /// Returns the records whose visible state changed, for any cause, in the order of their last changes.
+    /// Returns the records whose visible state changed, for any cause, in the order of their last
+    /// changes.
     fn changes(&self, question: ChangesQuestion) -> PortFuture<'_, RecordChanges>;
 
     /// Returns how much of the file with this SHA-256 the node holds.
@@ -151,11 +164,13 @@ pub trait RecordsPort: Send + Sync + 'static {
         content: Vec<u8>,
     ) -> PortFuture<'_, FileState>;
 
-    /// Returns a chunk of a held record's file. Missing chunks come from the owner, and must be requested in order.
+    /// Returns a chunk of a held record's file. Missing chunks come from the owner, and must be
+    /// requested in order.
     fn chunk(&self, record: RecordRef, file: Hash, index: u32) -> PortFuture<'_, Vec<u8>>;
 
-    /// Returns a chunk of a file that was published as a reference table at ledger time `published_ms`; empty after the
-    /// last. A missing chunk is fetched from the owner of a held record that describes the file.
+    /// Returns a chunk of a file that was published as a reference table at ledger time
+    /// `published_ms`; empty after the last. A missing chunk is fetched from the owner of a held
+    /// record that describes the file.
     fn published_chunk(
         &self,
         reader: Reader,
@@ -164,14 +179,16 @@ pub trait RecordsPort: Send + Sync + 'static {
         index: u32,
     ) -> PortFuture<'_, Vec<u8>>;
 
-    /// Returns the cells of a table version, under the conditions of [`RecordsPort::published_chunk`].
+    /// Returns the cells of a table version, under the conditions of
+    /// [`RecordsPort::published_chunk`].
     fn table_contents(
         &self,
         reader: Reader,
         version: TableVersion,
     ) -> PortFuture<'_, Arc<Contents>>;
 
-    /// Returns a version of a correlation table, read from the first of the `editions` to the second, under the same conditions.
+    /// Returns a version of a correlation table, read from the first of the `editions` to the
+    /// second, under the same conditions.
     fn correlation(
         &self,
         reader: Reader,
@@ -179,7 +196,8 @@ pub trait RecordsPort: Send + Sync + 'static {
         editions: [u16; 2],
     ) -> PortFuture<'_, Arc<Correlation>>;
 
-    /// Returns the other members that can fetch a file as a common table, or as a table of the node's member.
+    /// Returns the other members that can fetch a file as a common table, or as a table of the
+    /// node's member.
     fn table_receivers(&self, file: Hash, common: bool) -> PortFuture<'_, TableReceivers>;
 
     /// Files the `reference-table` record of a version whose file the node has.
@@ -189,7 +207,8 @@ pub trait RecordsPort: Send + Sync + 'static {
         version: Publish,
     ) -> BoxFuture<'_, Result<Filed, Unfiled>>;
 
-    /// Records one read of each record for the access reports to the owners. Own records are skipped.
+    /// Records one read of each record for the access reports to the owners. Own records are
+    /// skipped.
     fn note_reads(
         &self,
         reader: Reader,
@@ -219,14 +238,17 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// Returns the access report that another member's node notarized in this transaction.
     fn told(&self, transaction: TransactionId) -> PortFuture<'_, Option<Told>>;
 
-    /// Returns the verified arrivals of other members' records, in order, starting at `from`. Each is an event
-    /// `<contract>.received`, with the arrival's number as height and the record's newest version as payload.
+    /// Returns the verified arrivals of other members' records, in order, starting at `from`. Each
+    /// is an event `<contract>.received`, with the arrival's number as height and the record's
+    /// newest version as payload.
     fn received(&self, from: Cursor, limit: usize) -> PortFuture<'_, Vec<EventView>>;
 
-    /// Watches the height of the newest [`RecordsPort::received`] event. Closes when the node stops.
+    /// Watches the height of the newest [`RecordsPort::received`] event. Closes when the node
+    /// stops.
     fn received_heights(&self) -> watch::Receiver<u64>;
 
-    /// Encrypts a note on one of the member's records, so that only the member's nodes can read the note.
+    /// Encrypts a note on one of the member's records, so that only the member's nodes can read the
+    /// note.
     fn encrypt_note(&self, record: RecordId, text: String) -> PortFuture<'_, Vec<u8>>;
 
     /// Decrypts such a note; `None` if none of the member's keys fits.
@@ -236,7 +258,8 @@ pub trait RecordsPort: Send + Sync + 'static {
     fn rotate_key(&self) -> PortFuture<'_, ()>;
 }
 
-/// The part of a file that this node holds. A chunk has 262,144 bytes; the last one holds the remainder.
+/// The part of a file that this node holds. A chunk has 262,144 bytes; the last one holds the
+/// remainder.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct FileState {
     /// Size of the whole file.
@@ -282,7 +305,8 @@ pub struct Filed {
     /// Number of its version.
     #[n(1)]
     pub version: u32,
-    /// The notarizing transaction; `None` if the ledger already has this version, or the change awaits approval.
+    /// The notarizing transaction; `None` if the ledger already has this version, or the change
+    /// awaits approval.
     #[n(2)]
     pub transaction: Option<TransactionId>,
     /// The hash by which the approver identifies the change, if it awaits four-eyes approval.
@@ -306,7 +330,8 @@ pub struct Pending {
     pub proposed: Proposed,
     /// Why the record is to be withdrawn; `None` if the document is to be filed.
     pub withdrawal: Option<WithdrawalReason>,
-    /// Whether the replaced versions are to be erased instead. The document is then the last of them.
+    /// Whether the replaced versions are to be erased instead. The document is then the last of
+    /// them.
     pub erases_replaced: bool,
     /// Number of the record's newest version; `None` if the ledger does not have the record.
     pub newest: Option<u32>,
@@ -381,11 +406,11 @@ pub struct ChangedSince {
 pub struct Coverage {
     /// Usable records by owner and agreement. Withdrawn records are not counted.
     pub sources: Vec<CoveredRecords>,
-    /// Number of partners' records at this node that no agreement in force covers, or none covers for
-    /// the specified purpose.
+    /// Number of partners' records at this node that no agreement in force covers, or none covers
+    /// for the specified purpose.
     pub not_covered: u64,
-    /// Number of records that their owner has lost, by owner; absent if there is none. They are not in
-    /// `sources`, and waiting does not bring them.
+    /// Number of records that their owner has lost, by owner; absent if there is none. They are not
+    /// in `sources`, and waiting does not bring them.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub lost: BTreeMap<String, u64>,
 }
@@ -407,7 +432,8 @@ pub struct CoveredRecords {
 /// The terms under which a partner's record may be used now.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
 pub struct Sharing {
-    /// Agreements in force that cover the record with all fields shown here. Empty if there is none.
+    /// Agreements in force that cover the record with all fields shown here. Empty if there is
+    /// none.
     pub agreements: Vec<String>,
     /// Purposes of these agreements.
     pub purposes: Vec<&'static str>,
@@ -434,7 +460,8 @@ pub struct RecordsFound {
 pub struct KeptRecord {
     /// The version as the ledger records it.
     pub version: Version<Facts>,
-    /// The time at which the document was filed. A partner's agreement or a withdrawal is a later version of the same document.
+    /// The time at which the document was filed. A partner's agreement or a withdrawal is a later
+    /// version of the same document.
     pub filed_ms: u64,
     /// The state of this member's copy.
     pub state: CopyState,
@@ -446,7 +473,8 @@ pub struct KeptRecord {
     pub partial: bool,
     /// The fields that agreements withhold of the document, as they name them.
     pub withheld: Vec<String>,
-    /// Without a document of a partner's newest version: the last replaced version that this node holds.
+    /// Without a document of a partner's newest version: the last replaced version that this node
+    /// holds.
     pub earlier: Option<EarlierCopy>,
     /// Whether the owner has lost the document.
     pub lost: bool,
@@ -494,13 +522,15 @@ pub struct Mentioning {
     pub record: RecordRef,
     /// The record's newest version, if the ledger has one.
     pub newest: Option<Version<Facts>>,
-    /// The version that filed the document, with the copy's state and terms; `None` for an own draft.
+    /// The version that filed the document, with the copy's state and terms; `None` for an own
+    /// draft.
     pub notarized: Option<(Version<Facts>, CopyState, Option<Sharing>)>,
     /// The part of the document that may be read.
     pub document: String,
     /// JSON pointers of the fields that match.
     pub places: Vec<String>,
-    /// The nodes that may have received any of `places` of an own document, and whether that is certain.
+    /// The nodes that may have received any of `places` of an own document, and whether that is
+    /// certain.
     pub holders: Vec<(Holder, bool)>,
     /// For a partner's record: the rule for onward transfer of each agreement that covers it.
     pub onward: Vec<Option<precinto_protocol::agreements::Onward>>,

@@ -1,4 +1,5 @@
-//! The port for lookups across records: operators' names, counts of control results, and recent transactions.
+//! The port for lookups across records: operators' names, counts of control results, and recent
+//! transactions.
 
 use std::collections::BTreeMap;
 use std::{
@@ -30,7 +31,8 @@ use crate::ports::{
 /// A read guard for an index. The index is not updated from the ledger while the guard is held.
 pub type Held<T> = Box<dyn Deref<Target = T> + Send + Sync>;
 
-/// Lookups in the ledger, and in the private records that the node's member may use now. No method scans the vault.
+/// Lookups in the ledger, and in the private records that the node's member may use now. No method
+/// scans the vault.
 pub trait SearchPort: Send + Sync + 'static {
     /// Whether private records can be read: the node has caught up with the ledger since its start.
     /// Does not wait while there is no leader.
@@ -39,16 +41,20 @@ pub trait SearchPort: Send + Sync + 'static {
     /// Returns the progress of every index of the channel that is loading now. Does not wait.
     fn loading(&self) -> Vec<LoadProgress>;
 
-    /// Returns the register with everything that the node has executed; `index-incomplete` if that takes too long.
+    /// Returns the register with everything that the node has executed; `index-incomplete` if that
+    /// takes too long.
     fn register(&self) -> PortFuture<'_, Held<Register>>;
 
-    /// Returns the names that the member may use now; `index-incomplete` if that takes longer than `within`.
+    /// Returns the names that the member may use now; `index-incomplete` if that takes longer than
+    /// `within`.
     fn names(&self, within: Duration) -> PortFuture<'_, Held<NameIndex>>;
 
-    /// Returns the findings that may raise an alert now; `index-incomplete` if that takes longer than `within`.
+    /// Returns the findings that may raise an alert now; `index-incomplete` if that takes longer
+    /// than `within`.
     fn findings(&self, within: Duration) -> PortFuture<'_, Held<Findings>>;
 
-    /// Returns the fields of each finding's version that may appear in an alert now; null if there are none.
+    /// Returns the fields of each finding's version that may appear in an alert now; null if there
+    /// are none.
     fn alert_documents(&self, of: Vec<Arc<Finding>>) -> PortFuture<'_, Vec<Value>>;
 
     /// Returns the agreements that the member has signed.
@@ -57,13 +63,16 @@ pub trait SearchPort: Send + Sync + 'static {
     /// Returns the partners that share control results, but for no purpose that permits alerts.
     fn without_alerts(&self) -> PortFuture<'_, Vec<MemberId>>;
 
-    /// Finds up to `limit` operators whose name matches `text`, and up to `limit` whose name is similar.
+    /// Finds up to `limit` operators whose name matches `text`, and up to `limit` whose name is
+    /// similar.
     fn find_names(&self, text: String, limit: usize) -> PortFuture<'_, NameMatches>;
 
-    /// Returns the details of those authorizations, given by member and number, that have a usable record.
+    /// Returns the details of those authorizations, given by member and number, that have a usable
+    /// record.
     fn details(&self, of: Vec<(MemberId, String)>) -> PortFuture<'_, Vec<OperatorDetails>>;
 
-    /// Discloses, of usable `aeo` records given by owner and id, the legal name and the identifiers that some texts spell.
+    /// Discloses, of usable `aeo` records given by owner and id, the legal name and the identifiers
+    /// that some texts spell.
     fn disclose(
         &self,
         of: BTreeMap<(MemberId, RecordId), Vec<String>>,
@@ -105,8 +114,8 @@ impl SummaryScope {
     }
 }
 
-/// Counts of the control results that a member may use. Withdrawn results are not counted. The results in `left_out` count
-/// only in `categories` and in the seized quantities.
+/// Counts of the control results that a member may use. Withdrawn results are not counted. The
+/// results in `left_out` count only in `categories` and in the seized quantities.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
 pub struct ControlSummary {
     /// Whether the counts are incomplete because the node is still reading its records.
@@ -121,10 +130,11 @@ pub struct ControlSummary {
     pub origins: Vec<OriginCount>,
     /// Counts by the time from control to entry, shortest first.
     pub delays: Vec<DelayCount>,
-    /// Outcomes of the cases that a model or chance selected, by member, month and model. They count the results that may be
-    /// used for training.
+    /// Outcomes of the cases that a model or chance selected, by member, month and model. They
+    /// count the results that may be used for training.
     pub hit_rates: Vec<HitRateRow>,
-    /// The partners with results that enter no rate, because an agreement selects them, or their fields, by their finding.
+    /// The partners with results that enter no rate, because an agreement selects them, or their
+    /// fields, by their finding.
     #[schema(required = false)]
     pub left_out: Vec<LeftOut>,
     /// The seized quantities by goods and by the countries of dispatch and destination.
@@ -133,7 +143,8 @@ pub struct ControlSummary {
     /// The seized quantities by goods and by method of concealment.
     #[schema(required = false)]
     pub seized_by_concealment: Vec<SeizedQuantity>,
-    /// Number of results with a quantity that is not counted as seized, because their measures are absent or withheld.
+    /// Number of results with a quantity that is not counted as seized, because their measures are
+    /// absent or withheld.
     #[schema(required = false)]
     pub seized_unknown: u64,
 }
@@ -147,8 +158,8 @@ pub struct LeftOut {
     pub count: u64,
 }
 
-/// The total quantity of one kind of goods, in results with the measure `seized` or `destroyed`. A country or a method is
-/// absent if the results do not state it, or if it is withheld.
+/// The total quantity of one kind of goods, in results with the measure `seized` or `destroyed`. A
+/// country or a method is absent if the results do not state it, or if it is withheld.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
 pub struct SeizedQuantity {
     /// Code of the list `irregularity-types`.
@@ -159,7 +170,8 @@ pub struct SeizedQuantity {
     pub drug: Option<String>,
     /// The total, as a decimal number.
     pub amount: String,
-    /// Unit of the total. Tonnes, grams and milligrams are converted to `KGM`, and millilitres to `LTR`.
+    /// Unit of the total. Tonnes, grams and milligrams are converted to `KGM`, and millilitres to
+    /// `LTR`.
     pub unit: String,
     /// Number of results.
     pub count: u64,
@@ -242,7 +254,8 @@ pub struct OriginCount {
 /// The number of control results in one range of delays.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct DelayCount {
-    /// Upper bound of the delay in whole days, rounded down: 0, 1, 7 or 30. Absent for longer delays.
+    /// Upper bound of the delay in whole days, rounded down: 0, 1, 7 or 30. Absent for longer
+    /// delays.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub days: Option<u8>,
     /// Number of results.

@@ -17,7 +17,8 @@ pub struct Submission {
 }
 
 impl Submission {
-    /// Prepares a document. `completion` is the time and the pseudonym that a control result may omit.
+    /// Prepares a document. `completion` is the time and the pseudonym that a control result may
+    /// omit.
     pub fn new(
         record_type: RecordType,
         text: &str,
@@ -36,13 +37,14 @@ impl Submission {
         Submission { document, follows, written }
     }
 
-    /// Returns the document as its author wrote it, which is the same in each repetition of a request.
+    /// Returns the document as its author wrote it, which is the same in each repetition of a
+    /// request.
     pub fn as_written(&self) -> &str {
         self.written.as_ref().unwrap_or(&self.document)
     }
 
-    /// Returns the differences from a stored document. Spacing, the order of fields, and the time and
-    /// pseudonym that the node has filled in do not count.
+    /// Returns the differences from a stored document. Spacing, the order of fields, and the time
+    /// and pseudonym that the node has filled in do not count.
     pub fn changes_from(&self, stored: &Value) -> Vec<Change> {
         let text = |pointer| stored.pointer(pointer).and_then(Value::as_str).unwrap_or_default();
         let written = self.written.as_ref();
@@ -53,8 +55,8 @@ impl Submission {
 }
 
 /// The relation of a document to the record with its reference: `new`, `unchanged`, `correction`,
-/// `earlier` (the document repeats a replaced version, and is filed only with `follows`), or `withdrawn`
-/// (the record takes no further version).
+/// `earlier` (the document repeats a replaced version, and is filed only with `follows`), or
+/// `withdrawn` (the record takes no further version).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum RecordVerdict {
@@ -78,7 +80,8 @@ pub struct Comparison {
     pub verdict: RecordVerdict,
     /// Number of the newest version; 0 if the record is new.
     pub newest: u32,
-    /// For [`RecordVerdict::Earlier`]: the version that the document repeats, if this node holds it.
+    /// For [`RecordVerdict::Earlier`]: the version that the document repeats, if this node holds
+    /// it.
     pub repeats: Option<u32>,
     /// The first differences from the newest version.
     pub changes: Vec<Change>,

@@ -6,7 +6,8 @@ use precinto_protocol::transaction::TransactionId;
 
 use crate::ports::port::PortFuture;
 
-/// Log proofs in standard formats. Methods return in bounded time, like those of [`NodePort`](crate::NodePort).
+/// Log proofs in standard formats. Methods return in bounded time, like those of
+/// [`NodePort`](crate::NodePort).
 pub trait TlogPort: Send + Sync + 'static {
     /// The statement of a committed transaction with this node's receipt, an encoded
     /// [`TransparentStatement`](precinto_protocol::receipt::TransparentStatement).
@@ -15,25 +16,29 @@ pub trait TlogPort: Send + Sync + 'static {
     /// Like [`TlogPort::receipt`], and adds the receipt of every other node that replies in time.
     fn receipts(&self, id: TransactionId) -> PortFuture<'_, Vec<u8>>;
 
-    /// Returns an encoded consistency receipt, which proves that the log extends its first `from` leaves.
+    /// Returns an encoded consistency receipt, which proves that the log extends its first `from`
+    /// leaves.
     fn consistency(&self, from: u64) -> PortFuture<'_, Vec<u8>>;
 
     /// Returns the statement of a committed transaction with its inclusion proof (C2SP tlog-proof).
     fn proof(&self, id: TransactionId) -> PortFuture<'_, String>;
 
-    /// Returns the newest checkpoint with all its signatures (C2SP tlog-checkpoint). Prefers one that witnesses
-    /// cosigned recently, then one that a majority of the members signed, then this node's own.
+    /// Returns the newest checkpoint with all its signatures (C2SP tlog-checkpoint). Prefers one
+    /// that witnesses cosigned recently, then one that a majority of the members signed, then this
+    /// node's own.
     fn checkpoint(&self) -> PortFuture<'_, String>;
 
-    /// Returns the policy that names the signatures that a verifier must require (C2SP tlog-policy).
+    /// Returns the policy that names the signatures that a verifier must require (C2SP
+    /// tlog-policy).
     fn policy(&self) -> PortFuture<'_, String>;
 
     /// The bytes of a tile.
     fn tile(&self, tile: Tile) -> PortFuture<'_, Vec<u8>>;
 }
 
-/// A tile of the log (C2SP tlog-tiles). Its text is its path: `<level>/<index>` or `entries/<index>`,
-/// and `.p/<width>` if it is not full; an index is written in groups of three digits, `x001/234`.
+/// A tile of the log (C2SP tlog-tiles). Its text is its path: `<level>/<index>` or
+/// `entries/<index>`, and `.p/<width>` if it is not full; an index is written in groups of three
+/// digits, `x001/234`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Tile {
     /// Type of the content.

@@ -39,7 +39,8 @@ pub(super) fn changes(old: &Agreement, parties: &[String], new: &Terms) -> Vec<T
     all
 }
 
-/// Returns the terms that are single values. A successor has its own first day, so that is no difference.
+/// Returns the terms that are single values. A successor has its own first day, so that is no
+/// difference.
 fn values(terms: &Terms) -> [(&'static str, Option<String>); 5] {
     [
         ("valid_until", terms.valid_until.map(|it| it.to_string())),

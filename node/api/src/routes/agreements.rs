@@ -45,8 +45,8 @@ const PAGE: u32 = 100;
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct TermsForm {
-    /// The records that each party shares with the other parties. May be empty if `text` is set: the
-    /// parties then approve only that text, such as the plan of a federated training run.
+    /// The records that each party shares with the other parties. May be empty if `text` is set:
+    /// the parties then approve only that text, such as the plan of a federated training run.
     shares: Vec<ShareForm>,
     /// Permitted purposes of use: `mutual-recognition`, `risk-model-training`, `operator-training`,
     /// `joint-operation`.
@@ -73,8 +73,8 @@ pub(crate) struct TermsForm {
     /// `national-authorities` (to these authorities). If absent, onward transfer is not allowed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     onward: Option<String>,
-    /// Whether each party needs four-eyes approval: one supervisor initials the agreement, and another
-    /// supervisor signs within seven days.
+    /// Whether each party needs four-eyes approval: one supervisor initials the agreement, and
+    /// another supervisor signs within seven days.
     #[serde(default)]
     two_persons: bool,
 }
@@ -92,7 +92,8 @@ pub(crate) struct ShareForm {
     #[serde(default)]
     #[schema(example = json!(["/author", "/lines/*/value"]))]
     withheld: Vec<String>,
-    /// Whether the photos of control results are shared. No agreement shares them without this choice.
+    /// Whether the photos of control results are shared. No agreement shares them without this
+    /// choice.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     photos: bool,
     /// Only control results for goods in these HS chapters. If empty, all chapters.
@@ -292,9 +293,10 @@ pub(crate) struct AgreementAnswer {
     terms: TermsForm,
     /// The status of each party, sorted by member.
     parties: Vec<PartyAnswer>,
-    /// `in-force` if the agreement binds all its parties now. Otherwise `not-signed`, `not-yet-valid`,
-    /// `agreement-suspended` or `agreement-ended` (left, expired or replaced). Some of the parties may
-    /// then still share records with each other. Nodes before release 0.4 omit this field.
+    /// `in-force` if the agreement binds all its parties now. Otherwise `not-signed`,
+    /// `not-yet-valid`, `agreement-suspended` or `agreement-ended` (left, expired or replaced).
+    /// Some of the parties may then still share records with each other. Nodes before release 0.4
+    /// omit this field.
     #[schema(required = false)]
     among_all: &'static str,
     /// What the agreement changes of the one that it replaces; absent if it replaces none.
@@ -307,8 +309,8 @@ pub(crate) struct AgreementAnswer {
 struct PartyAnswer {
     /// Member id of the party.
     member: String,
-    /// Time at which the first of two supervisors initialled the agreement; present until the second
-    /// supervisor signs.
+    /// Time at which the first of two supervisors initialled the agreement; present until the
+    /// second supervisor signs.
     #[serde(skip_serializing_if = "Option::is_none")]
     initialled_ms: Option<u64>,
     /// Time since which the party is bound; absent until the party signs.
@@ -382,7 +384,8 @@ async fn all(node: &dyn NodePort) -> Result<Vec<Agreement>, ApiError> {
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ShowParams {
-    /// With `linearizable`, the response reflects every change that was committed before the request.
+    /// With `linearizable`, the response reflects every change that was committed before the
+    /// request.
     #[serde(default)]
     #[param(inline)]
     consistency: ConsistencyParam,

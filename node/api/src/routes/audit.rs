@@ -33,8 +33,9 @@ pub(crate) struct AuditParams {
     from_ms: Option<u64>,
     /// Only entries before this time, Unix time in milliseconds.
     to_ms: Option<u64>,
-    /// Only entries that name one of these subjects, separated by commas: the id of a record, the lookup tag of an
-    /// operator, or an authorization as `member/number`. The entry of a list without a search names no subject.
+    /// Only entries that name one of these subjects, separated by commas: the id of a record, the
+    /// lookup tag of an operator, or an authorization as `member/number`. The entry of a list
+    /// without a search names no subject.
     subject: Option<String>,
     /// `true`: list the newest entry first. Repeat this parameter with `after`.
     #[serde(default)]
@@ -48,13 +49,14 @@ pub(crate) struct AuditParams {
 /// A page of the audit trail.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct AuditAnswer {
-    /// The entries, oldest first unless `newest_first` is set. A page may be short or empty before the end:
-    /// continue while `next` is present.
+    /// The entries, oldest first unless `newest_first` is set. A page may be short or empty before
+    /// the end: continue while `next` is present.
     entries: Vec<Entry>,
     /// Value of `after` for the next page; absent at the end of the audit trail.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
-    /// Sequence number of the oldest entry that the node still has. Earlier files were moved away, and were not searched.
+    /// Sequence number of the oldest entry that the node still has. Earlier files were moved away,
+    /// and were not searched.
     first_seq: u64,
     /// The periods between `from_ms` and `to_ms` whose entries a restore has lost.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -83,7 +85,8 @@ pub(crate) async fn reads(
     search(state, &caller, reading, params, Kind::Read).await
 }
 
-/// Lists the audit trail entries for logins, logouts, and changes of accounts and saved mappings at this node.
+/// Lists the audit trail entries for logins, logouts, and changes of accounts and saved mappings at
+/// this node.
 ///
 /// Requires the role `auditor`.
 #[utoipa::path(
@@ -114,7 +117,8 @@ async fn search(
     let asked = json!({
         "account": known, "from_ms": params.from_ms, "to_ms": params.to_ms,
         "after": params.after,
-        // Only their number: a subject is searched text, and this entry would match every later search.
+        // Only their number: a subject is searched text, and this entry would match every later
+        // search.
         "subjects": Some(subjects.len()).filter(|it| *it > 0),
     });
     let search = Search {

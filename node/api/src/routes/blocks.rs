@@ -109,7 +109,8 @@ pub(crate) async fn list(
 pub(crate) struct BlockDetailAnswer {
     #[serde(flatten)]
     block: BlockAnswer,
-    /// The transactions in block order. Void (invalid, not executed) and duplicate items are omitted.
+    /// The transactions in block order. Void (invalid, not executed) and duplicate items are
+    /// omitted.
     transactions: Vec<BlockItemAnswer>,
 }
 

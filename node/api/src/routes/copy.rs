@@ -1,4 +1,5 @@
-//! Downloads of the genesis, contract modules and whole blocks, for auditors who re-execute the ledger.
+//! Downloads of the genesis, contract modules and whole blocks, for auditors who re-execute the
+//! ledger.
 
 use std::sync::Arc;
 
@@ -72,9 +73,9 @@ pub(crate) async fn module(
 
 /// Returns complete blocks as their leaders signed them, starting at a height.
 ///
-/// The encoding is CBOR (docs/assurance/FORMATS.md). A response has up to 4 MiB; continue after the last block
-/// returned. A node that was restored from a snapshot responds with `history-not-held` for older
-/// blocks. Requires the role `auditor`.
+/// The encoding is CBOR (docs/assurance/FORMATS.md). A response has up to 4 MiB; continue after the
+/// last block returned. A node that was restored from a snapshot responds with `history-not-held`
+/// for older blocks. Requires the role `auditor`.
 #[utoipa::path(
     get, path = "/v1/ledger/blocks", operation_id = "copy_blocks", tag = "ledger", params(CopyParams),
     responses((status = 200, description = "The blocks", body = Vec<u8>, content_type = "application/cbor")),

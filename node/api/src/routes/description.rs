@@ -1,4 +1,5 @@
-//! Completes the OpenAPI document with what the handlers' annotations do not express, mostly for client generators.
+//! Completes the OpenAPI document with what the handlers' annotations do not express, mostly for
+//! client generators.
 
 use utoipa::openapi::{
     Content, Deprecated, OpenApi, Ref, RefOr, Required, ResponseBuilder,
@@ -38,7 +39,8 @@ pub(super) fn operations(path: &mut PathItem) -> impl Iterator<Item = &mut Opera
         .flatten()
 }
 
-/// Adds the error response and the header `Idempotency-Key`, and rewrites the schemas that generators misread.
+/// Adds the error response and the header `Idempotency-Key`, and rewrites the schemas that
+/// generators misread.
 pub(super) fn complete(document: &mut OpenApi) {
     let problem = ResponseBuilder::new()
         .description("Error, as a problem document (RFC 9457)")
@@ -155,8 +157,8 @@ fn is_free(object: &Object) -> bool {
     admits_objects && object.properties.is_empty() && object.additional_properties.is_none()
 }
 
-/// Merges a variant of a tagged enum into one object, if the variant refuses unknown fields. utoipa writes the tag as a
-/// second part of `allOf`, and no value satisfies both parts.
+/// Merges a variant of a tagged enum into one object, if the variant refuses unknown fields. utoipa
+/// writes the tag as a second part of `allOf`, and no value satisfies both parts.
 fn with_tag(parts: &AllOf, resolve: &dyn Fn(&Ref) -> Option<Object>) -> Option<Object> {
     let [RefOr::Ref(variant), RefOr::T(Schema::Object(tag))] = &parts.items[..] else {
         return None;

@@ -43,8 +43,8 @@ pub(crate) struct DifferencesAnswer {
 pub(super) struct ChannelDifference {
     /// Name of the channel.
     pub(super) channel: String,
-    /// `governance-not-enabled`, `root-key`, `root-key-unsealed`, `admin-key`, `ended-key`, or `not-compared` if the channel
-    /// cannot be read.
+    /// `governance-not-enabled`, `root-key`, `root-key-unsealed`, `admin-key`, `ended-key`, or
+    /// `not-compared` if the channel cannot be read.
     pub(super) code: &'static str,
     /// Id of the key that the channel lacks, or must no longer accept.
     #[schema(required = true)]
@@ -181,7 +181,8 @@ fn compare(main: &Keys, here: &Keys, name: &str, member: &str) -> Vec<ChannelDif
     let is_admin = |it: &&Identity| it.roles.contains(&Role::Admin);
     let valid = || here.identities.iter().filter(|it| lasts(it));
     let ended: Vec<_> = valid().filter(|it| main.find(it).is_some_and(|it| !lasts(it))).collect();
-    // An ended admin key may have enrolled others, so all of them go, unless `main` vouches for one.
+    // An ended admin key may have enrolled others, so all of them go, unless `main` vouches for
+    // one.
     let mut replace_admins = ended.iter().any(is_admin)
         && !valid().filter(is_admin).any(|it| main.find(it).is_some_and(lasts));
     let mut admins_replaced = false;

@@ -38,8 +38,8 @@ pub(crate) struct DownloadParams {
     member: Option<String>,
     /// Return a PNG preview of at most this width: 16 to 8192 pixels.
     width: Option<u32>,
-    /// With `width`: 16 keeps the values of a 16-bit grey image; 8, the default, scales them to 8 bits by the
-    /// record's `bit_depth`.
+    /// With `width`: 16 keeps the values of a 16-bit grey image; 8, the default, scales them to 8
+    /// bits by the record's `bit_depth`.
     depth: Option<u8>,
 }
 
@@ -63,8 +63,8 @@ impl DownloadParams {
 /// Downloads a whole file that a record lists, or a preview of a PNG, TIFF or JPEG image.
 ///
 /// The node fetches a partner's file from its owner if necessary, and verifies the digest. If that
-/// fails during a download, the response ends before `Content-Length`. The owner sees a preview as a
-/// read of the file.
+/// fails during a download, the response ends before `Content-Length`. The owner sees a preview as
+/// a read of the file.
 #[utoipa::path(
     get, path = "/v1/records/{type}/{id}/files/{sha256}", operation_id = "download_file", tag = "records",
     params(
@@ -110,7 +110,8 @@ pub(crate) async fn download(
     Ok(([(CONTENT_SECURITY_POLICY, "sandbox; default-src 'none'")], response).into_response())
 }
 
-/// Streams a file. The first chunk is read before the response begins, so that a refusal has a status.
+/// Streams a file. The first chunk is read before the response begins, so that a refusal has a
+/// status.
 async fn whole(state: &AppState, record: RecordRef, file: Hash) -> Result<Response, ApiError> {
     let records = state.records.clone();
     let first = records.chunk(record.clone(), file, 0).await?;

@@ -1,8 +1,9 @@
 //! Resumable streams of server-sent events (HTML Living Standard, section 9.2).
 //!
-//! Each stream has a task that reads pages of events into a bounded buffer, which the response drains. A stream ends
-//! with a message `closed`, which says where to resume, if its buffer stays full for too long, if the node stops or is
-//! cut off, or if the session or token that opened the stream ends.
+//! Each stream has a task that reads pages of events into a bounded buffer, which the response
+//! drains. A stream ends with a message `closed`, which says where to resume, if its buffer stays
+//! full for too long, if the node stops or is cut off, or if the session or token that opened the
+//! stream ends.
 
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
@@ -52,16 +53,18 @@ const LAST_EVENT_ID: &str = "last-event-id";
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct EventsParams {
-    /// Start of the stream: a block height or an event id (inclusive); 0 for all events. Default: the
-    /// next block. The Last-Event-ID header (exclusive) takes precedence.
+    /// Start of the stream: a block height or an event id (inclusive); 0 for all events. Default:
+    /// the next block. The Last-Event-ID header (exclusive) takes precedence.
     from: Option<String>,
     /// Only events of this contract.
     contract: Option<String>,
-    /// Only events with this topic, such as `aeo.suspended`, or with this topic prefix, such as `aeo.`.
+    /// Only events with this topic, such as `aeo.suspended`, or with this topic prefix, such as
+    /// `aeo.`.
     topic: Option<String>,
-    /// `true`: instead of ledger events, stream an event for each record of another member that this
-    /// node has received and verified against the ledger. An example topic is
-    /// `control-results.received`. The `height` of such an event is its sequence number at this node.
+    /// `true`: instead of ledger events, stream an event for each record of another member that
+    /// this node has received and verified against the ledger. An example topic is
+    /// `control-results.received`. The `height` of such an event is its sequence number at this
+    /// node.
     #[serde(default)]
     received: bool,
 }
@@ -153,10 +156,11 @@ pub(crate) struct ClosedData {
 
 /// Streams the ledger's events as server-sent events.
 ///
-/// Each message has the id `<height>-<index>` and an `EventData` as data. If the node cannot continue
-/// the stream, the last message has the type `closed` and a `ClosedData` as data. Its code is `cut-off` when an outage
-/// begins, and again after every 15 seconds of the outage: events may then be missing. A node that was
-/// restored from a snapshot responds with `history-not-held` for older events, until it has fetched them.
+/// Each message has the id `<height>-<index>` and an `EventData` as data. If the node cannot
+/// continue the stream, the last message has the type `closed` and a `ClosedData` as data. Its code
+/// is `cut-off` when an outage begins, and again after every 15 seconds of the outage: events may
+/// then be missing. A node that was restored from a snapshot responds with `history-not-held` for
+/// older events, until it has fetched them.
 #[utoipa::path(
     get, path = "/v1/events", operation_id = "follow_events", tag = "events",
     params(
@@ -185,7 +189,8 @@ pub(crate) async fn follow(
         false => Feed::Ledger(state.node.clone()),
     };
     let cursor = begin(&source, &params, &headers)?;
-    // What is not there is a problem now: who is told so by `closed` only comes back to the same place.
+    // What is not there is a problem now: who is told so by `closed` only comes back to the same
+    // place.
     source.events(cursor, 1).await?;
     let asked = json!({
         "from": cursor.to_string(), "contract": params.contract, "topic": params.topic,
@@ -246,8 +251,8 @@ struct Feeder {
     /// What the stream was opened with.
     by: Credential,
     node: Arc<dyn NodePort>,
-    /// The time from which an outage ends the stream. A stream that opens during one lasts a while, so that its client does
-    /// not reconnect without a pause.
+    /// The time from which an outage ends the stream. A stream that opens during one lasts a while,
+    /// so that its client does not reconnect without a pause.
     outage_from: Instant,
     source: Feed,
     /// Where to go on.

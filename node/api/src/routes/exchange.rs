@@ -1,4 +1,5 @@
-//! The status of the record exchange, the holders of a record, access reports, and rotation of the vault's key.
+//! The status of the record exchange, the holders of a record, access reports, and rotation of the
+//! vault's key.
 
 use std::sync::Arc;
 
@@ -46,8 +47,8 @@ pub(crate) struct ExchangeAnswer {
 
 /// Returns the status of the record exchange with each member.
 ///
-/// The response counts the records that are pending delivery (`owed`), received (`held`) and missing
-/// (`lacking`).
+/// The response counts the records that are pending delivery (`owed`), received (`held`) and
+/// missing (`lacking`).
 #[utoipa::path(
     get, path = "/v1/exchange", operation_id = "show_exchange", tag = "records",
     responses((status = 200, description = "The exchange status for each member", body = ExchangeAnswer)),
@@ -62,8 +63,8 @@ pub(crate) async fn show(
 
 /// Rotates the key that encrypts this node's private records.
 ///
-/// The records stay available during the rotation. The node generates the new key, or gets the key from
-/// the source that its configuration specifies (`vault.key`). Requires the role `admin`.
+/// The records stay available during the rotation. The node generates the new key, or gets the key
+/// from the source that its configuration specifies (`vault.key`). Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/vault/key", operation_id = "rotate_vault_key", tag = "records",
     responses((status = 204, description = "The vault has the new key; the node now re-wraps the keys of individual records")),
@@ -101,11 +102,12 @@ pub(super) struct HolderAnswer {
     /// until then.
     #[serde(skip_serializing_if = "Option::is_none")]
     destroyed_ms: Option<u64>,
-    /// The order to erase the record's replaced versions, with the node's declaration; absent without an order.
+    /// The order to erase the record's replaced versions, with the node's declaration; absent
+    /// without an order.
     #[serde(skip_serializing_if = "Option::is_none")]
     replaced: Option<ReplacedErasure>,
-    /// Reads of the record at that node, from the access reports that the node notarized and delivered,
-    /// newest first.
+    /// Reads of the record at that node, from the access reports that the node notarized and
+    /// delivered, newest first.
     readers: Vec<ReadByAnswer>,
 }
 
@@ -201,8 +203,8 @@ pub(crate) async fn holders(
     Ok(Json(HoldersAnswer { holders: holders.into_iter().map(HolderAnswer::from).collect() }))
 }
 
-/// A partner node's access report for one period, with the proof that the node notarized exactly this
-/// report.
+/// A partner node's access report for one period, with the proof that the node notarized exactly
+/// this report.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ToldAnswer {
     /// Id of the reporting member.
@@ -215,8 +217,8 @@ pub(crate) struct ToldAnswer {
     reads: Vec<ToldReadsAnswer>,
     /// The root hash that the transaction notarized.
     root: String,
-    /// The list of reads as the node delivered it, in hexadecimal. docs/assurance/FORMATS.md explains how `root`
-    /// and `proof` relate to the list.
+    /// The list of reads as the node delivered it, in hexadecimal. docs/assurance/FORMATS.md
+    /// explains how `root` and `proof` relate to the list.
     list: String,
     /// The proof that links `list` to `root`.
     proof: String,

@@ -31,8 +31,8 @@ use crate::{
 pub(crate) struct FeedParams {
     /// `next` from the previous page. Omit it for the first page.
     after: Option<String>,
-    /// The types of items, separated by commas: `authorization`, `finding`, and record types such as `control-result`.
-    /// Default: all that the account may read.
+    /// The types of items, separated by commas: `authorization`, `finding`, and record types such
+    /// as `control-result`. Default: all that the account may read.
     types: Option<String>,
     /// Add `use` to each record that may be used for this purpose, such as `risk-model-training`.
     purpose: Option<String>,
@@ -44,9 +44,10 @@ pub(crate) struct FeedParams {
 
 /// Returns the present state of everything that changed after a cursor.
 ///
-/// Store each item by its `key`, or delete the key if the item's kind is `gone`. After `reset`, the feed lists everything,
-/// and at `synced` you delete the keys that it did not list. Changes count from the time at which they take effect. A
-/// finding is reported to its owner as a read, and a record's outline is not.
+/// Store each item by its `key`, or delete the key if the item's kind is `gone`. After `reset`, the
+/// feed lists everything, and at `synced` you delete the keys that it did not list. Changes count
+/// from the time at which they take effect. A finding is reported to its owner as a read, and a
+/// record's outline is not.
 #[utoipa::path(
     get, path = "/v1/feed", operation_id = "read_feed", tag = "events", params(FeedParams),
     responses((status = 200, description = "One page of items", body = FeedPage)),

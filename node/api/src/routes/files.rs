@@ -1,4 +1,5 @@
-//! Files of records, such as X-ray images. Transfers use chunks, so they can resume and no whole file is in memory.
+//! Files of records, such as X-ray images. Transfers use chunks, so they can resume and no whole
+//! file is in memory.
 
 use std::sync::Arc;
 
@@ -33,8 +34,8 @@ use crate::{
 pub(crate) struct FileAnswer {
     /// Size of the whole file in bytes.
     bytes: u64,
-    /// Number of consecutive chunks stored from the start. This is also the number of the next chunk to
-    /// send.
+    /// Number of consecutive chunks stored from the start. This is also the number of the next
+    /// chunk to send.
     chunks: u32,
     /// Whether the file is complete and matches its digest.
     complete: bool,
@@ -133,8 +134,9 @@ pub(crate) struct OwnerParams {
 pub(crate) struct ReadParams {
     /// Id of the member that owns the record. Default: the caller's member.
     member: Option<String>,
-    /// Whether the file is read for a training set. The owner sees the read as training if the caller has
-    /// the role `analyst`, and an agreement shares the record's files for `risk-model-training`.
+    /// Whether the file is read for a training set. The owner sees the read as training if the
+    /// caller has the role `analyst`, and an agreement shares the record's files for
+    /// `risk-model-training`.
     #[serde(default)]
     training: bool,
 }

@@ -1,4 +1,5 @@
-//! Validation of list filters. A filter that cannot match is an error: an empty list would imply that nothing exists.
+//! Validation of list filters. A filter that cannot match is an error: an empty list would imply
+//! that nothing exists.
 
 use precinto_protocol::identity::MemberId;
 use precinto_records::nearest;
@@ -74,7 +75,8 @@ pub(super) fn unknown(value: &str, what: &str, known: &[impl AsRef<str>]) -> Str
     }
 }
 
-/// Refuses an inclusive range of times that ends before it starts. Each bound has the name of its parameter.
+/// Refuses an inclusive range of times that ends before it starts. Each bound has the name of its
+/// parameter.
 pub(super) fn check_range(from: (&str, u64), until: (&str, u64)) -> Result<(), ApiError> {
     if until.1 < from.1 {
         return Err(ApiError::parameter(until.0, format!("must not be before `{}`", from.0))

@@ -34,8 +34,8 @@ pub(crate) struct Readiness {
     problems: Vec<&'static str>,
     /// Whether a leader is known.
     leader_known: bool,
-    /// Whether the leader has committed an entry in its term. Until then, briefly after an election,
-    /// linearizable reads wait.
+    /// Whether the leader has committed an entry in its term. Until then, briefly after an
+    /// election, linearizable reads wait.
     leader_settled: bool,
     /// Number of committed Raft entries that are not executed yet.
     lag: u64,
@@ -54,7 +54,8 @@ pub(crate) struct Readiness {
 
 /// Checks that the node can serve requests (readiness probe).
 ///
-/// The node is ready unless it has a problem that stops service, such as a lost quorum, a full disk or a wrong clock.
+/// The node is ready unless it has a problem that stops service, such as a lost quorum, a full disk
+/// or a wrong clock.
 #[utoipa::path(
     get, path = "/readyz", tag = "operation", security(()),
     responses(
@@ -98,8 +99,8 @@ pub(crate) async fn ready(State(app): State<AppState>) -> (StatusCode, Json<Read
 
 /// Returns metrics in the Prometheus text format.
 ///
-/// Requires a monitoring token or the role `auditor`. A client on the node's machine needs neither if the node's
-/// configuration allows this.
+/// Requires a monitoring token or the role `auditor`. A client on the node's machine needs neither
+/// if the node's configuration allows this.
 #[utoipa::path(
     get, path = "/metrics", tag = "operation", security(("token" = []), ()),
     responses((status = 200, description = "Metrics", body = String, content_type = "text/plain")),

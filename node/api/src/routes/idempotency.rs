@@ -9,14 +9,15 @@ use crate::{clock::now_ms, error::ApiError, state::AppState};
 /// The period for which the node remembers idempotency keys.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct IdempotencyAnswer {
-    /// The node knows the key of every write that the member's nodes have made in this many milliseconds before now.
+    /// The node knows the key of every write that the member's nodes have made in this many
+    /// milliseconds before now.
     remembered_ms: u64,
 }
 
 /// Returns the period for which the node remembers idempotency keys.
 ///
-/// A write is safe to repeat if its first attempt is within that period. A node of an earlier release ignores keys, and
-/// responds with `unknown-path`.
+/// A write is safe to repeat if its first attempt is within that period. A node of an earlier
+/// release ignores keys, and responds with `unknown-path`.
 #[utoipa::path(
     get, path = "/v1/idempotency", operation_id = "show_idempotency", tag = "transactions",
     responses((status = 200, description = "The period", body = IdempotencyAnswer)),

@@ -29,13 +29,15 @@ use crate::{
 /// Maximum number of identities in a response.
 const MAX_IDENTITIES: usize = 10_000;
 
-/// Roles that manage, approve or audit the work of colleagues, and therefore resolve their pseudonyms.
+/// Roles that manage, approve or audit the work of colleagues, and therefore resolve their
+/// pseudonyms.
 const OVERSEERS: [Role; 3] = [Role::Admin, Role::Supervisor, Role::Auditor];
 
 /// Returns the channel's trust file, for verifying proofs offline.
 ///
-/// With `seals=true`, the response is the current trust file, which also verifies short proofs. A verifier that does not
-/// trust this node must compare the file, or its fingerprint, with another member's.
+/// With `seals=true`, the response is the current trust file, which also verifies short proofs. A
+/// verifier that does not trust this node must compare the file, or its fingerprint, with another
+/// member's.
 #[utoipa::path(
     get, path = "/v1/trust", operation_id = "show_trust", tag = "network", params(SealsParams),
     responses((status = 200, description = "The trust file", body = TrustFile)),
@@ -72,7 +74,8 @@ struct PseudonymAnswer {
 
 /// Lists the pseudonyms of this node's accounts.
 ///
-/// The roles `admin`, `supervisor` and `auditor` get all accounts. Other roles get only their own account.
+/// The roles `admin`, `supervisor` and `auditor` get all accounts. Other roles get only their own
+/// account.
 #[utoipa::path(
     get, path = "/v1/pseudonyms", operation_id = "list_pseudonyms", tag = "session",
     responses((status = 200, description = "The accounts", body = PseudonymsAnswer)),

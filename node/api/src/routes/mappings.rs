@@ -1,7 +1,9 @@
-//! Import mappings that the accounts of a node share. They never leave the node, except in its backups.
+//! Import mappings that the accounts of a node share. They never leave the node, except in its
+//! backups.
 //!
-//! Each kind of import has one file. A mapping's constants can be personal data, so names and mappings appear only in
-//! request and response bodies. The audit trail names a mapping by its kind and version.
+//! Each kind of import has one file. A mapping's constants can be personal data, so names and
+//! mappings appear only in request and response bodies. The audit trail names a mapping by its kind
+//! and version.
 
 use std::{
     fs::DirBuilder,
@@ -47,7 +49,8 @@ const MAX_NAME_CHARS: usize = 80;
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Path)]
 pub(crate) struct KindParam {
-    /// A kind of `POST /v1/imports/{kind}`, such as `authorizations`, `declarations` or `control-result`.
+    /// A kind of `POST /v1/imports/{kind}`, such as `authorizations`, `declarations` or
+    /// `control-result`.
     #[param(example = "authorizations")]
     kind: String,
 }
@@ -116,11 +119,13 @@ pub(crate) async fn list(
 
 /// Saves a mapping under a name.
 ///
-/// The request fails with `not-newest` unless `follows` is the name's present version, or is absent for a new name.
-/// A kind has up to 50 mappings. Only a preview checks the mapping's fields and columns.
+/// The request fails with `not-newest` unless `follows` is the name's present version, or is absent
+/// for a new name. A kind has up to 50 mappings. Only a preview checks the mapping's fields and
+/// columns.
 ///
-/// Requires a role whose job the import is: `analyst`, `officer` or `inspector` for `declarations`, `officer` or
-/// `inspector` for `entries`, and otherwise the role of the import. The audit trail records the change.
+/// Requires a role whose job the import is: `analyst`, `officer` or `inspector` for `declarations`,
+/// `officer` or `inspector` for `entries`, and otherwise the role of the import. The audit trail
+/// records the change.
 #[utoipa::path(
     post, path = "/v1/mappings/{kind}", operation_id = "save_mapping", tag = "imports", params(KindParam),
     request_body = SaveMappingForm,
@@ -144,8 +149,8 @@ pub(crate) async fn save(
 
 /// Deletes a saved mapping.
 ///
-/// The request fails with `not-newest` unless `follows` is the mapping's present version. Requires the same role as
-/// saving. The audit trail records the change.
+/// The request fails with `not-newest` unless `follows` is the mapping's present version. Requires
+/// the same role as saving. The audit trail records the change.
 #[utoipa::path(
     post, path = "/v1/mappings/{kind}/delete", operation_id = "delete_mapping", tag = "imports", params(KindParam),
     request_body = DeleteMappingForm,
@@ -204,7 +209,8 @@ pub(super) async fn mentioning(
         .map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))?
 }
 
-/// Turns each object into a list of its keys and values, because a table of codes has a file's texts as its keys.
+/// Turns each object into a list of its keys and values, because a table of codes has a file's
+/// texts as its keys.
 fn with_keys(value: Value) -> Value {
     match value {
         Value::Object(it) => {
@@ -265,7 +271,8 @@ fn check_mapping(json: &str) -> Result<(), ApiError> {
 /// The file of one kind.
 #[derive(Default, Serialize, Deserialize)]
 struct Stored {
-    /// The last version that was assigned. A deleted mapping's version thus never returns with its name.
+    /// The last version that was assigned. A deleted mapping's version thus never returns with its
+    /// name.
     version: u64,
     mappings: Vec<SavedMapping>,
 }
@@ -292,8 +299,8 @@ impl Mappings {
         Ok(json_file::read(&path).map_err(|it| json_file::failure(&path, &it))?.unwrap_or_default())
     }
 
-    /// Replaces the version `follows` of a name with a mapping and its author, or with nothing. The change is stored
-    /// only after `record` has accepted its description.
+    /// Replaces the version `follows` of a name with a mapping and its author, or with nothing. The
+    /// change is stored only after `record` has accepted its description.
     fn replace(
         &self,
         kind: &str,

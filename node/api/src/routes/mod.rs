@@ -1,6 +1,7 @@
-//! The router and the OpenAPI document. Each resource has a module of handlers, which are registered here, in
-//! `record_routes` (audited: the handler must call `Reading::record`), `write_routes` (refused under overload),
-//! `import_routes` (large bodies) or `account_routes` (all others that need a token).
+//! The router and the OpenAPI document. Each resource has a module of handlers, which are
+//! registered here, in `record_routes` (audited: the handler must call `Reading::record`),
+//! `write_routes` (refused under overload), `import_routes` (large bodies) or `account_routes` (all
+//! others that need a token).
 
 pub(crate) mod aeo;
 mod agreement_changes;
@@ -115,7 +116,8 @@ impl Modify for BearerToken {
     }
 }
 
-/// Authenticated routes that return records or erase one. Each request adds an entry to the audit trail.
+/// Authenticated routes that return records or erase one. Each request adds an entry to the audit
+/// trail.
 fn record_routes() -> OpenApiRouter<AppState> {
     OpenApiRouter::default()
         .routes(routes!(exchange::holders))
@@ -185,8 +187,9 @@ fn import_routes() -> OpenApiRouter<AppState> {
         .layer(DefaultBodyLimit::max(MAX_IMPORT_BODY_BYTES))
 }
 
-/// Routes that need the token of an account, and that clients call in bulk: an overloaded node refuses them. Governance,
-/// suspensions and revocations are not among them, so that a flood cannot lock those out.
+/// Routes that need the token of an account, and that clients call in bulk: an overloaded node
+/// refuses them. Governance, suspensions and revocations are not among them, so that a flood cannot
+/// lock those out.
 fn write_routes() -> OpenApiRouter<AppState> {
     OpenApiRouter::default()
         .routes(routes!(transactions::submit))
@@ -331,10 +334,12 @@ fn metrics_routes() -> OpenApiRouter<AppState> {
     OpenApiRouter::default().routes(routes!(health::metrics))
 }
 
-/// The OpenAPI document, built on first use: building it takes longer than all the rest of a node's startup.
+/// The OpenAPI document, built on first use: building it takes longer than all the rest of a node's
+/// startup.
 static DOCUMENT: LazyLock<utoipa::openapi::OpenApi> = LazyLock::new(openapi);
 
-/// The operations that a national system needs, which `scripts/integration_api.py` derives from [`DOCUMENT`].
+/// The operations that a national system needs, which `scripts/integration_api.py` derives from
+/// [`DOCUMENT`].
 const INTEGRATION: ([(&str, &str); 1], &str) = (
     [("content-type", "application/json")],
     include_str!("../../../../schemas/openapi-integration.json"),

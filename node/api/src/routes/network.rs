@@ -59,7 +59,8 @@ pub(crate) async fn members(
 
 /// Returns a proof of the members' names and countries.
 ///
-/// A trust file has only the members' ids. With this file beside it, the offline verifier shows their names.
+/// A trust file has only the members' ids. With this file beside it, the offline verifier shows
+/// their names.
 #[utoipa::path(
     get, path = "/v1/members/proof", operation_id = "prove_members", tag = "network",
     responses((status = 200, description = "The proof", body = Vec<u8>, content_type = "application/vnd.precinto.proof")),
@@ -93,8 +94,8 @@ pub(crate) struct NodeAnswer {
     member: String,
     /// Role of the node: `voter`, `learner`, or `joining` (a learner that holds a voter slot).
     role: String,
-    /// Ledger time at which the member retired the node, Unix time in milliseconds; absent while the
-    /// node is active.
+    /// Ledger time at which the member retired the node, Unix time in milliseconds; absent while
+    /// the node is active.
     #[serde(skip_serializing_if = "Option::is_none")]
     retired_ms: Option<u64>,
     /// Addresses at which peers reach the node.
@@ -115,11 +116,12 @@ pub(crate) struct NodeAnswer {
     /// Reason why the node's last connection was refused.
     #[serde(skip_serializing_if = "Option::is_none")]
     refused: Option<String>,
-    /// Time of the last sign of life, Unix time in milliseconds: now for a connected node, otherwise
-    /// the time of the node's newest checkpoint here. Absent if there is none.
+    /// Time of the last sign of life, Unix time in milliseconds: now for a connected node,
+    /// otherwise the time of the node's newest checkpoint here. Absent if there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     last_contact_ms: Option<u64>,
-    /// 0 if the node holds the whole history, otherwise the height from which it holds blocks; absent if unknown.
+    /// 0 if the node holds the whole history, otherwise the height from which it holds blocks;
+    /// absent if unknown.
     #[serde(skip_serializing_if = "Option::is_none")]
     history_from: Option<u64>,
     /// Software version; present only for the responding node.

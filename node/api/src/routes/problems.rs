@@ -1,4 +1,5 @@
-//! The node's one list of present problems, which feeds `/readyz`, the metrics, `precinto status` and the explorer.
+//! The node's one list of present problems, which feeds `/readyz`, the metrics, `precinto status`
+//! and the explorer.
 
 use std::collections::BTreeMap;
 
@@ -57,7 +58,8 @@ pub(crate) struct NodeProblem {
     detail: String,
     /// The operator's task.
     action: &'static str,
-    /// Commands that resolve the problem. Words in capitals stand for files, directories and numbers.
+    /// Commands that resolve the problem. Words in capitals stand for files, directories and
+    /// numbers.
     commands: Vec<String>,
 }
 

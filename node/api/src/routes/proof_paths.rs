@@ -1,7 +1,8 @@
 //! A second path for each query that can return a proof.
 //!
-//! The query's handler also serves `PATH/proof`, which always responds with the file. On `PATH` itself, the parameter
-//! `proof` is deprecated: generated clients expect one media type, and the format there depends on the `User-Agent`.
+//! The query's handler also serves `PATH/proof`, which always responds with the file. On `PATH`
+//! itself, the parameter `proof` is deprecated: generated clients expect one media type, and the
+//! format there depends on the `User-Agent`.
 
 use axum::{extract::Request, http::Uri, middleware::map_request};
 use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter};

@@ -44,13 +44,13 @@ impl SealsParams {
 /// Returns the statement of a committed transaction with this node's receipt.
 ///
 /// The response is an IETF SCITT transparent statement: the signed statement, with a COSE receipt
-/// (RFC 9942) in its unprotected header. The receipt is an inclusion proof: others can use it to verify
-/// that the statement is in the log. Receipts from several nodes can be combined.
+/// (RFC 9942) in its unprotected header. The receipt is an inclusion proof: others can use it to
+/// verify that the statement is in the log. Receipts from several nodes can be combined.
 ///
 /// The error is `not-committed` if the transaction is not committed, or not yet. The error is
-/// `no-checkpoint` until the node has signed a checkpoint that covers the transaction: retry shortly.
-/// The error is `history-not-held` if the node does not have this old part of the log: use another
-/// member's node.
+/// `no-checkpoint` until the node has signed a checkpoint that covers the transaction: retry
+/// shortly. The error is `history-not-held` if the node does not have this old part of the log: use
+/// another member's node.
 #[utoipa::path(
     get, path = "/v1/transactions/{id}/receipt", operation_id = "transaction_receipt", tag = "transactions",
     params(("id" = String, Path, description = "Transaction id, 64 hexadecimal characters"), SealsParams),
@@ -71,8 +71,9 @@ pub(crate) async fn of_transaction(
 
 /// Returns the statement of a committed transaction with the receipts of all reachable nodes.
 ///
-/// This node requests a receipt from every other node and waits up to five seconds. The response contains the receipts
-/// that verify. The errors are those of `/v1/transactions/{id}/receipt`, and occur only if no node has a receipt.
+/// This node requests a receipt from every other node and waits up to five seconds. The response
+/// contains the receipts that verify. The errors are those of `/v1/transactions/{id}/receipt`, and
+/// occur only if no node has a receipt.
 #[utoipa::path(
     get, path = "/v1/transactions/{id}/receipts", operation_id = "transaction_receipts", tag = "transactions",
     params(("id" = String, Path, description = "Transaction id, 64 hexadecimal characters"), SealsParams),
@@ -102,9 +103,9 @@ pub(crate) struct ConsistencyParams {
 
 /// Returns this node's consistency proof, which shows that the log was not rewritten.
 ///
-/// The response is a COSE receipt of consistency (RFC 9942). The receipt proves that the older log is a
-/// prefix of the log at this node's newest checkpoint. The error is `no-checkpoint` until a newer
-/// checkpoint exists.
+/// The response is a COSE receipt of consistency (RFC 9942). The receipt proves that the older log
+/// is a prefix of the log at this node's newest checkpoint. The error is `no-checkpoint` until a
+/// newer checkpoint exists.
 #[utoipa::path(
     get, path = "/v1/consistency", operation_id = "consistency_receipt", tag = "ledger", params(ConsistencyParams),
     responses((status = 200, description = "The receipt", body = Vec<u8>, content_type = "application/cose")),

@@ -1,4 +1,5 @@
-//! One search for everything that an officer may type: names, identifiers, numbers, ids and heights.
+//! One search for everything that an officer may type: names, identifiers, numbers, ids and
+//! heights.
 
 use axum::{Json, extract::State};
 use precinto_protocol::{
@@ -66,7 +67,8 @@ pub(crate) struct SearchParams {
 pub(crate) struct SearchAnswer {
     /// Authorizations: first the matches by number or identifier, then the matches by name.
     operators: Vec<OperatorHit>,
-    /// Authorizations whose name only resembles the text: it has another legal form, typing errors, or further words.
+    /// Authorizations whose name only resembles the text: it has another legal form, typing errors,
+    /// or further words.
     similar: Vec<OperatorHit>,
     /// Present if no operator matches, and the text seems to be a mistyped identifier.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -83,7 +85,8 @@ pub(crate) struct SearchAnswer {
     more: bool,
     /// Whether matches may be missing because the node is still building an index.
     indexing: bool,
-    /// Whether control results may be missing because the node knows an identifier of the firm only by its lookup tag.
+    /// Whether control results may be missing because the node knows an identifier of the firm only
+    /// by its lookup tag.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     unknown_identifiers: bool,
@@ -139,7 +142,8 @@ struct RecordHit {
     /// Reason for which the record was withdrawn, if it was. Its findings then no longer hold.
     #[serde(skip_serializing_if = "Option::is_none")]
     withdrawn: Option<&'static str>,
-    /// The number of the last version that this node holds, if it lacks the owner's correction. That version no longer holds.
+    /// The number of the last version that this node holds, if it lacks the owner's correction.
+    /// That version no longer holds.
     #[serde(skip_serializing_if = "Option::is_none")]
     replaces_held: Option<u32>,
     /// Terms of use of a partner's record; absent for own records.
@@ -149,13 +153,13 @@ struct RecordHit {
 
 /// Searches operators, records, transactions, blocks and documents.
 ///
-/// The text may be: the beginnings of words in an operator's name (accents, case and the spelling of a
-/// legal form are ignored), or a part of a Chinese, Japanese, Korean, Thai or Arabic word; an
-/// operator's identifier, with or without its scheme, register or country; an authorization number; a consignment's
-/// identifier; the reference of a control result or scan; the id of a record or transaction; the digest of a
-/// document; or a block height. An operator's identifier also finds the control results that name it.
-/// Names and records are returned only to roles that may read them, and
-/// these reads are reported to the records' owners.
+/// The text may be: the beginnings of words in an operator's name (accents, case and the spelling
+/// of a legal form are ignored), or a part of a Chinese, Japanese, Korean, Thai or Arabic word; an
+/// operator's identifier, with or without its scheme, register or country; an authorization number;
+/// a consignment's identifier; the reference of a control result or scan; the id of a record or
+/// transaction; the digest of a document; or a block height. An operator's identifier also finds
+/// the control results that name it. Names and records are returned only to roles that may read
+/// them, and these reads are reported to the records' owners.
 #[utoipa::path(
     get, path = "/v1/search", operation_id = "search", tag = "search", params(SearchParams),
     responses((status = 200, description = "The matches", body = SearchAnswer)),

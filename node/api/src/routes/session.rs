@@ -105,8 +105,9 @@ pub(crate) async fn log_in(
 
 /// Logs in from a browser, and stores the session in an HttpOnly cookie.
 ///
-/// This request, and every request that the cookie authenticates, must come from the node's own origin.
-/// A request with the header `Precinto-Background: 1` does not extend the session's idle time.
+/// This request, and every request that the cookie authenticates, must come from the node's own
+/// origin. A request with the header `Precinto-Background: 1` does not extend the session's idle
+/// time.
 #[utoipa::path(
     post, path = "/v1/session/cookie", operation_id = "log_in_with_cookie", tag = "session", security(()), request_body = LoginForm,
     responses((status = 200, description = "The account of the new session", body = WhoAnswer)),

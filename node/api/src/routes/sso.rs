@@ -39,7 +39,8 @@ pub(crate) struct SsoAnswer {
     enabled: bool,
     /// Text of the login button; null if single sign-on is off.
     name: Option<String>,
-    /// URL at which a login must start, because the provider redirects to it; null if single sign-on is off.
+    /// URL at which a login must start, because the provider redirects to it; null if single
+    /// sign-on is off.
     public_url: Option<String>,
     /// The member that runs the node; absent if the node's ledger does not list that member.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -102,8 +103,8 @@ pub(crate) async fn show(State(state): State<AppState>) -> Json<SsoAnswer> {
 
 /// Starts a login through the identity provider.
 ///
-/// The response sets a cookie that binds the login to this browser for 10 minutes. The request must come from the
-/// node's own origin.
+/// The response sets a cookie that binds the login to this browser for 10 minutes. The request must
+/// come from the node's own origin.
 #[utoipa::path(
     post, path = "/v1/sso/start", operation_id = "start_sso", tag = "session", security(()),
     responses((status = 200, description = "Where the browser continues", body = SsoStartAnswer)),
@@ -121,8 +122,8 @@ pub(crate) async fn start(
 
 /// Finishes a login through the identity provider, and stores the session in an HttpOnly cookie.
 ///
-/// The first login creates the account, and every login replaces its roles. The request must come from the node's own
-/// origin. Failed attempts are rate limited per address.
+/// The first login creates the account, and every login replaces its roles. The request must come
+/// from the node's own origin. Failed attempts are rate limited per address.
 #[utoipa::path(
     post, path = "/v1/sso/finish", operation_id = "finish_sso", tag = "session", security(()), request_body = SsoFinishForm,
     responses((status = 200, description = "The account of the new session", body = WhoAnswer)),
@@ -175,7 +176,8 @@ fn configured<'a>(state: &'a AppState, parts: &Parts) -> Result<&'a Sso, ApiErro
     state.sso.as_ref().ok_or_else(disabled)
 }
 
-/// Creates or updates the person's account and begins a session. Adds the account and the subject to `act`.
+/// Creates or updates the person's account and begins a session. Adds the account and the subject
+/// to `act`.
 async fn admit(
     state: &AppState,
     sso: &Sso,

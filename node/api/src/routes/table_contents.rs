@@ -96,9 +96,9 @@ pub(crate) struct TableRowsAnswer {
 
 /// Lists the rows of a table version.
 ///
-/// The node reads a file of any supported format with the version's layout. A partner's table needs an agreement,
-/// as its file does. An unreadable file is refused with `bad-file` or `bad-rows`, and a file beyond the decoder's
-/// limits with `too-many-items`.
+/// The node reads a file of any supported format with the version's layout. A partner's table needs
+/// an agreement, as its file does. An unreadable file is refused with `bad-file` or `bad-rows`, and
+/// a file beyond the decoder's limits with `too-many-items`.
 #[utoipa::path(
     get, path = "/v1/tables/{owner}/{name}/versions/{number}/rows", operation_id = "table_rows", tag = "tables",
     params(VersionPath, RowsParams),
@@ -179,15 +179,16 @@ pub(crate) struct CorrelationAnswer {
 pub(crate) struct CorrelatedCode {
     /// The digits of the code.
     code: String,
-    /// The codes in the other edition: empty if the code ended, and absent if it is unlisted and thus unchanged.
+    /// The codes in the other edition: empty if the code ended, and absent if it is unlisted and
+    /// thus unchanged.
     #[serde(skip_serializing_if = "Option::is_none")]
     became: Option<Vec<String>>,
 }
 
 /// Converts HS codes between two editions, by a version of a correlation table.
 ///
-/// The request changes nothing. A code is never reported as unchanged if the code (`bad-code`) or a line of the
-/// table (`bad-codes`) was not understood.
+/// The request changes nothing. A code is never reported as unchanged if the code (`bad-code`) or a
+/// line of the table (`bad-codes`) was not understood.
 #[utoipa::path(
     post, path = "/v1/tables/{owner}/{name}/versions/{number}/correlate", operation_id = "correlate_codes", tag = "tables",
     params(VersionPath), request_body = CorrelateForm,

@@ -27,7 +27,8 @@ use crate::{
     },
 };
 
-/// Sends the call that publishes a version, and then files the describing record if partners need one.
+/// Sends the call that publishes a version, and then files the describing record if partners need
+/// one.
 pub(super) async fn publish(
     (node, keeper): (&dyn NodePort, &dyn RecordsPort),
     officer: OnBehalf,
@@ -43,7 +44,8 @@ pub(super) async fn publish(
         }
         _ => return run(node, officer, wait, call).await,
     }
-    // A rejected publication must share nothing, so the node waits even if the client does not ask for it.
+    // A rejected publication must share nothing, so the node waits even if the client does not ask
+    // for it.
     let limit = wait.limit()?.or(Some(Wait { attested: false, within: DEFAULT_WAIT }));
     let settle = async |id| {
         let view = settle_each(node, vec![Ok(id)], limit).await.pop().ok_or_else(miscounted)??;

@@ -66,8 +66,8 @@ pub(crate) struct PublishForm {
     /// Number of rows in the table; 0 if the table has no rows.
     #[serde(default)]
     rows: u32,
-    /// Source of the data, and its licence. Pass the `source` that `POST /v1/imports/table` returns, which ends with
-    /// the file's layout if the file needs one.
+    /// Source of the data, and its licence. Pass the `source` that `POST /v1/imports/table`
+    /// returns, which ends with the file's layout if the file needs one.
     #[serde(default)]
     source: String,
     /// Whether the table is common to all members. If so, another member's node must agree to the
@@ -78,13 +78,13 @@ pub(crate) struct PublishForm {
 
 /// Publishes a version of a reference table.
 ///
-/// A table of the caller's member requires the role `officer`. A table that is common to all members
-/// requires the role `supervisor`.
+/// A table of the caller's member requires the role `officer`. A table that is common to all
+/// members requires the role `supervisor`.
 ///
-/// Upload the file first. Every node fetches a common table. For a member's table, the node waits for the
-/// commit and then files the `reference-table` record that agreements share, unless the file already has
-/// one. If the response is 202, repeat the request: it files a missing record even when it fails with
-/// `already-published`.
+/// Upload the file first. Every node fetches a common table. For a member's table, the node waits
+/// for the commit and then files the `reference-table` record that agreements share, unless the
+/// file already has one. If the response is 202, repeat the request: it files a missing record even
+/// when it fails with `already-published`.
 #[utoipa::path(
     post, path = "/v1/tables", operation_id = "publish_table", tag = "tables", params(WaitParams), request_body = PublishForm,
     responses(
@@ -209,8 +209,8 @@ pub(crate) struct InForceParams {
     /// Date on which the version is in force. Default: today.
     #[param(format = Date)]
     day: Option<String>,
-    /// Recorded time: only data that the ledger had recorded by this time is used. Format: a date, an
-    /// RFC 3339 time or Unix time in milliseconds. Default: now.
+    /// Recorded time: only data that the ledger had recorded by this time is used. Format: a date,
+    /// an RFC 3339 time or Unix time in milliseconds. Default: now.
     known: Option<String>,
     /// The file stores the question, and contains every publication and withdrawal of the table.
     #[param(inline)]
@@ -279,10 +279,9 @@ pub(crate) async fn in_force(
 /// Downloads one chunk of the file of a published table version.
 ///
 /// A chunk has 262,144 bytes; the last chunk has the remaining bytes, and a chunk after the last is
-/// empty. If the node does not have the data, the node fetches a common table from other nodes, and a
-/// member's table from the owner of a record that describes the table;
-/// you must request the chunks in order. Verify the complete file against its
-/// digest.
+/// empty. If the node does not have the data, the node fetches a common table from other nodes, and
+/// a member's table from the owner of a record that describes the table; you must request the
+/// chunks in order. Verify the complete file against its digest.
 #[utoipa::path(
     get, path = "/v1/tables/{owner}/{name}/files/{sha256}/{chunk}", operation_id = "read_table", tag = "tables",
     params(
@@ -308,7 +307,8 @@ pub(crate) async fn read(
     Ok(([(header::CONTENT_TYPE, "application/octet-stream")], content))
 }
 
-/// Returns the earliest time at which a table has a file, and refuses a file that is no version of this table.
+/// Returns the earliest time at which a table has a file, and refuses a file that is no version of
+/// this table.
 pub(super) async fn first_published(
     node: &dyn NodePort,
     (owner, name): (&str, &str),

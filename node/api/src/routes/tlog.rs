@@ -1,5 +1,5 @@
-//! The log as C2SP tlog-tiles under `/tlog/`, for third-party monitors, witnesses and verifiers. The specification
-//! defines these paths, so the OpenAPI document omits them.
+//! The log as C2SP tlog-tiles under `/tlog/`, for third-party monitors, witnesses and verifiers.
+//! The specification defines these paths, so the OpenAPI document omits them.
 
 use std::sync::Arc;
 
@@ -61,8 +61,8 @@ async fn tile(
 /// Returns the statement of a committed transaction with its inclusion proof.
 ///
 /// The format is C2SP tlog-proof. The leaf is the value of `extra`, and the checkpoint has the
-/// signatures of the nodes that `/tlog/policy` lists. If no proof is available, the errors are those of
-/// `/v1/transactions/{id}/receipt`.
+/// signatures of the nodes that `/tlog/policy` lists. If no proof is available, the errors are
+/// those of `/v1/transactions/{id}/receipt`.
 #[utoipa::path(
     get, path = "/v1/transactions/{id}/tlog-proof", operation_id = "transaction_tlog_proof", tag = "transactions",
     params(("id" = String, Path, description = "Transaction id, 64 hexadecimal characters")),

@@ -31,13 +31,15 @@ const BUILT_IN: [(&str, &str); 11] = [
 /// The topics of one feed.
 pub(super) struct Topics {
     known: Vec<String>,
-    /// Whether the feed has events of a contract that is not built in, whose topics the node cannot know.
+    /// Whether the feed has events of a contract that is not built in, whose topics the node cannot
+    /// know.
     has_custom: bool,
     what: String,
 }
 
 impl Topics {
-    /// Returns the topics of the ledger or of `received` records, of all contracts or `only` of one.
+    /// Returns the topics of the ledger or of `received` records, of all contracts or `only` of
+    /// one.
     pub(super) async fn of(
         node: &dyn NodePort,
         received: bool,

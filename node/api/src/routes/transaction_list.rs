@@ -31,7 +31,8 @@ use crate::{
     state::AppState,
 };
 
-/// Length of a subject's id or member, in bytes. The built-in contracts stay within it, but their upgrades might not.
+/// Length of a subject's id or member, in bytes. The built-in contracts stay within it, but their
+/// upgrades might not.
 const MAX_SUBJECT_BYTES: usize = 64;
 
 /// Filters and page of the list.
@@ -49,8 +50,8 @@ pub(crate) struct TransactionListParams {
     from_ms: Option<u64>,
     /// Latest ledger time, Unix time in milliseconds.
     until_ms: Option<u64>,
-    /// `true`: add the operator's name to each subject that has a `number`, if the caller may read the name. The
-    /// reads are reported to the owners.
+    /// `true`: add the operator's name to each subject that has a `number`, if the caller may read
+    /// the name. The reads are reported to the owners.
     #[serde(default)]
     names: bool,
     /// Pagination cursor: `next` from the previous page. Repeat the filters.
@@ -95,8 +96,8 @@ struct ListedTransaction {
     /// Error code, if the transaction was rejected.
     #[serde(skip_serializing_if = "Option::is_none")]
     code: Option<String>,
-    /// What the transaction is about. Absent if it was rejected, and for calls without such a subject, such as
-    /// changes of keys and calls of custom contracts.
+    /// What the transaction is about. Absent if it was rejected, and for calls without such a
+    /// subject, such as changes of keys and calls of custom contracts.
     #[serde(skip_serializing_if = "Option::is_none")]
     subject: Option<TransactionSubject>,
 }
@@ -104,13 +105,14 @@ struct ListedTransaction {
 /// What a committed transaction is about.
 #[derive(Default, Serialize, ToSchema)]
 struct TransactionSubject {
-    /// `authorization`, `arrangement`, `agreement`, `table`, `document`, `proposal` or `record`. Later releases may
-    /// add kinds.
+    /// `authorization`, `arrangement`, `agreement`, `table`, `document`, `proposal` or `record`.
+    /// Later releases may add kinds.
     kind: &'static str,
-    /// Number of the authorization or proposal, name of the table, digest of the document, or id of the arrangement,
-    /// agreement or record.
+    /// Number of the authorization or proposal, name of the table, digest of the document, or id of
+    /// the arrangement, agreement or record.
     id: String,
-    /// The member that granted the authorization, or owns the table or record. Absent for a common table.
+    /// The member that granted the authorization, or owns the table or record. Absent for a common
+    /// table.
     #[serde(skip_serializing_if = "Option::is_none")]
     member: Option<String>,
     /// Type of the record.
@@ -125,8 +127,8 @@ struct TransactionSubject {
 }
 
 impl TransactionSubject {
-    /// Returns the subject of an event; `None` if this release cannot decode the event. Unlike a call's arguments,
-    /// events have passed the contract's validation.
+    /// Returns the subject of an event; `None` if this release cannot decode the event. Unlike a
+    /// call's arguments, events have passed the contract's validation.
     fn of(event: &Event) -> Option<Self> {
         let plain = |kind: &'static str, id: String| Self { kind, id, ..Self::default() };
         let authorization = |member: MemberId, number: String| Self {
@@ -198,7 +200,8 @@ impl From<TransactionOutline> for ListedTransaction {
     fn from(outline: TransactionOutline) -> ListedTransaction {
         let TransactionOutline { id, position, time_ms, member, contract, method, outcome, events } =
             outline;
-        // Side effects come first: the retirement of the previous model, or the cancellation of another proposal.
+        // Side effects come first: the retirement of the previous model, or the cancellation of
+        // another proposal.
         let subject = events.iter().rev().find_map(TransactionSubject::of);
         let (status, code) = match outcome {
             Outcome::Committed => ("committed", None),
@@ -224,8 +227,8 @@ impl From<TransactionOutline> for ListedTransaction {
 
 /// Lists executed transactions, newest first.
 ///
-/// A node that was restored from a snapshot lists only the transactions since that snapshot, until it has
-/// fetched the earlier history.
+/// A node that was restored from a snapshot lists only the transactions since that snapshot, until
+/// it has fetched the earlier history.
 #[utoipa::path(
     get, path = "/v1/transactions", operation_id = "list_transactions", tag = "transactions", params(TransactionListParams),
     responses((status = 200, description = "One page of results", body = TransactionListAnswer)),

@@ -47,8 +47,8 @@ pub(crate) struct SubmitParams {
     wait: Option<WaitFor>,
     /// Maximum time to wait, in milliseconds: up to 30000, default 10000.
     timeout_ms: Option<u64>,
-    /// `collect`: before submission, the node requests from other members' nodes the endorsements that
-    /// the method's policy requires and the transaction does not have yet.
+    /// `collect`: before submission, the node requests from other members' nodes the endorsements
+    /// that the method's policy requires and the transaction does not have yet.
     #[param(inline)]
     endorse: Option<Endorse>,
 }
@@ -101,7 +101,8 @@ pub(crate) struct SubmitManyAnswer {
     results: Vec<ItemAnswer>,
 }
 
-/// The result for one item of a request: the transaction, or the error that prevented the transaction.
+/// The result for one item of a request: the transaction, or the error that prevented the
+/// transaction.
 #[derive(Serialize, ToSchema)]
 #[serde(untagged)]
 pub(crate) enum ItemAnswer {
@@ -137,17 +138,18 @@ enum Submission {
 
 /// Submits signed transactions.
 ///
-/// Send one transaction as `application/octet-stream` (an encoded transaction) or `application/cose` (a
-/// signed statement without endorsements). Send several as `application/json` or `application/cbor` (an
-/// array of byte strings, each an encoded transaction). Submission is idempotent: sending the same
-/// bytes again is safe.
+/// Send one transaction as `application/octet-stream` (an encoded transaction) or
+/// `application/cose` (a signed statement without endorsements). Send several as `application/json`
+/// or `application/cbor` (an array of byte strings, each an encoded transaction). Submission is
+/// idempotent: sending the same bytes again is safe.
 ///
-/// With `wait`, a transaction that was executed and refused is returned with the status `rejected` and
-/// its error code; the submission itself succeeded.
+/// With `wait`, a transaction that was executed and refused is returned with the status `rejected`
+/// and its error code; the submission itself succeeded.
 ///
-/// With `endorse=collect`, the node refuses a transaction with `endorsement-failed` if the endorsements
-/// cannot be collected. If the contract call already fails at this stage, the node refuses the
-/// transaction with the error code of the call. In both cases the transaction is not submitted.
+/// With `endorse=collect`, the node refuses a transaction with `endorsement-failed` if the
+/// endorsements cannot be collected. If the contract call already fails at this stage, the node
+/// refuses the transaction with the error code of the call. In both cases the transaction is not
+/// submitted.
 #[utoipa::path(
     post, path = "/v1/transactions", operation_id = "submit_transactions", tag = "transactions", params(SubmitParams),
     request_body(
@@ -341,7 +343,8 @@ pub(crate) struct ShownTransaction {
     events: Option<Vec<EventData>>,
 }
 
-/// Returns the events of a transaction in the block at `height`; `None` if the node lacks that block.
+/// Returns the events of a transaction in the block at `height`; `None` if the node lacks that
+/// block.
 async fn events_of(
     node: &dyn NodePort,
     id: TransactionId,
@@ -363,8 +366,8 @@ async fn events_of(
 
 /// Returns the status of a transaction, as known to this node.
 ///
-/// If the node has never seen the id, the status is `unknown`: the transaction may still arrive. A node that has not
-/// fetched the whole history yet adds the code `history-not-held`.
+/// If the node has never seen the id, the status is `unknown`: the transaction may still arrive. A
+/// node that has not fetched the whole history yet adds the code `history-not-held`.
 #[utoipa::path(
     get, path = "/v1/transactions/{id}", operation_id = "show_transaction", tag = "transactions",
     params(("id" = String, Path, description = "Transaction id, 64 hexadecimal characters"), ShowParams),

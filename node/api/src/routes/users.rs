@@ -42,12 +42,13 @@ pub(crate) struct UserAnswer {
     disabled: bool,
     /// Whether the account can log in with a password.
     has_password: bool,
-    /// Whether the account uses single sign-on. Its roles then come from the identity provider's groups.
+    /// Whether the account uses single sign-on. Its roles then come from the identity provider's
+    /// groups.
     sso: bool,
     /// The account's API tokens.
     tokens: Vec<TokenAnswer>,
-    /// Time of the account's last login or request at this node, Unix time in milliseconds; absent if none is recorded.
-    /// After a restart, the time can be up to an hour early.
+    /// Time of the account's last login or request at this node, Unix time in milliseconds; absent
+    /// if none is recorded. After a restart, the time can be up to an hour early.
     #[serde(skip_serializing_if = "Option::is_none")]
     last_used_ms: Option<u64>,
 }
@@ -57,8 +58,8 @@ pub(crate) struct UserAnswer {
 pub(crate) struct TokenAnswer {
     /// Name of the token, unique within the account.
     name: String,
-    /// Roles of the token. A role applies only while the account also has that role. Empty for a restore token
-    /// and a monitoring token.
+    /// Roles of the token. A role applies only while the account also has that role. Empty for a
+    /// restore token and a monitoring token.
     roles: Vec<String>,
     /// Creation time, Unix time in milliseconds.
     created_ms: u64,
@@ -161,8 +162,8 @@ pub(crate) struct NewUserForm {
     /// `analyst` and `auditor`.
     #[schema(example = json!(["officer"]))]
     roles: Vec<String>,
-    /// Password: at least 12 characters, at most 128 bytes. Without a password, the account cannot log
-    /// in.
+    /// Password: at least 12 characters, at most 128 bytes. Without a password, the account cannot
+    /// log in.
     #[schema(format = Password)]
     password: Option<String>,
 }
@@ -310,11 +311,12 @@ pub(crate) struct NewTokenForm {
     /// Lifetime in days, 1 to 3650. If absent, the token does not expire.
     #[schema(minimum = 1, maximum = 3650)]
     days: Option<u32>,
-    /// `true`: create a restore token, with which a partner replaces and promotes its own node through this
-    /// node. The token has no access to data. Requires `days`.
+    /// `true`: create a restore token, with which a partner replaces and promotes its own node
+    /// through this node. The token has no access to data. Requires `days`.
     #[serde(default)]
     restore: bool,
-    /// `true`: create a monitoring token, which reads only this node's metrics, status and problems.
+    /// `true`: create a monitoring token, which reads only this node's metrics, status and
+    /// problems.
     #[serde(default)]
     monitoring: bool,
 }

@@ -35,21 +35,23 @@ const MAX_OVERLAP_HOURS: u32 = 720;
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct WebhookForm {
-    /// URL to which events are posted: `https`, or `http` within your own network. Redirects are not
-    /// followed.
+    /// URL to which events are posted: `https`, or `http` within your own network. Redirects are
+    /// not followed.
     #[schema(example = "https://risk.example/precinto")]
     url: String,
-    /// Topics such as `aeo.suspended`, or topic prefixes that end with a dot, such as `aeo.`. Default:
-    /// all topics.
+    /// Topics such as `aeo.suspended`, or topic prefixes that end with a dot, such as `aeo.`.
+    /// Default: all topics.
     #[serde(default)]
     topics: Vec<String>,
-    /// Deprecated: use `feed`, which also reports erasures. Whether to deliver, instead of ledger events, an event such
-    /// as `control-results.received` for each partner's record that this node has received and verified.
+    /// Deprecated: use `feed`, which also reports erasures. Whether to deliver, instead of ledger
+    /// events, an event such as `control-results.received` for each partner's record that this node
+    /// has received and verified.
     #[serde(default)]
     #[schema(deprecated)]
     received: bool,
-    /// Whether to deliver, instead of events, the pages of `/v1/feed`: first everything, then each change, and an empty
-    /// page after 30 seconds without one. `topics` are then the `types` of that route.
+    /// Whether to deliver, instead of events, the pages of `/v1/feed`: first everything, then each
+    /// change, and an empty page after 30 seconds without one. `topics` are then the `types` of
+    /// that route.
     #[serde(default)]
     feed: bool,
     /// With `feed`: the `purpose` of that route.
@@ -64,8 +66,8 @@ pub(crate) struct WebhookForm {
 pub(crate) struct NewWebhookAnswer {
     /// Id of the webhook.
     id: String,
-    /// Secret with which deliveries are signed (Standard Webhooks, `v1`). The secret is returned only
-    /// once.
+    /// Secret with which deliveries are signed (Standard Webhooks, `v1`). The secret is returned
+    /// only once.
     secret: String,
     /// Position of the first event to be delivered.
     cursor: String,
@@ -95,7 +97,8 @@ pub(crate) struct WebhookAnswer {
     feed: bool,
     /// Creation time, Unix time in milliseconds.
     created_ms: u64,
-    /// Delivery position: every earlier event was delivered or filtered out. `feed` for a webhook of the feed.
+    /// Delivery position: every earlier event was delivered or filtered out. `feed` for a webhook
+    /// of the feed.
     cursor: String,
     /// Time of the last successful delivery since the node started, Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -109,9 +112,9 @@ pub(crate) struct WebhookAnswer {
 
 /// Creates a webhook.
 ///
-/// The node posts events as JSON: `{"channel", "events": [...]}`. Each event has the same format as in
-/// the `/v1/events` stream, plus its `id`. Events are delivered in order and at least once, and are
-/// signed according to the Standard Webhooks specification. Requires the role `admin`.
+/// The node posts events as JSON: `{"channel", "events": [...]}`. Each event has the same format as
+/// in the `/v1/events` stream, plus its `id`. Events are delivered in order and at least once, and
+/// are signed according to the Standard Webhooks specification. Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/webhooks", operation_id = "add_webhook", tag = "events", request_body = WebhookForm,
     responses((status = 201, description = "The webhook is created", body = NewWebhookAnswer)),
@@ -197,8 +200,8 @@ pub(crate) struct WebhookSecretAnswer {
 
 /// Rotates the secret of a webhook.
 ///
-/// The webhook keeps its position. During the overlap, each delivery has a signature of the new secret and one
-/// of the replaced secret. Requires the role `admin`.
+/// The webhook keeps its position. During the overlap, each delivery has a signature of the new
+/// secret and one of the replaced secret. Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/webhooks/{id}/secret", operation_id = "rotate_webhook_secret", tag = "events", request_body = WebhookSecretForm,
     params(("id" = String, Path, description = "Id of the webhook")),

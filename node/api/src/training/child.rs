@@ -70,7 +70,8 @@ pub(super) fn command(options: &[String]) -> Command {
     command
 }
 
-/// Runs the command until it ends, `limit` has passed, or `cancelled` completes. Dropping the future kills the process.
+/// Runs the command until it ends, `limit` has passed, or `cancelled` completes. Dropping the
+/// future kills the process.
 pub(super) async fn run(
     mut command: Command,
     access: &str,

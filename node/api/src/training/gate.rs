@@ -1,7 +1,7 @@
 //! The access of a training job to the API: a loopback port that accepts only the job's token.
 //!
-//! The node's own address would not do: its certificate may have another name, and an issuer that the host does not trust.
-//! The token is in no account, so every other port refuses it.
+//! The node's own address would not do: its certificate may have another name, and an issuer that
+//! the host does not trust. The token is in no account, so every other port refuses it.
 
 use std::{collections::BTreeSet, io, net::Ipv4Addr, sync::Arc};
 
@@ -35,7 +35,8 @@ pub(super) struct Gate {
     token: Zeroizing<String>,
 }
 
-/// The right of a job to act for an analyst. It outlasts the analyst's session, but not the account or its role.
+/// The right of a job to act for an analyst. It outlasts the analyst's session, but not the account
+/// or its role.
 struct Delegation {
     accounts: Accounts,
     account: String,

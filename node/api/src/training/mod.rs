@@ -1,7 +1,9 @@
-//! Training jobs: the node runs `precinto --json model train` as a child process, for the analyst who requested it.
+//! Training jobs: the node runs `precinto --json model train` as a child process, for the analyst
+//! who requested it.
 //!
-//! The child is an ordinary client, so its requests have the role checks, audit lines and access reports of the command in
-//! a terminal. It reaches the API through a [`gate`] of its own. [`child`] starts the process and reads its reports.
+//! The child is an ordinary client, so its requests have the role checks, audit lines and access
+//! reports of the command in a terminal. It reaches the API through a [`gate`] of its own.
+//! [`child`] starts the process and reads its reports.
 //!
 //! # Invariants
 //! * A node runs one job at a time, whichever channel it is for.
@@ -70,7 +72,8 @@ enum TrainingStatus {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
 struct TrainingProgress {
-    /// The current step, or the last one of a job that has ended. `waiting` includes the wait for partners' results.
+    /// The current step, or the last one of a job that has ended. `waiting` includes the wait for
+    /// partners' results.
     step: TrainingStep,
     /// Completed units of work of this step.
     done: u64,
@@ -139,7 +142,8 @@ impl Trainer {
     }
 }
 
-/// Starts `model train` with these options. `prefix` is the path under which the node serves the channel.
+/// Starts `model train` with these options. `prefix` is the path under which the node serves the
+/// channel.
 pub(crate) async fn start(
     state: &AppState,
     analyst: &Caller,

@@ -99,7 +99,8 @@ struct Body {
     missed: Option<Missed>,
 }
 
-/// Places of events, as their ids name them. The node came by a snapshot of a later height, and does not have them.
+/// Places of events, as their ids name them. The node came by a snapshot of a later height, and
+/// does not have them.
 #[derive(Serialize)]
 struct Missed {
     /// The first one.
@@ -207,8 +208,9 @@ impl Delivery {
         Ok(())
     }
 
-    /// Delivers the wanted events of a page. A delivery's id is that of its first event, and receivers drop an id that they
-    /// have seen. The end of a delivery is therefore stored first, so that a repetition after a restart has no further events.
+    /// Delivers the wanted events of a page. A delivery's id is that of its first event, and
+    /// receivers drop an id that they have seen. The end of a delivery is therefore stored first,
+    /// so that a repetition after a restart has no further events.
     async fn deliver_all(&mut self, page: Vec<EventView>) -> Result<(), Gone> {
         let Some(end) = page.last().map(|last| last.cursor.next()) else { return Ok(()) };
         let wanted: Vec<EventView> = page.into_iter().filter(|view| self.wants(view)).collect();

@@ -1,13 +1,15 @@
 //! Webhooks: the node posts notifications to a national system.
 //!
-//! A webhook has a URL and one of three sources: the ledger's events of chosen topics, the arrivals of private records
-//! ([`Feed::Received`]), or the feed ([`pages`]). Each webhook has a task that reads events from its cursor and posts
-//! up to 64 in one signed request ([`signature`]). The cursor moves only after a response with a status of 200 to 299,
-//! and is on disk before the next delivery. Each event therefore arrives at least once and in order: after a crash, a
-//! delivery is repeated with the same id and the same events.
+//! A webhook has a URL and one of three sources: the ledger's events of chosen topics, the arrivals
+//! of private records ([`Feed::Received`]), or the feed ([`pages`]). Each webhook has a task that
+//! reads events from its cursor and posts up to 64 in one signed request ([`signature`]). The
+//! cursor moves only after a response with a status of 200 to 299, and is on disk before the next
+//! delivery. Each event therefore arrives at least once and in order: after a crash, a delivery is
+//! repeated with the same id and the same events.
 //!
-//! Only one delivery is queued. While a receiver is down, its events stay on the ledger, and are sent when it responds
-//! again. Events that this node lacks because it started from a snapshot are reported as `missed`.
+//! Only one delivery is queued. While a receiver is down, its events stay on the ledger, and are
+//! sent when it responds again. Events that this node lacks because it started from a snapshot are
+//! reported as `missed`.
 
 mod delivery;
 mod pages;
@@ -93,7 +95,8 @@ impl WebhookView {
         let WebhookView { webhook, state } = self;
         let is_failing = state.refused_since.is_some_and(|it| now >= it + TOLERATED);
         let cause = state.problem.as_ref().filter(|_| is_failing || webhook.gone_ms.is_some())?;
-        // Every account reads the problems, and the rest of the URL may hold a secret of the receiver.
+        // Every account reads the problems, and the rest of the URL may hold a secret of the
+        // receiver.
         let receiver =
             reqwest::Url::parse(&webhook.url).map(|it| it.origin().ascii_serialization());
         Some(format!("webhook {} to {}: {cause}", webhook.id, receiver.unwrap_or_default()))
@@ -113,7 +116,8 @@ impl Webhooks {
         Self::open_with(file, None, node, records, Outbound::new()?)
     }
 
-    /// Opens the webhooks as [`Webhooks::open`] does, encrypts their file with `key`, and delivers with `client`.
+    /// Opens the webhooks as [`Webhooks::open`] does, encrypts their file with `key`, and delivers
+    /// with `client`.
     ///
     /// # Errors
     /// If the file is damaged or may be read by others.

@@ -1,4 +1,5 @@
-//! A webhook of the feed of current state. Its cursor is not stored, because no cursor outlasts the node's process.
+//! A webhook of the feed of current state. Its cursor is not stored, because no cursor outlasts the
+//! node's process.
 
 use std::time::Duration;
 
@@ -25,7 +26,8 @@ const DELIVERY_ITEMS: usize = 500;
 const RETRY_AFTER: Duration = Duration::from_secs(2);
 
 impl Delivery {
-    /// Posts each page, and an empty one after [`MAX_WAIT`] without a change. `heights` ends when the node stops.
+    /// Posts each page, and an empty one after [`MAX_WAIT`] without a change. `heights` ends when
+    /// the node stops.
     pub(super) async fn post_pages(
         &self,
         feed: &StateFeed,

@@ -1,5 +1,6 @@
-//! Signatures of deliveries. They follow Standard Webhooks, so that receivers can use existing libraries: the header
-//! `webhook-signature` is `v1,` followed by the base64 of HMAC-SHA256(secret, `id.timestamp.body`).
+//! Signatures of deliveries. They follow Standard Webhooks, so that receivers can use existing
+//! libraries: the header `webhook-signature` is `v1,` followed by the base64 of HMAC-SHA256(secret,
+//! `id.timestamp.body`).
 
 use base64ct::{Base64, Encoding};
 use hmac::{Hmac, KeyInit, Mac};

@@ -1,4 +1,5 @@
-//! The file of webhooks. It is replaced as a whole, and only its owner may read it because it holds signing secrets.
+//! The file of webhooks. It is replaced as a whole, and only its owner may read it because it holds
+//! signing secrets.
 
 use std::{
     collections::BTreeMap,
@@ -136,7 +137,8 @@ impl Store {
         Ok(true)
     }
 
-    /// Replaces a webhook's secret; the replaced one also signs before `until_ms`. `false` if there is no such webhook.
+    /// Replaces a webhook's secret; the replaced one also signs before `until_ms`. `false` if there
+    /// is no such webhook.
     pub(super) fn rotate(&self, id: &str, new: &str, until_ms: u64) -> Result<bool, StoreError> {
         let mut webhooks = self.lock();
         let Some(mut webhook) = webhooks.get(id).cloned() else { return Ok(false) };

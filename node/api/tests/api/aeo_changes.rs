@@ -22,7 +22,8 @@ use crate::{
 const PATH: &str = "/v1/aeo/authorizations";
 const LATER_MS: u64 = TIME_MS + 21 * DAY_MS;
 
-/// Gives the node the authorization UY-1, with these changes after its grant. An amendment renews it until 2031.
+/// Gives the node the authorization UY-1, with these changes after its grant. An amendment renews
+/// it until 2031.
 pub(crate) fn record(api: &Api, changes: &[(Action, u64)]) {
     let mut recorded: Authorization = authorization("UY-1", "2028-12-31").authorization;
     let mut entries = Vec::new();

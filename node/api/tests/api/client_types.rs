@@ -1,7 +1,7 @@
 //! The Rust client's response types against the OpenAPI document.
 //!
-//! Each type must read the smallest and the largest response that the document allows, and must have no field that the
-//! document lacks.
+//! Each type must read the smallest and the largest response that the document allows, and must
+//! have no field that the document lacks.
 
 use precinto_client::types::*;
 use serde::{Serialize, de::DeserializeOwned};

@@ -1,4 +1,5 @@
-//! The contract `aeo` behind the fake node, on a ledger whose time a test sets. Without [`start`], the fake answers alone.
+//! The contract `aeo` behind the fake node, on a ledger whose time a test sets. Without [`start`],
+//! the fake answers alone.
 
 use std::{cell::RefCell, collections::BTreeSet};
 
@@ -49,7 +50,8 @@ fn with<T>(work: impl FnOnce(&mut MockLedger) -> T) -> Option<T> {
     LEDGER.with_borrow_mut(|it| it.as_mut().map(work))
 }
 
-/// Starts a ledger on 1 January 2026, with the arrangement `south` between Brazil and Uruguay, which needs consent.
+/// Starts a ledger on 1 January 2026, with the arrangement `south` between Brazil and Uruguay,
+/// which needs consent.
 pub(crate) fn start() {
     let mut ledger = MockLedger::native::<aeo::Aeo>();
     let terms = MraTerms {

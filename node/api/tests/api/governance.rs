@@ -1,4 +1,5 @@
-//! The governance routes, over a channel of three members with one voter each. The fake node is connected to no other.
+//! The governance routes, over a channel of three members with one voter each. The fake node is
+//! connected to no other.
 
 use std::sync::Mutex;
 

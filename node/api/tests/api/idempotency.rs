@@ -134,7 +134,8 @@ async fn a_filing_is_repeated_only_if_the_node_has_lost_its_transaction() {
     assert_eq!(file_and_count(&again(api)).await, 1, "a lost filing must be repeated");
 }
 
-/// Serves the API, and answers the first write with a proxy's error after the node has processed it.
+/// Serves the API, and answers the first write with a proxy's error after the node has processed
+/// it.
 async fn losing_first_response(api: &Api, has_keys: bool) -> precinto_client::Client {
     use std::sync::{
         Arc,

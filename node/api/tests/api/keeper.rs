@@ -1,5 +1,5 @@
-//! A node that keeps records in memory, and believes that the ledger takes them all. What is to be withdrawn, a second
-//! person must approve.
+//! A node that keeps records in memory, and believes that the ledger takes them all. What is to be
+//! withdrawn, a second person must approve.
 
 use std::{
     sync::{Arc, Mutex},

@@ -1,5 +1,5 @@
-//! The interface over a node that is a test double: routing, accounts, problems, commands,
-//! queries, events, sessions, users, the audit trail, and the Rust client against it over a real socket.
+//! The interface over a node that is a test double: routing, accounts, problems, commands, queries,
+//! events, sessions, users, the audit trail, and the Rust client against it over a real socket.
 #![allow(clippy::unwrap_used, reason = "a failed unwrap is a failed test")]
 
 mod aeo;

@@ -1,4 +1,5 @@
-//! Imports of a national list with the real contract: renewals, conflicts, absences, and an outdated module.
+//! Imports of a national list with the real contract: renewals, conflicts, absences, and an
+//! outdated module.
 
 use precinto_api::OfficerCall;
 use precinto_protocol::{
@@ -79,7 +80,8 @@ pub(crate) async fn reason(api: &Api, operator: usize, day: Date) -> String {
         .into()
 }
 
-/// Starts a ledger on which `count` operators were granted until the end of March, and lets time pass to July.
+/// Starts a ledger on which `count` operators were granted until the end of March, and lets time
+/// pass to July.
 pub(crate) async fn granted(count: usize, until: &str) -> (Api, Vec<Value>) {
     let api = api();
     executing::start();

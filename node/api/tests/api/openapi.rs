@@ -29,7 +29,8 @@ fn every_schema_that_it_refers_to_is_there() {
     assert!(missing.is_empty(), "{missing:?}");
 }
 
-/// utoipa registers schemas by the name of their type, and silently keeps one of two types with the same name.
+/// utoipa registers schemas by the name of their type, and silently keeps one of two types with the
+/// same name.
 #[test]
 fn no_two_types_have_the_same_schema_name() {
     let mut open = vec![PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("src")];
@@ -53,7 +54,8 @@ fn no_two_types_have_the_same_schema_name() {
     assert!(repeated.is_empty(), "{repeated:?}");
 }
 
-/// openapi-python-client omits any other array, and the generated client then fails on the response of a filing.
+/// openapi-python-client omits any other array, and the generated client then fails on the response
+/// of a filing.
 #[test]
 fn every_array_states_its_items() {
     let document = serde_json::to_value(precinto_api::openapi()).unwrap();

@@ -25,7 +25,8 @@ use crate::{
 const OUTAGE: CutOff =
     CutOff { since_ms: 1_800_000_000_000, now_ms: 1_800_000_090_000, stale: false };
 
-/// Returns the codes in the API and in the metrics, which must agree, and whether the node is ready.
+/// Returns the codes in the API and in the metrics, which must agree, and whether the node is
+/// ready.
 async fn listed(api: &Api) -> (Vec<String>, bool) {
     let answer = api.get("/v1/problems").await.json();
     let codes: Vec<String> = answer["problems"]
@@ -45,7 +46,8 @@ async fn listed(api: &Api) -> (Vec<String>, bool) {
     (codes, api.get("/readyz").await.status == 200)
 }
 
-/// Serves the API on loopback to the CLI. Its token files are hexadecimal, which the tokens of these tests are not.
+/// Serves the API on loopback to the CLI. Its token files are hexadecimal, which the tokens of
+/// these tests are not.
 async fn serve_to_cli(api: &mut Api) -> Server {
     let token = api.directory.path().join("token");
     fs::write(&token, "ab".repeat(32)).unwrap();

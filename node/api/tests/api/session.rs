@@ -96,8 +96,8 @@ async fn wrong_unknown_disabled_and_without_password_are_the_same_answer() {
     assert_eq!(answers.len(), 1, "{answers:?}");
 }
 
-/// Guesses until that comes too early: the first delay is a second, which may pass while a busy machine
-/// computes a hash.
+/// Guesses until that comes too early: the first delay is a second, which may pass while a busy
+/// machine computes a hash.
 async fn guess_too_early(api: &Api, last: u8, name: &str) {
     for _ in 0..4 {
         let answer = log_in_from(api, last, name, "wrong").await;
@@ -116,7 +116,8 @@ async fn failures_are_throttled_per_account_and_per_source_with_retry_after() {
         log_in_from(&api, last, "olga", "wrong").await.problem(401, "wrong-password");
     }
     guess_too_early(&api, 6, "olga").await;
-    // That delay may be about to end. Further guesses double it, until it outlasts a pause of the machine.
+    // That delay may be about to end. Further guesses double it, until it outlasts a pause of the
+    // machine.
     for _ in 0..10 {
         let answer = log_in_from(&api, 6, "olga", "wrong").await;
         if answer.status == StatusCode::TOO_MANY_REQUESTS {

@@ -46,7 +46,8 @@ fn grant(member: &str, operator: usize, number: &str) {
     call(member, "certify", cbor::encode(&Certify { operator, number, valid_from, terms }));
 }
 
-/// Starts a ledger on which Brazil has granted `BR-1` and Uruguay `UY-2`, and lets time pass to 1 July.
+/// Starts a ledger on which Brazil has granted `BR-1` and Uruguay `UY-2`, and lets time pass to 1
+/// July.
 pub(crate) fn granted() -> Api {
     executing::start();
     grant("br-rfb", 1, "BR-1");
@@ -177,7 +178,8 @@ async fn the_issuer_is_told_until_it_dismisses_that_very_decision() {
     assert_eq!(told().await["withholdings"][0]["action"], "lift");
 }
 
-/// Returns a node at which `BR-1` and `BR-4` are withheld, and Brazil has declared the first an alias of `BR-3`.
+/// Returns a node at which `BR-1` and `BR-4` are withheld, and Brazil has declared the first an
+/// alias of `BR-3`.
 async fn linked(revision: u32) -> Api {
     let api = granted();
     api.node.answer("revision", &revision);
@@ -194,7 +196,8 @@ async fn linked(revision: u32) -> Api {
     api
 }
 
-/// Returns the reasons for `BR-3` by its number and its identifier, and for the identifier of `BR-1`.
+/// Returns the reasons for `BR-3` by its number and its identifier, and for the identifier of
+/// `BR-1`.
 async fn reasons(api: &Api, on: &str) -> Value {
     let entries = ["BR-3".into(), format!("DUNS {}", duns(3)), format!("DUNS {}", duns(1))];
     let checked = api.post("/v1/aeo/check", json!({ "entries": entries, "date": on })).await.json();

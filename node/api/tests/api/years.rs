@@ -1,8 +1,9 @@
-//! Ten years of monthly national lists, and of a partner's withholdings. After each import, the partner's eligibility
-//! equals a model of both.
+//! Ten years of monthly national lists, and of a partner's withholdings. After each import, the
+//! partner's eligibility equals a model of both.
 //!
-//! `schemas/vectors/years.json` has the resulting histories with the model's results. The three verifiers must derive
-//! those results from a signed proof of the histories, which `sdk/protocol/tests/proof/years.rs` builds.
+//! `schemas/vectors/years.json` has the resulting histories with the model's results. The three
+//! verifiers must derive those results from a signed proof of the histories, which
+//! `sdk/protocol/tests/proof/years.rs` builds.
 #![allow(clippy::disallowed_methods, reason = "a test may write files")]
 
 use std::collections::BTreeSet;
@@ -66,7 +67,8 @@ impl Model {
         self.is_in_force(day) && !on(&self.silent, day) && !on(&self.withheld, day)
     }
 
-    /// Lets Brazil withhold now and then, or lift a withholding, with effect from up to 50 days ago.
+    /// Lets Brazil withhold now and then, or lift a withholding, with effect from up to 50 days
+    /// ago.
     fn decide(&mut self, operator: usize, today: u32, dice: &[u8; 32]) {
         let open = self.withheld.last().filter(|it| it.1).map(|it| it.0);
         if dice[0] < if open.is_some() { 48 } else { 8 } {
@@ -151,7 +153,8 @@ impl Listed {
             }
             _ => {}
         }
-        // A renewal may come early or late, and may overlap the old period, follow it, or leave a gap.
+        // A renewal may come early or late, and may overlap the old period, follow it, or leave a
+        // gap.
         if self.status != "ended"
             && is_running
             && self.until < today + 90

@@ -39,7 +39,8 @@ pub enum AgreementCommand {
         /// Id of the agreement
         id: String,
     },
-    /// Suspend an agreement for your member, which immediately stops sending and receiving records under that agreement
+    /// Suspend an agreement for your member, which immediately stops sending and receiving records
+    /// under that agreement
     Suspend {
         /// Id of the agreement
         id: String,
@@ -61,7 +62,8 @@ pub enum AgreementCommand {
     },
     /// List all agreements
     List,
-    /// Show which of an owner's records a member may receive now, or why the member may not receive them
+    /// Show which of an owner's records a member may receive now, or why the member may not receive
+    /// them
     Check {
         /// Member that owns the records
         owner: String,
@@ -83,11 +85,12 @@ pub struct Propose {
     /// Record type that each party shares with the others; may be repeated
     #[arg(long = "share", required_unless_present = "no_records", value_name = "TYPE", value_parser = Named(&FILED, RecordType::name))]
     shared: Vec<RecordType>,
-    /// Share no records: the parties approve only the text of --text, such as the plan of a federated training run
+    /// Share no records: the parties approve only the text of --text, such as the plan of a
+    /// federated training run
     #[arg(long, requires = "text", conflicts_with_all = ["shared", "withhold", "keep"])]
     no_records: bool,
-    /// Field to withhold, including all nested fields, as a JSON pointer such as /author or /lines/*/value; may be
-    /// repeated
+    /// Field to withhold, including all nested fields, as a JSON pointer such as /author or
+    /// /lines/*/value; may be repeated
     #[arg(long, value_name = "POINTER")]
     withhold: Vec<String>,
     /// Also share the photos of control results; without this option, no agreement shares them
@@ -99,10 +102,12 @@ pub struct Propose {
     /// Share only results and images with an irregularity of this category; may be repeated
     #[arg(long = "category", value_parser = Named(Category::ALL, Category::name))]
     categories: Vec<Category>,
-    /// Share only the details of operators with an authorization of one of these types, separated by +
+    /// Share only the details of operators with an authorization of one of these types, separated
+    /// by +
     #[arg(long, value_delimiter = '+', value_parser = Named(AeoType::ALL, AeoType::name))]
     types: Vec<AeoType>,
-    /// Share only the details of operators with an authorization for one of these roles, separated by +
+    /// Share only the details of operators with an authorization for one of these roles, separated
+    /// by +
     #[arg(long, value_delimiter = '+', value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
     roles: Vec<SupplyChainRole>,
     /// Purpose for which the records may be used; may be repeated
@@ -114,7 +119,8 @@ pub struct Propose {
     /// Last day (UTC) in force, YYYY-MM-DD; default: no end date
     #[arg(long, value_name = "DATE")]
     until: Option<String>,
-    /// Retention period in days, counted from when a record was recorded; the receiver then erases the record
+    /// Retention period in days, counted from when a record was recorded; the receiver then erases
+    /// the record
     #[arg(long, value_name = "DAYS")]
     keep: Option<u32>,
     /// SHA-256 of the legal text: 64 hexadecimal characters
@@ -126,8 +132,8 @@ pub struct Propose {
     /// Rule for onward transfer of records by a receiver; default: no onward transfer
     #[arg(long, value_name = "RULE", value_parser = Named(Onward::ALL, Onward::name))]
     onward: Option<Onward>,
-    /// Require four-eyes approval from each party: one supervisor initials the agreement, and another signs it within
-    /// seven days
+    /// Require four-eyes approval from each party: one supervisor initials the agreement, and
+    /// another signs it within seven days
     #[arg(long)]
     two_persons: bool,
 }
@@ -173,7 +179,8 @@ impl Propose {
         conclude(client, &id, &done, json).await
     }
 
-    /// Refuses a limit that none of the shared types has: all of their records would be given, against what was meant.
+    /// Refuses a limit that none of the shared types has: all of their records would be given,
+    /// against what was meant.
     fn check_limits(&self) -> Result<(), Failure> {
         use RecordType::{Aeo, ControlResult, ReferenceData};
         let limits: [(_, _, &[RecordType]); 5] = [
@@ -234,8 +241,8 @@ impl Propose {
     }
 }
 
-/// Which of `fields` are withheld of a type: those that it has, and those that no shared type has, which the node
-/// refuses.
+/// Which of `fields` are withheld of a type: those that it has, and those that no shared type has,
+/// which the node refuses.
 fn withheld(fields: &[String], shared: &[RecordType], of: RecordType) -> Vec<String> {
     let has = |record_type: RecordType, field: &str| Schema::newest(record_type).has(field);
     let known = |field: &str| shared.iter().any(|it| has(*it, field));

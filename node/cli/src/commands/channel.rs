@@ -39,8 +39,8 @@ pub enum ChannelCommand {
         #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
-    /// Add a node to a channel draft. Once the draft has all its nodes, create the channel in the node's directory; the
-    /// running node then opens the channel
+    /// Add a node to a channel draft. Once the draft has all its nodes, create the channel in the
+    /// node's directory; the running node then opens the channel
     Join {
         /// Draft file; pass it on to the other members afterwards
         draft: PathBuf,
@@ -50,14 +50,15 @@ pub enum ChannelCommand {
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         joining: Joining,
     },
-    /// Leave a channel; a running node closes the channel immediately and continues to serve its other channels
+    /// Leave a channel; a running node closes the channel immediately and continues to serve its
+    /// other channels
     Leave {
         /// Name of the channel
         name: String,
         /// Node directory (contains node.toml)
         node_dir: PathBuf,
-        /// Delete all of the node's data for the channel: ledger, keys and private records. By default the data is
-        /// moved aside
+        /// Delete all of the node's data for the channel: ledger, keys and private records. By
+        /// default the data is moved aside
         #[arg(long)]
         delete: bool,
     },

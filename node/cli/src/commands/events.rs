@@ -16,14 +16,15 @@ use crate::{
 pub enum EventsCommand {
     /// Print events as they are committed, until Ctrl-C
     Follow {
-        /// First event to print: a height or HEIGHT-INDEX, or 0 for all events; default: only new events
+        /// First event to print: a height or HEIGHT-INDEX, or 0 for all events; default: only new
+        /// events
         #[arg(long)]
         from: Option<String>,
         /// Only events of this contract
         #[arg(long)]
         contract: Option<String>,
-        /// Only events of this topic, such as aeo.suspended; a prefix such as "aeo." matches all topics that start with
-        /// it
+        /// Only events of this topic, such as aeo.suspended; a prefix such as "aeo." matches all
+        /// topics that start with it
         #[arg(long)]
         topic: Option<String>,
         /// Deprecated: use the feed. Report partners' records as they arrive, but no erasures

@@ -13,7 +13,8 @@ use crate::{
 /// All of it, or one file.
 #[derive(Debug, Args)]
 pub struct EvidenceArgs {
-    /// Write the evidence with this number to a file, which `precinto verify` can check and explain offline
+    /// Write the evidence with this number to a file, which `precinto verify` can check and explain
+    /// offline
     number: Option<u64>,
     /// Output file; default: evidence-NUMBER.precinto
     #[arg(long = "output", short = 'o', alias = "out", value_name = "FILE", requires = "number")]

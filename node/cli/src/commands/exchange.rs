@@ -16,7 +16,8 @@ pub(crate) const RECOVERING: &str = "This node is still looking for copies of it
 pub enum ExchangeCommand {
     /// Show the delivered, pending, received, missing and lost records, by partner and agreement
     Status,
-    /// Show how far each partner has reported who reads your member's records at that partner (access reports)
+    /// Show how far each partner has reported who reads your member's records at that partner
+    /// (access reports)
     Reading,
 }
 

@@ -27,8 +27,8 @@ pub struct FsckArgs {
     /// Also re-execute every block, and compare all results with the stored data
     #[arg(long)]
     replay: bool,
-    /// Rebuild a damaged ledger from its blocks, or accept the data loss in a vault whose write-ahead log is damaged;
-    /// asks for confirmation first
+    /// Rebuild a damaged ledger from its blocks, or accept the data loss in a vault whose
+    /// write-ahead log is damaged; asks for confirmation first
     #[arg(long)]
     repair: bool,
     /// Repair without asking for confirmation

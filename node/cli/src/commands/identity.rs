@@ -64,14 +64,14 @@ pub enum IdentityCommand {
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         admin: Admin,
     },
-    /// Prove possession of a key that was created elsewhere; prints the public key and the proof for `enrol` and
-    /// `rotate`
+    /// Prove possession of a key that was created elsewhere; prints the public key and the proof
+    /// for `enrol` and `rotate`
     Prove {
         /// Key file or PKCS#11 URI
         key: PathBuf,
     },
-    /// Replace a key with a new key that has the same roles, in all channels of the node that accept the old key; both
-    /// keys are valid during an overlap period
+    /// Replace a key with a new key that has the same roles, in all channels of the node that
+    /// accept the old key; both keys are valid during an overlap period
     Rotate {
         /// Id of the old key, or at least its first 8 characters
         old: String,
@@ -85,8 +85,8 @@ pub enum IdentityCommand {
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         admin: Admin,
     },
-    /// Revoke a key immediately and permanently, in all channels of the node. If --channel names a channel other than
-    /// `main`, revoke the key only in that channel
+    /// Revoke a key immediately and permanently, in all channels of the node. If --channel names a
+    /// channel other than `main`, revoke the key only in that channel
     Revoke {
         /// Id of the key, or at least its first 8 characters
         key: String,
@@ -113,7 +113,8 @@ const ENROLLED: [Role; 7] = [
 /// A key that is to sign.
 #[derive(Debug, Args)]
 pub struct NewKey {
-    /// Generate the new key, in this file or under this PKCS#11 URI; an admin's file gets a passphrase if --admin-key is protected
+    /// Generate the new key, in this file or under this PKCS#11 URI; an admin's file gets a
+    /// passphrase if --admin-key is protected
     #[arg(long, value_name = "FILE", conflicts_with_all = ["public_key", "proof"])]
     new_key: Option<PathBuf>,
     /// Use this existing key file or PKCS#11 URI, such as a key that another channel already has
@@ -122,8 +123,8 @@ pub struct NewKey {
     /// Public key of a new key that was created elsewhere: 64 hexadecimal characters
     #[arg(long, value_name = "HEX", required_unless_present_any = ["new_key", "key"], requires = "proof")]
     public_key: Option<String>,
-    /// Proof of possession that `precinto identity prove` printed on the machine with the key: 128 hexadecimal
-    /// characters
+    /// Proof of possession that `precinto identity prove` printed on the machine with the key: 128
+    /// hexadecimal characters
     #[arg(long, value_name = "HEX", requires = "public_key")]
     proof: Option<String>,
 }
@@ -131,7 +132,8 @@ pub struct NewKey {
 /// Who signs the change, and how long it lasts.
 #[derive(Debug, Args)]
 pub struct Admin {
-    /// Key file or PKCS#11 URI of an admin of the member; default: the admin key that `network init` created
+    /// Key file or PKCS#11 URI of an admin of the member; default: the admin key that
+    /// `network init` created
     #[arg(long, value_name = "FILE")]
     admin_key: Option<PathBuf>,
     /// Number of days for which a new key is valid
@@ -252,7 +254,8 @@ impl Proven {
     }
 }
 
-/// A new key: one that can prove its possession in any channel, or one with a proof for the target channel.
+/// A new key: one that can prove its possession in any channel, or one with a proof for the target
+/// channel.
 enum Source {
     Here(MemberKey),
     Elsewhere(Proven),

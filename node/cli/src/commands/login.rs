@@ -1,4 +1,5 @@
-//! `precinto login` and `logout`. The session token is stored in the user's state directory, in one file per node.
+//! `precinto login` and `logout`. The session token is stored in the user's state directory, in one
+//! file per node.
 
 use std::{
     fs::{self, DirBuilder},

@@ -30,7 +30,8 @@ use crate::{
 /// The subcommands of `precinto network`.
 #[derive(Debug, Subcommand)]
 pub enum NetworkCommand {
-    /// Create a whole network on this machine: genesis, keys, accounts and a directory for each node
+    /// Create a whole network on this machine: genesis, keys, accounts and a directory for each
+    /// node
     Init(Sources),
     /// Print a template of a network configuration file, or list the templates
     Template {
@@ -47,7 +48,8 @@ pub enum NetworkCommand {
         #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
-    /// Add a member's public keys to a draft, or create its nodes in --dir from a complete draft or a welcome
+    /// Add a member's public keys to a draft, or create its nodes in --dir from a complete draft or
+    /// a welcome
     Join {
         /// Draft or welcome file; a draft is updated in place
         file: PathBuf,
@@ -55,7 +57,8 @@ pub enum NetworkCommand {
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         joining: Joining,
     },
-    /// Create keys in --dir, and a request to join a running network as a new member or with another node
+    /// Create keys in --dir, and a request to join a running network as a new member or with
+    /// another node
     Request {
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
@@ -66,7 +69,8 @@ pub enum NetworkCommand {
     },
     /// Sign your member's part of a draft or a request, on the machine with its root and admin keys
     Sign {
-        /// Draft or request that was created with the public files of these keys; it is updated in place
+        /// Draft or request that was created with the public files of these keys; it is updated in
+        /// place
         file: PathBuf,
         /// Your member's root key: a file or a PKCS#11 URI
         #[arg(long, value_name = "KEY")]
@@ -75,7 +79,8 @@ pub enum NetworkCommand {
         #[arg(long, value_name = "KEY")]
         admin_key: PathBuf,
     },
-    /// Answer an enacted request with the encrypted lookup key, the list of nodes and the contract modules
+    /// Answer an enacted request with the encrypted lookup key, the list of nodes and the contract
+    /// modules
     Welcome {
         /// Request file created by `network request`
         request: PathBuf,
@@ -87,7 +92,8 @@ pub enum NetworkCommand {
     Run(devnet::RunArgs),
     /// Show the network's members and contracts
     Show,
-    /// Print the nodes' keys in the C2SP tlog-policy format, for third-party verifiers, monitors and witnesses
+    /// Print the nodes' keys in the C2SP tlog-policy format, for third-party verifiers, monitors
+    /// and witnesses
     Policy,
 }
 

@@ -56,7 +56,8 @@ pub enum NodeCommand {
         /// Node directory (contains node.toml)
         node_dir: PathBuf,
     },
-    /// Check the configuration and the TLS files, and print every setting, its meaning and the source of its value
+    /// Check the configuration and the TLS files, and print every setting, its meaning and the
+    /// source of its value
     Config {
         /// Node directory (contains node.toml)
         node_dir: PathBuf,
@@ -65,12 +66,14 @@ pub enum NodeCommand {
     Show,
     /// Rotate the key that encrypts the target node's private records, while the node runs
     RotateKey,
-    /// Encrypt all keys of a node and its channels with a key from outside the node, or change that key
+    /// Encrypt all keys of a node and its channels with a key from outside the node, or change that
+    /// key
     ProtectKeys {
         /// Node directory (contains node.toml)
         node_dir: PathBuf,
-        /// New source of that key, for a stopped node: "variable NAME" or "program PATH ARGUMENT..."; "file" decrypts the
-        /// keys. Default: the node's key_source, which also works while the node runs
+        /// New source of that key, for a stopped node: "variable NAME" or "program PATH
+        /// ARGUMENT..."; "file" decrypts the keys. Default: the node's key_source, which also works
+        /// while the node runs
         #[arg(long, value_name = "SOURCE")]
         key_source: Option<KeySource>,
     },
@@ -82,21 +85,24 @@ pub enum NodeCommand {
         #[arg(long, short, value_name = "FILE")]
         output: PathBuf,
     },
-    /// Back up a node, running or stopped: configuration, accounts, private records with their files, audit trail and
-    /// additional channels. The backup contains secrets
+    /// Back up a node, running or stopped: configuration, accounts, private records with their
+    /// files, audit trail and additional channels. The backup contains secrets
     Backup(BackupArgs),
-    /// Read a whole backup, verify its digests, and decrypt every private record and file. Exits with 2 if a vault key is
-    /// held outside the backup and was not supplied
+    /// Read a whole backup, verify its digests, and decrypt every private record and file. Exits
+    /// with 2 if a vault key is held outside the backup and was not supplied
     CheckBackup(CheckArgs),
-    /// Export the member's own records and files from a stopped or retired node, or from a backup, for another network
+    /// Export the member's own records and files from a stopped or retired node, or from a backup,
+    /// for another network
     Export(ExportArgs),
-    /// Extract the ledger of a backup into a directory without keys or private records, for an audit or a recovery
+    /// Extract the ledger of a backup into a directory without keys or private records, for an
+    /// audit or a recovery
     Archive(ArchiveArgs),
     /// Create a new node from a backup, to replace the node that was backed up
     Restore(RestoreArgs),
     /// Create a new node from the directory of the node that it replaces
     Prepare(PrepareArgs),
-    /// Register a new node as the replacement of the old node. The member's admin can do this through any node
+    /// Register a new node as the replacement of the old node. The member's admin can do this
+    /// through any node
     Replace {
         /// The file replace-node.cbor in the new node's directory
         #[arg(long)]
@@ -104,8 +110,8 @@ pub enum NodeCommand {
         /// Key of the member's admin: a file or a PKCS#11 URI
         #[arg(long)]
         admin_key: PathBuf,
-        /// Replace the node although new proofs would stop until a seal is completed, no other node holds the whole history,
-        /// or an additional channel would stop permanently
+        /// Replace the node although new proofs would stop until a seal is completed, no other node
+        /// holds the whole history, or an additional channel would stop permanently
         #[arg(long)]
         force: bool,
     },
@@ -117,7 +123,8 @@ pub enum NodeCommand {
         #[arg(long)]
         admin_key: PathBuf,
     },
-    /// Change the addresses at which peers reach a node. The member's admin can do this through any node
+    /// Change the addresses at which peers reach a node. The member's admin can do this through any
+    /// node
     Move {
         /// Number of the node
         node: NodeId,
@@ -286,7 +293,8 @@ async fn replace(
     Ok(())
 }
 
-/// Refuses the replacement of a node if the target node warns of it. With `force`, prints the warnings instead.
+/// Refuses the replacement of a node if the target node warns of it. With `force`, prints the
+/// warnings instead.
 async fn preflight(client: &Client, dir: &Path, old: NodeId, force: bool) -> anyhow::Result<()> {
     let mut warnings = match client.preview_replacement(old).await {
         // The contract refuses the call itself.
@@ -310,8 +318,8 @@ async fn preflight(client: &Client, dir: &Path, old: NodeId, force: bool) -> any
     Ok(())
 }
 
-/// The registry's nodes, not older than the question. Where a voter was lost the others may still be
-/// electing a leader.
+/// The registry's nodes, not older than the question. Where a voter was lost the others may still
+/// be electing a leader.
 pub(crate) async fn nodes(client: &Client) -> anyhow::Result<Vec<Node>> {
     let args = cbor::encode(&());
     let fresh = Consistency::Linearizable;

@@ -59,8 +59,8 @@ pub enum TxCommand {
         #[arg(long)]
         attested: bool,
     },
-    /// Collect receipts from all available nodes: proofs that a transaction is in the log, for use with standard tools
-    /// (COSE, RFC 9942)
+    /// Collect receipts from all available nodes: proofs that a transaction is in the log, for use
+    /// with standard tools (COSE, RFC 9942)
     Receipt {
         /// Id of the transaction: 64 hexadecimal characters
         id: TransactionId,

@@ -31,8 +31,8 @@ pub enum UserCommand {
     Add {
         /// Name of the account: letters, digits, dots, hyphens and underscores
         name: String,
-        /// Roles of the account, separated by commas: admin, officer, supervisor, inspector, annotator, analyst,
-        /// auditor
+        /// Roles of the account, separated by commas: admin, officer, supervisor, inspector,
+        /// annotator, analyst, auditor
         #[arg(long, value_delimiter = ',', required = true)]
         roles: Vec<String>,
         /// Create the account without a password, for use with tokens only
@@ -68,15 +68,18 @@ pub enum UserCommand {
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         from: PasswordFrom,
     },
-    /// Write a copy of an application's account, so that another node of your member accepts its tokens
+    /// Write a copy of an application's account, so that another node of your member accepts its
+    /// tokens
     Export {
         /// Name of the account
         name: String,
-        /// New file for the copy; it holds no token, but links the account to its pseudonyms, so delete it after the import
+        /// New file for the copy; it holds no token, but links the account to its pseudonyms, so
+        /// delete it after the import
         #[arg(long, short, value_name = "FILE")]
         output: PathBuf,
     },
-    /// Add an account that `user export` copied at another node of your member, or replace the copy's roles and tokens
+    /// Add an account that `user export` copied at another node of your member, or replace the
+    /// copy's roles and tokens
     Import {
         /// File of the copy; - for standard input
         file: PathBuf,
@@ -98,10 +101,12 @@ pub enum TokenCommand {
         /// Roles of the token, separated by commas; must be among the account's roles
         #[arg(long, value_delimiter = ',', required_unless_present_any = ["restore", "monitoring"])]
         roles: Vec<String>,
-        /// Create a token for a partner's `node replace` and `node promote`, without roles or access to data
+        /// Create a token for a partner's `node replace` and `node promote`, without roles or
+        /// access to data
         #[arg(long, conflicts_with = "roles")]
         restore: bool,
-        /// Create a token for a monitoring system, which reads only the node's metrics, status and problems
+        /// Create a token for a monitoring system, which reads only the node's metrics, status and
+        /// problems
         #[arg(long, conflicts_with_all = ["roles", "restore"])]
         monitoring: bool,
         /// Number of days for which the token is valid; default: no expiry, or 1 with --restore

@@ -11,22 +11,24 @@ use crate::{
 /// Whom the node tells by itself what happens. Needs an account with the role `admin`.
 #[derive(Debug, Subcommand)]
 pub enum WebhookCommand {
-    /// Add a webhook to which the node posts events, and print the secret with which deliveries are signed
+    /// Add a webhook to which the node posts events, and print the secret with which deliveries are
+    /// signed
     Add {
         /// URL to which events are posted (https://host/path)
         address: String,
-        /// Topic to deliver, such as aeo.suspended, or a prefix that ends with a dot, such as "aeo."; may be repeated;
-        /// default: all topics
+        /// Topic to deliver, such as aeo.suspended, or a prefix that ends with a dot, such as
+        /// "aeo."; may be repeated; default: all topics
         #[arg(long = "topic")]
         topics: Vec<String>,
         /// Deprecated: use --feed. Report partners' records as they arrive, but no erasures
         #[arg(long, hide = crate::help::hides_deprecated())]
         received: bool,
-        /// Instead of events, post the current state of authorizations, records and findings; --topic then names a type,
-        /// such as authorization or control-result
+        /// Instead of events, post the current state of authorizations, records and findings;
+        /// --topic then names a type, such as authorization or control-result
         #[arg(long, conflicts_with_all = ["received", "from"])]
         feed: bool,
-        /// With --feed, mark the records that may be used for this purpose, such as risk-model-training
+        /// With --feed, mark the records that may be used for this purpose, such as
+        /// risk-model-training
         #[arg(long, requires = "feed")]
         purpose: Option<String>,
         /// First event to deliver: a height or HEIGHT-INDEX; default: start at the next block

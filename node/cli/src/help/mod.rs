@@ -44,7 +44,8 @@ Every node serves the manual at /manual/, such as http://127.0.0.1:8701/manual/ 
 const GLOBAL_OPTIONS: &str =
     "`precinto --help` lists the options of every command, such as --at, --url and --json.";
 
-/// Whether the help omits deprecated options. With `--json`, the reader is a program, and the help lists all that works.
+/// Whether the help omits deprecated options. With `--json`, the reader is a program, and the help
+/// lists all that works.
 pub(crate) fn hides_deprecated() -> bool {
     !std::env::args_os().any(|it| it == "--json")
 }
@@ -52,7 +53,8 @@ pub(crate) fn hides_deprecated() -> bool {
 /// Returns the parser of the command line, with its help.
 pub(crate) fn command() -> Command {
     let root = Cli::command();
-    // clap does not propagate a global option to a command that has one with that id, so these hidden copies replace it.
+    // clap does not propagate a global option to a command that has one with that id, so these
+    // hidden copies replace it.
     let global = root.get_arguments().filter(|arg| arg.is_global_set());
     let hidden: Vec<Arg> = global.map(|arg| arg.clone().hide(true)).collect();
     let template = template(&root);
@@ -62,7 +64,8 @@ pub(crate) fn command() -> Command {
         .mut_subcommands(|command| with_footer(command, "precinto").args(&hidden))
 }
 
-/// Returns the examples of a command, such as `precinto aeo show`. A command with subcommands has none.
+/// Returns the examples of a command, such as `precinto aeo show`. A command with subcommands has
+/// none.
 pub(crate) fn examples(command: &Command, name: &str) -> Vec<&'static str> {
     if command.has_subcommands() {
         return Vec::new();
@@ -95,7 +98,8 @@ fn template(root: &Command) -> String {
     page + "{options}{after-help}"
 }
 
-/// Ends the help of a command, and of those below it, with its examples and the pointer to the global options.
+/// Ends the help of a command, and of those below it, with its examples and the pointer to the
+/// global options.
 fn with_footer(mut command: Command, parents: &str) -> Command {
     let name = format!("{parents} {}", command.get_name());
     let header = command.get_styles().get_header();

@@ -51,8 +51,8 @@ impl Index {
         self.when_complete(client, request, |_| false).await
     }
 
-    /// Also repeats a request while its response `is_partial`. Returns a partial response if the node is not loading, as when
-    /// it has no leader.
+    /// Also repeats a request while its response `is_partial`. Returns a partial response if the
+    /// node is not loading, as when it has no leader.
     pub(crate) async fn when_complete<T, F: Future<Output = Result<T, ClientError>>>(
         self,
         client: &Client,
@@ -60,7 +60,8 @@ impl Index {
         is_partial: impl Fn(&T) -> bool,
     ) -> Result<T, ClientError> {
         let repeat = async {
-            // Loading may end between a response and the reading of the progress, which deserves one more request.
+            // Loading may end between a response and the reading of the progress, which deserves
+            // one more request.
             let start = Instant::now();
             let mut has_spare = true;
             loop {
@@ -80,7 +81,8 @@ impl Index {
         self.shown(client, repeat).await
     }
 
-    /// Returns the label, the examined records and their total. The request itself reports a node that does not respond.
+    /// Returns the label, the examined records and their total. The request itself reports a node
+    /// that does not respond.
     async fn progress(self, client: &Client) -> Option<(&'static str, u64, u64)> {
         let loading = client.loading().await.ok()?;
         self.0.iter().find_map(|(name, label)| {
@@ -133,7 +135,8 @@ mod tests {
         Client::new(&url, "token").unwrap()
     }
 
-    /// Returns the last of the responses that a command requests. Those that are not `Ok` are error codes.
+    /// Returns the last of the responses that a command requests. Those that are not `Ok` are error
+    /// codes.
     async fn last(index: &str, responses: &[Result<&'static str, &str>]) -> String {
         let client = loading(index).await;
         let responses = RefCell::new(responses.iter());

@@ -1,4 +1,5 @@
-//! Progress of a long command, shown on a terminal, or reported to the node that runs the command as a job.
+//! Progress of a long command, shown on a terminal, or reported to the node that runs the command
+//! as a job.
 
 use std::time::{Duration, Instant};
 
@@ -14,7 +15,8 @@ const COUNT: &str = "{prefix} {pos} ({per_sec:0})";
 const BAR: &str = "{prefix} [{bar:24}] {pos}/{len} ({per_sec:0}, {eta} left)";
 const PLAIN_BAR: &str = "{prefix} [{bar:24}] {pos}/{len}";
 
-/// A progress line on standard error, cleared on drop. It is hidden if standard error is not a terminal.
+/// A progress line on standard error, cleared on drop. It is hidden if standard error is not a
+/// terminal.
 pub struct Progress {
     bar: ProgressBar,
     reported: Option<Report>,
@@ -29,8 +31,8 @@ struct Report {
 }
 
 impl Report {
-    /// Returns whether the node must get this report after `last`. Time alone cannot decide that: the next report may
-    /// be many minutes away.
+    /// Returns whether the node must get this report after `last`. Time alone cannot decide that:
+    /// the next report may be many minutes away.
     fn is_due(self, last: Report) -> bool {
         let percent = |it: Report| it.total.map(|total| (it.done * 100 / total.max(1)).min(100));
         self.total != last.total
@@ -61,7 +63,8 @@ impl Progress {
         self.bar.set_length(total as u64);
     }
 
-    /// Shows the progress of the node's work. The node reports in large steps, which give no useful rate.
+    /// Shows the progress of the node's work. The node reports in large steps, which give no useful
+    /// rate.
     pub fn set(&mut self, what: &'static str, done: u64, total: u64) {
         self.bar.set_style(style(PLAIN_BAR));
         self.bar.set_prefix(what);
@@ -77,7 +80,8 @@ impl Progress {
         self.report();
     }
 
-    /// Writes a line of JSON if this process is a node's job. The node recognizes the steps of training by their labels.
+    /// Writes a line of JSON if this process is a node's job. The node recognizes the steps of
+    /// training by their labels.
     fn report(&mut self) {
         if job::client().is_none() {
             return;

@@ -1,4 +1,5 @@
-//! Proofs as QR codes, in a text encoding that is compact in a QR code and that scanners read without loss.
+//! Proofs as QR codes, in a text encoding that is compact in a QR code and that scanners read
+//! without loss.
 
 use std::path::Path;
 
@@ -67,7 +68,8 @@ fn encode(text: &str, version: i16) -> QrResult<QrCode> {
     QrCode::with_bits(bits, EcLevel::L)
 }
 
-/// The proof in a scanned text, if `bytes` are one. Line breaks separate the texts of several codes.
+/// The proof in a scanned text, if `bytes` are one. Line breaks separate the texts of several
+/// codes.
 pub fn read(bytes: &[u8]) -> Option<Vec<u8>> {
     let text = std::str::from_utf8(bytes).ok()?.trim().strip_prefix(PREFIX)?;
     base45::decode(text.replace(['\r', '\n'], "")).ok()

@@ -1,7 +1,7 @@
 //! Responses that `--json` prints with every field that the node sent.
 //!
-//! The released types of the Rust client cannot gain fields, so a response that is serialized again would lose the
-//! newer ones.
+//! The released types of the Rust client cannot gain fields, so a response that is serialized again
+//! would lose the newer ones.
 
 use std::{mem, ops::Deref};
 
@@ -9,7 +9,8 @@ use precinto_client::{ClientError, with_json};
 use serde::{Serialize, Serializer, ser::Error};
 use serde_json::Value;
 
-/// A response, or a part of one. It serializes as `value` does, plus the fields of the node's JSON that `value` lacks.
+/// A response, or a part of one. It serializes as `value` does, plus the fields of the node's JSON
+/// that `value` lacks.
 #[derive(Debug)]
 pub struct Received<T> {
     /// The typed response.

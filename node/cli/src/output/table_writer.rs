@@ -89,7 +89,8 @@ enum Encoder<W: Write> {
 }
 
 impl<W: Write + Send> TableWriter<W> {
-    /// Starts a table. Each column has a heading, and says whether a workbook stores its cells as numbers.
+    /// Starts a table. Each column has a heading, and says whether a workbook stores its cells as
+    /// numbers.
     pub(crate) fn new<'a>(
         out: W,
         xlsx: bool,
@@ -169,7 +170,8 @@ impl<W: Write + Send> Encoder<W> {
     }
 }
 
-/// A workbook with one sheet. Its rows wait in a temporary file without a name, which ends with the process.
+/// A workbook with one sheet. Its rows wait in a temporary file without a name, which ends with the
+/// process.
 pub(crate) struct Sheet {
     book: Workbook,
     columns: Vec<(String, bool)>,

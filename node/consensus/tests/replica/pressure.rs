@@ -79,7 +79,8 @@ fn with_distant_followers() -> Cluster {
     cluster
 }
 
-/// Submits a small transaction after `pause_ms`, and returns the number of transactions that wait for a block.
+/// Submits a small transaction after `pause_ms`, and returns the number of transactions that wait
+/// for a block.
 fn queued_after(cluster: &mut Cluster, pause_ms: u64) -> usize {
     cluster.node(1).now_ms += pause_ms;
     submit(cluster, 1, 20);

@@ -1,5 +1,5 @@
-//! Plain-text scenarios: one file per story in `tests/scenarios/`, one command per line. The grammar
-//! and the verbs are in `tests/scenarios/README.md`.
+//! Plain-text scenarios: one file per story in `tests/scenarios/`, one command per line. The
+//! grammar and the verbs are in `tests/scenarios/README.md`.
 
 mod assertion;
 mod command;

@@ -1,4 +1,5 @@
-//! An auditor's steps: what follows is executed, what does not is refused, what was signed is compared.
+//! An auditor's steps: what follows is executed, what does not is refused, what was signed is
+//! compared.
 
 use std::sync::Arc;
 

@@ -101,7 +101,8 @@ impl Node {
         self
     }
 
-    /// Takes up to `steps` steps with peers numbered from 0, and returns whether the history is whole.
+    /// Takes up to `steps` steps with peers numbered from 0, and returns whether the history is
+    /// whole.
     fn run(&mut self, peers: &[&Ledger], steps: usize) -> bool {
         let holders = (0..).zip(peers.iter().map(|it| it.view().history_from().unwrap())).collect();
         for _ in 0..steps {
@@ -161,7 +162,8 @@ fn false_histories_and_silent_peers_are_passed_over() {
     let (tools, blocks) = world();
     let whole = founder(&blocks[..5], &tools);
     let silent = founder(&[], &tools);
-    // The lie reaches the snapshot's height, or ends earlier, so that the true blocks do not continue it.
+    // The lie reaches the snapshot's height, or ends earlier, so that the true blocks do not
+    // continue it.
     for height in [5, 3] {
         let liar = founder(&continued(&blocks[..1], height), &tools);
         let mut node = Node::new(&tools).install(&whole);

@@ -78,8 +78,8 @@ fn a_leader_is_convicted_once_by_what_it_should_have_refused() {
     }
 }
 
-/// A node whose leader made the second of three blocks, and what follows it, `lie` milliseconds later than it told
-/// others; its ledger on `disk`, and the log's size after each block.
+/// A node whose leader made the second of three blocks, and what follows it, `lie` milliseconds
+/// later than it told others; its ledger on `disk`, and the log's size after each block.
 fn led(lie: u64, disk: &MemoryDisk) -> (Attestation, Ledger, Vec<u64>) {
     let channel = genesis().hash();
     let nodes = Arc::new(genesis().nodes);

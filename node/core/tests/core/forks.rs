@@ -108,7 +108,8 @@ impl Group {
         }
     }
 
-    /// Runs the periodic exchange among these nodes until every grace period is over. Headers arrive last.
+    /// Runs the periodic exchange among these nodes until every grace period is over. Headers
+    /// arrive last.
     fn gossip(&mut self, ids: &[u64]) {
         for &from in ids.iter().cycle().take(5 * ids.len()) {
             let sender = self.at(from);

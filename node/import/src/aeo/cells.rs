@@ -183,7 +183,8 @@ impl<'a> Fields<'a> {
         self.wrong(field, "invisible", &reason, "retype the value")
     }
 
-    /// Returns the text of a code, unless a spreadsheet turned the code into a date or a rounded number.
+    /// Returns the text of a code, unless a spreadsheet turned the code into a date or a rounded
+    /// number.
     fn code(&mut self, field: &str, hint: &str) -> Option<&'a str> {
         match self.required(field, hint)? {
             Cell::Text(text) => Some(text.as_str()),
@@ -195,7 +196,8 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// Returns the fields with the row's status and its date. A former member's row has its own status in other fields.
+    /// Returns the fields with the row's status and its date. A former member's row has its own
+    /// status in other fields.
     fn status_fields(&self) -> [&'static str; 2] {
         if self.get(OWN_STATUS_COLUMNS[0]).is_some() { OWN_STATUS_COLUMNS } else { STATUS_COLUMNS }
     }
@@ -245,8 +247,8 @@ impl<'a> Fields<'a> {
         tag.or_else(|| self.wrong(OPERATOR, "wrong-form", "is not a valid lookup tag", hint))
     }
 
-    /// Reads the identifier. A message or a row with a lookup tag may have an irregular RFC, as an export does: the
-    /// comparison with the ledger refuses to grant it.
+    /// Reads the identifier. A message or a row with a lookup tag may have an irregular RFC, as an
+    /// export does: the comparison with the ledger refuses to grant it.
     fn identifier(&mut self, has_tag: bool) -> Option<(Scheme, String)> {
         if self.get("scheme").or(self.get("identifier")).is_none() && self.get(OPERATOR).is_some() {
             return None;
@@ -258,7 +260,8 @@ impl<'a> Fields<'a> {
         let scheme = scheme?;
         let is_number = self.get("identifier").is_some_and(is_bare_number);
         if is_number && scheme == Scheme::Aeo {
-            // This scheme has neither a fixed length nor a check digit that would reveal lost zeros.
+            // This scheme has neither a fixed length nor a check digit that would reveal lost
+            // zeros.
             return self.wrong(
                 "identifier",
                 CHANGED,
@@ -303,7 +306,8 @@ impl<'a> Fields<'a> {
         let is_dash = |it: char| matches!(it, '-' | '\u{2010}'..='\u{2015}' | '\u{2212}');
         let suffix = written.rsplit_once(is_dash).map(|(_, it)| it.trim());
         let Some(digit) = self.get(FIELD).map(|it| without_point(it.text())) else {
-            // In these schemes, a number without its check digit can be another taxpayer's complete number.
+            // In these schemes, a number without its check digit can be another taxpayer's complete
+            // number.
             let schemes = [Scheme::ClRut, Scheme::CoNit, Scheme::GtNit, Scheme::PyRuc];
             if schemes.contains(&scheme) && suffix.is_none() {
                 return self.wrong(
@@ -460,7 +464,8 @@ fn is_digits(text: &str) -> bool {
     text.bytes().all(|it| it.is_ascii_digit())
 }
 
-/// Removes the `.0` or `,00` that a spreadsheet appends to a whole number. In `805.000` the point separates thousands.
+/// Removes the `.0` or `,00` that a spreadsheet appends to a whole number. In `805.000` the point
+/// separates thousands.
 fn without_point(text: &str) -> &str {
     match text.split_once(['.', ',']) {
         Some((whole, "0" | "00")) if is_digits(whole) => whole,

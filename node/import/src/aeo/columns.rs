@@ -35,18 +35,19 @@ pub const STATUS_COLUMNS: [&str; 2] = ["status", "status_since"];
 /// Columns with which an export ends.
 pub const DETAIL_COLUMNS: [&str; 3] = ["name", "city", "country"];
 
-/// Columns that the export of a former member adds: the status that `issuer-left` replaces, and its time.
+/// Columns that the export of a former member adds: the status that `issuer-left` replaces, and its
+/// time.
 pub const OWN_STATUS_COLUMNS: [&str; 2] = ["own_status", "own_status_since"];
 
-/// The column that the export of another member's authorizations adds: the time since which the exporting member withholds the
-/// holder's benefits. An import does not read it.
+/// The column that the export of another member's authorizations adds: the time since which the
+/// exporting member withholds the holder's benefits. An import does not read it.
 pub const WITHHELD_COLUMN: &str = "withheld_since";
 
 /// Number of [`COLUMNS`] and [`OPERATOR`].
 pub const WIDTH: usize = COLUMNS.len() + 1;
 
-/// Every field with its other headings in English, Spanish, Portuguese and French, folded. "Número" is absent
-/// because it often counts the rows.
+/// Every field with its other headings in English, Spanish, Portuguese and French, folded. "Número"
+/// is absent because it often counts the rows.
 const FIELDS: [(&str, &str); 19] = [
     ("scheme", "identifierscheme esquema tipodeidentificador typedidentifiant"),
     ("identifier", "identificador identifiant"),
@@ -112,7 +113,8 @@ pub fn fields() -> Vec<(String, bool)> {
     offered.map(|(name, _)| ((*name).to_owned(), COLUMNS.contains(name))).collect()
 }
 
-/// Returns the field that a heading names. The entries of a JSON array are the fields `types/0`, `types/1` and so on.
+/// Returns the field that a heading names. The entries of a JSON array are the fields `types/0`,
+/// `types/1` and so on.
 pub fn field(heading: &str) -> Option<String> {
     if let Some(("types" | "roles", index)) = heading.split_once('/')
         && index.parse::<u16>().is_ok()
@@ -126,7 +128,8 @@ pub fn field(heading: &str) -> Option<String> {
     FIELDS.iter().find(is_it).map(|it| it.0).or_else(|| labels::column(heading)).map(str::to_owned)
 }
 
-/// Like [`field`], but also finds the two columns that must never be overlooked by a word of their heading.
+/// Like [`field`], but also finds the two columns that must never be overlooked by a word of their
+/// heading.
 pub fn likely_field(heading: &str) -> Option<String> {
     field(heading).or_else(|| {
         let folded = fold(heading);
@@ -279,8 +282,8 @@ impl Columns {
         Err(Error::new("bad-columns", message, hint).with(Remedy::new("ignore", &[rival])))
     }
 
-    /// Refuses the unknown fields of a JSON object: a misspelt `valid_until` would otherwise grant an authorization
-    /// without an end.
+    /// Refuses the unknown fields of a JSON object: a misspelt `valid_until` would otherwise grant
+    /// an authorization without an end.
     pub(super) fn check_keys(&self, row: &Row) -> Result<(), Vec<RowError>> {
         let is_unknown = |(at, heading): &&(usize, String)| {
             self.is_json
@@ -299,8 +302,8 @@ impl Columns {
         if errors.is_empty() { Ok(()) } else { Err(errors) }
     }
 
-    /// Refuses a former member's row without its own status, which may be a suspension. No mapping can supply what the
-    /// file lacks, so a cell counts even if it is ignored or translated.
+    /// Refuses a former member's row without its own status, which may be a suspension. No mapping
+    /// can supply what the file lacks, so a cell counts even if it is ignored or translated.
     pub(super) fn check_former(&self, row: &Row, cells: &[Cell]) -> Result<(), Vec<RowError>> {
         let [own, _] = OWN_STATUS_COLUMNS;
         if row.cells.iter().all(|it| it.text() != ISSUER_LEFT)

@@ -78,8 +78,9 @@ impl Row {
     }
 }
 
-/// Returns an existing `aeo` record with another legal name and all its other fields, or `None` if the record
-/// already has that name. If the name `may_be_cut`, it also matches the start of a name that is too long for a message.
+/// Returns an existing `aeo` record with another legal name and all its other fields, or `None` if
+/// the record already has that name. If the name `may_be_cut`, it also matches the start of a name
+/// that is too long for a message.
 pub(super) fn renamed(existing: &Value, name: &str, may_be_cut: bool) -> Option<Value> {
     let mut record = existing.clone();
     let legal = record.pointer_mut("/names/0/name")?;

@@ -26,7 +26,8 @@ pub struct Recorded {
     pub terms: ListedTerms,
     /// The first day and the terms of the last amendment, if that is still to begin.
     pub later: Option<(Date, ListedTerms)>,
-    /// The first day and the terms of each version, oldest first. Needed only for a row that would amend the authorization.
+    /// The first day and the terms of each version, oldest first. Needed only for a row that would
+    /// amend the authorization.
     pub versions: Vec<(Date, ListedTerms)>,
     /// Commitment of the private record, which no list has.
     pub record: Option<String>,
@@ -223,7 +224,8 @@ impl Verdict {
                 ),
             });
         }
-        // A withdrawn consent must not wait for a period that has not begun. The next import brings other changes.
+        // A withdrawn consent must not wait for a period that has not begun. The next import brings
+        // other changes.
         if let Some(withdrawal) = withdrawal().filter(|_| recorded.last().0 != recorded.valid_from)
         {
             return withdrawal;
@@ -265,7 +267,8 @@ impl Verdict {
             _ if row.valid_from == recorded.valid_from => return later_amendment(),
             // An old file, which the check of earlier terms refuses below.
             _ if undone.iter().any(|it| it.field == "valid_from") => Amendment::Correction,
-            // A mistyped first day may have shifted the last day too. No renewal begins in the first half of a period.
+            // A mistyped first day may have shifted the last day too. No renewal begins in the
+            // first half of a period.
             (Ordering::Greater, Some(FirstDay::Correct))
                 if row.valid_from.0 - last.0.0 < (ends(last.1).0 - last.0.0) / 2 =>
             {

@@ -29,7 +29,8 @@ const COLUMNS: [(&str, &str); 8] = [
     ),
 ];
 
-/// Headings that name a date of validity, unless they are below another heading than one of [`VALIDITY`].
+/// Headings that name a date of validity, unless they are below another heading than one of
+/// [`VALIDITY`].
 const ENDS: [(&str, &str); 2] = [
     ("valid_from", "from desde de du inicio debut"),
     ("valid_until", "to until hasta ate au fin fim"),

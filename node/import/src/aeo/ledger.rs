@@ -1,4 +1,5 @@
-//! The member's recorded authorizations, and the detection of numbers that a spreadsheet may have altered.
+//! The member's recorded authorizations, and the detection of numbers that a spreadsheet may have
+//! altered.
 
 use std::{borrow::Cow, collections::BTreeMap, ops::Deref};
 
@@ -33,8 +34,8 @@ impl Ledger {
         self.by_number.get_mut(number)
     }
 
-    /// Returns a number of the operator that is `number` with other leading zeros, or without the text that a
-    /// display format puts before it.
+    /// Returns a number of the operator that is `number` with other leading zeros, or without the
+    /// text that a display format puts before it.
     pub(super) fn twin(&self, operator: Hash, number: &str) -> Option<&String> {
         let bare = without_zeros(number);
         let stored = bare.trim_start_matches(|it: char| !it.is_ascii_digit());

@@ -1,4 +1,5 @@
-//! Reads a whole import file, checks every row, and ensures that no authorization number appears twice.
+//! Reads a whole import file, checks every row, and ensures that no authorization number appears
+//! twice.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -62,7 +63,8 @@ impl List {
         List::read_as(&mut input, mapping, accept_irregular_rfc, false)
     }
 
-    /// Reads a file. A trial for a draft also examines the unread columns of invalid rows, which a later run may grant.
+    /// Reads a file. A trial for a draft also examines the unread columns of invalid rows, which a
+    /// later run may grant.
     pub(super) fn read_as(
         mut input: impl Read + Seek,
         mapping: &Mapping,
@@ -195,8 +197,9 @@ fn check_count(errors: &[RowError]) -> Result<(), Error> {
     Err(Error::new("bad-rows", message, hint.as_str()))
 }
 
-/// Turns each row into an error whose number an earlier row has, for the same operator also with other leading zeros.
-/// The earlier row becomes one too. A row that equals the earlier one is only left out, with a notice.
+/// Turns each row into an error whose number an earlier row has, for the same operator also with
+/// other leading zeros. The earlier row becomes one too. A row that equals the earlier one is only
+/// left out, with a notice.
 fn remove_repeated(
     rows: &mut Vec<Row>,
     errors: &mut Vec<RowError>,

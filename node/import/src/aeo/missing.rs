@@ -11,7 +11,8 @@ use super::{
     succession::{is_in_force, successor},
 };
 
-/// The reference of a suspension for an absence. A later list that has the authorization again reinstates it.
+/// The reference of a suspension for an absence. A later list that has the authorization again
+/// reinstates it.
 pub(super) const NOT_LISTED: &str = "not-listed";
 
 /// Absent authorizations that raise no suspicion, however short the list is.
@@ -45,7 +46,8 @@ pub struct Missing {
 }
 
 impl Missing {
-    /// Compares the numbers of a list with the member's authorizations, each of which has its number of versions.
+    /// Compares the numbers of a list with the member's authorizations, each of which has its
+    /// number of versions.
     pub fn of<'a>(
         numbers: &[String],
         issued: impl Iterator<Item = (&'a StandingAuthorization, usize)>,
@@ -77,7 +79,8 @@ impl Missing {
             }
         }
         absent.retain(|it| unlisted.contains_key(it.0.authorization.number.as_str()));
-        // A spreadsheet may have dropped the zeros of a number. Only a person can tell, so it is not suspended.
+        // A spreadsheet may have dropped the zeros of a number. Only a person can tell, so it is
+        // not suspended.
         let unpadded: BTreeSet<_> = unknown.into_iter().map(without_zeros).collect();
         let is_due = |it: &StandingAuthorization| {
             counts(it) && !unpadded.contains(&without_zeros(&it.authorization.number))

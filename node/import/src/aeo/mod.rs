@@ -1,8 +1,9 @@
-//! Import files of AEO authorizations (*lists*): their columns, the checks of each row, and the comparison with the
-//! ledger.
+//! Import files of AEO authorizations (*lists*): their columns, the checks of each row, and the
+//! comparison with the ledger.
 //!
-//! [`List::read`] checks a whole file and retains only the checked [`Row`]s. [`Plan::of`] then decides
-//! what each row does, from the [`Facts`] that the node supplies. Clients only show plans and send their requests.
+//! [`List::read`] checks a whole file and retains only the checked [`Row`]s. [`Plan::of`] then
+//! decides what each row does, from the [`Facts`] that the node supplies. Clients only show plans
+//! and send their requests.
 
 mod cells;
 mod columns;

@@ -1,4 +1,5 @@
-//! The decision on an imported company name: whether the operator's `aeo` record is filed, and why not.
+//! The decision on an imported company name: whether the operator's `aeo` record is filed, and why
+//! not.
 
 use precinto_protocol::aeo::Scheme;
 use serde_json::{Value, json};
@@ -77,7 +78,8 @@ impl Naming {
                 let changed = renamed(filed, name, may_be_cut);
                 Ok(changed.map_or(Naming::Unchanged, |document| Naming::Renamed { from, document }))
             }
-            // The missing record may be this operator's. It must not be overwritten, and needs no identifier.
+            // The missing record may be this operator's. It must not be overwritten, and needs no
+            // identifier.
             (NamedRecord::Absent { is_behind: true }, _) => refuse(
                 "not-caught-up",
                 "this node does not have all of your administration's aeo records",

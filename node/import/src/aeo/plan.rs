@@ -23,15 +23,18 @@ use crate::RowError;
 /// The user's choices for a whole list.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct PlanOptions {
-    /// The reason with which the list's statuses apply. Without one, a row whose status differs is invalid.
+    /// The reason with which the list's statuses apply. Without one, a row whose status differs is
+    /// invalid.
     pub statuses: Option<ReasonClass>,
     /// Whether a row may return to the terms of an earlier version.
     pub restore: bool,
     /// Whether differing terms and names are only reported.
     pub no_amend: bool,
-    /// The meaning of a new first day that is not evidently a renewal. Without one, such a row is in conflict.
+    /// The meaning of a new first day that is not evidently a renewal. Without one, such a row is
+    /// in conflict.
     pub first_day: Option<FirstDay>,
-    /// The reason with which the import suspends what the list lacks, and reinstates what it lists again.
+    /// The reason with which the import suspends what the list lacks, and reinstates what it lists
+    /// again.
     pub suspend_missing: Option<ReasonClass>,
 }
 
@@ -83,7 +86,8 @@ impl Facts {
         }
     }
 
-    /// Adds the history of one of the member's authorizations, as far as it was recorded by `now_ms`.
+    /// Adds the history of one of the member's authorizations, as far as it was recorded by
+    /// `now_ms`.
     pub fn add_history(
         &mut self,
         row: &Row,
@@ -126,7 +130,8 @@ impl Facts {
         self.ledger.insert(present.authorization.number, recorded);
     }
 
-    /// Returns the spans after a new last day that would keep their status, if an amendment recorded that day now.
+    /// Returns the spans after a new last day that would keep their status, if an amendment
+    /// recorded that day now.
     fn kept_after(&self, last_day: Date) -> Vec<KeptStatus> {
         let Some(Timeline { moments, now_ms, .. }) = &self.timeline else { return Vec::new() };
         let reach_ms = if self.renews { MAX_EFFECTIVE_DISTANCE_MS } else { 0 };
@@ -140,7 +145,8 @@ impl Facts {
         kept
     }
 
-    /// Adds the operators to which the row's identifier leads. Call this before [`Facts::add_history`].
+    /// Adds the operators to which the row's identifier leads. Call this before
+    /// [`Facts::add_history`].
     pub fn add_operators(&mut self, member: &str, row: &Row, found: &[FoundOperator]) {
         let aliased = found.iter().filter(|it| it.via.iter().any(|via| via.member == member));
         self.aliased = aliased.map(|it| it.operator).collect();
@@ -158,7 +164,8 @@ impl Facts {
         }
     }
 
-    /// Returns an authorization for the comparison with a row, in which an alias counts as the operator.
+    /// Returns an authorization for the comparison with a row, in which an alias counts as the
+    /// operator.
     fn recorded(&self, row: &Row, authorization: &StandingAuthorization) -> Recorded {
         let recorded = Recorded::from(authorization);
         let alias = self.listed(row).filter(|_| self.aliased.contains(&recorded.operator));
@@ -166,8 +173,8 @@ impl Facts {
     }
 }
 
-/// Returns the start of the latest suspension that lacks the reference of an import, and that applies at `now_ms`, is
-/// scheduled then, or was replaced without a reinstatement.
+/// Returns the start of the latest suspension that lacks the reference of an import, and that
+/// applies at `now_ms`, is scheduled then, or was replaced without a reinstatement.
 fn manual_ms(history: &[standing::Recorded], now_ms: u64) -> Option<u64> {
     let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
     let at_ms = now_ms.max(moments.first()?.effective_ms);
@@ -226,7 +233,8 @@ impl From<RowError> for Refusal {
 }
 
 impl Refusal {
-    /// Returns the refusal of a row whose first request failed in a simulation, with the error's code, cause and hint.
+    /// Returns the refusal of a row whose first request failed in a simulation, with the error's
+    /// code, cause and hint.
     pub fn rejected(row: &Row, code: String, reason: String, hint: String) -> Refusal {
         let error = RowError::of_row(row.place, reason, hint);
         let error = RowError {
@@ -290,7 +298,8 @@ impl Plan {
     /// Plans a row. The caller then has the contract try [`Plan::first_request`].
     ///
     /// # Errors
-    /// If the row's status or terms contradict the ledger. No such refusal holds back the row's suspension.
+    /// If the row's status or terms contradict the ledger. No such refusal holds back the row's
+    /// suspension.
     pub fn of(row: &Row, facts: &Facts, options: PlanOptions) -> Result<Plan, Refusal> {
         let mut plan = Plan::compare(&facts.row(row), facts, options)
             .map_err(|it| it.with_suspension(row, facts, options))?;
@@ -359,8 +368,8 @@ impl Plan {
             Some(((recorded, _), amendment)) => Some(row.request(Some((recorded, amendment)))),
             None => (verdict == "new" && !is_skipped).then(|| row.request(None)),
         };
-        // The days after the old last day stay a gap until the day from which the list says that it is valid, and
-        // as far as the ledger cannot date them.
+        // The days after the old last day stay a gap until the day from which the list says that it
+        // is valid, and as far as the ledger cannot date them.
         let old_end = known
             .and_then(|it| it.0.terms.valid_until)
             .filter(|_| amends == Some(Amendment::Extension));
@@ -424,7 +433,8 @@ impl Plan {
         self.request.as_ref().or_else(|| self.status.as_ref()?.request.as_ref())
     }
 
-    /// Whether the ledger has the row's authorization after the import, so that the row's name can be filed.
+    /// Whether the ledger has the row's authorization after the import, so that the row's name can
+    /// be filed.
     pub fn has_authorization(&self) -> bool {
         !self.status.as_ref().is_some_and(StatusChange::skips_row)
     }

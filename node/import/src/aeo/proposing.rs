@@ -30,7 +30,8 @@ const CHECKED: [Scheme; 9] = [
     Scheme::UyRut,
 ];
 
-/// Fewest different identifiers that show their register. One number in eleven passes a check by chance.
+/// Fewest different identifiers that show their register. One number in eleven passes a check by
+/// chance.
 const MIN_CHECKED: usize = 3;
 
 pub(crate) struct Lists;
@@ -61,8 +62,8 @@ fn is_understood(field: &str, text: &str) -> Option<bool> {
     })
 }
 
-/// Returns the only register whose check digit fits nearly all values of a column, alone or with a column of check digits.
-/// A heading such as `RUT` decides among several.
+/// Returns the only register whose check digit fits nearly all values of a column, alone or with a
+/// column of check digits. A heading such as `RUT` decides among several.
 fn register(column: &Column, digits: Option<&Column>) -> Option<Scheme> {
     let fits = |scheme: &Scheme, digits: Option<&Column>| {
         let rows = column.first.iter().enumerate().filter(|it| !it.1.is_empty());

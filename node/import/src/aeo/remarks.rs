@@ -16,7 +16,8 @@ use crate::{
 /// Most remarks that one refusal names.
 const MAX_NAMED: usize = 50;
 
-/// The remarks of a list that may state a status. Each stops the import until the user declares it harmless.
+/// The remarks of a list that may state a status. Each stops the import until the user declares it
+/// harmless.
 pub(super) struct Remarks<'a> {
     mapping: &'a Mapping,
     /// The cause of the refusal, with its line.
@@ -27,7 +28,8 @@ pub(super) struct Remarks<'a> {
 }
 
 impl<'a> Remarks<'a> {
-    /// Starts with the texts above the rows, which may give all rows of a list without statuses one.
+    /// Starts with the texts above the rows, which may give all rows of a list without statuses
+    /// one.
     pub(super) fn new(head: &Head, mapping: &'a Mapping, has_statuses: bool) -> Remarks<'a> {
         let mut remarks =
             Remarks { mapping, first: None, open: Vec::new(), harmless: Examples::default() };
@@ -43,7 +45,8 @@ impl<'a> Remarks<'a> {
         remarks
     }
 
-    /// Examines a note or an invalid row. If it gives other rows a status, skipping it would grant those rows.
+    /// Examines a note or an invalid row. If it gives other rows a status, skipping it would grant
+    /// those rows.
     pub(super) fn add_row(&mut self, row: &Row) {
         if is_remark(row) && row.cells.iter().any(|it| is_adverse(it.text())) {
             let kind = if row.kind == RowKind::Note { "note" } else { "subheading" };
@@ -51,7 +54,8 @@ impl<'a> Remarks<'a> {
         }
     }
 
-    /// Adds a remark. A comment is named with the `number` of its row, because it may return on another row.
+    /// Adds a remark. A comment is named with the `number` of its row, because it may return on
+    /// another row.
     pub(super) fn add(&mut self, kind: &str, line: Option<u64>, text: &str, number: Option<&str>) {
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
         let name = number.map_or(text.clone(), |it| format!("{it}: {text}"));

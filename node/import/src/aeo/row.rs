@@ -37,13 +37,15 @@ pub struct ListedTerms {
 pub struct Omissions {
     /// Whether the file has no consent, which is then "no" in the row's terms.
     pub consent: bool,
-    /// Whether the file does not say if the identifier is published, which is then "no" in the row's terms.
+    /// Whether the file does not say if the identifier is published, which is then "no" in the
+    /// row's terms.
     pub publish: bool,
     /// Whether the file has only the start of a long name.
     pub end_of_name: bool,
 }
 
-/// A valid row. Rows share equal terms, statuses and addresses, because a list may have a million rows.
+/// A valid row. Rows share equal terms, statuses and addresses, because a list may have a million
+/// rows.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(into = "ListedRow", try_from = "ListedRow")]
 pub struct Row {
@@ -89,7 +91,8 @@ impl Row {
         terms
     }
 
-    /// Returns the row of the batch route that amends `amends`, or grants the authorization if there is none.
+    /// Returns the row of the batch route that amends `amends`, or grants the authorization if
+    /// there is none.
     pub fn request(&self, amends: Option<(&Recorded, Amendment)>) -> Value {
         let terms = match amends {
             None => Cow::Borrowed(&*self.terms),
@@ -141,7 +144,8 @@ impl Row {
         request
     }
 
-    /// Returns the values of the row as the import understood them, by field. Empty and omitted values are left out.
+    /// Returns the values of the row as the import understood them, by field. Empty and omitted
+    /// values are left out.
     pub fn understood(&self) -> BTreeMap<&'static str, String> {
         let identifier = self.identifier.as_ref().map(|(scheme, it)| format!("{scheme} {it}"));
         let address = self.address.as_deref();

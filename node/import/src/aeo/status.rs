@@ -1,5 +1,5 @@
-//! Statuses in an import file. A row whose status disagrees with the ledger is invalid, unless the user has the import
-//! apply statuses.
+//! Statuses in an import file. A row whose status disagrees with the ledger is invalid, unless the
+//! user has the import apply statuses.
 
 use std::collections::BTreeSet;
 
@@ -131,7 +131,8 @@ impl Listed {
     }
 }
 
-/// Returns the error of a row whose status disagrees with its authorization on the ledger, or with a new grant.
+/// Returns the error of a row whose status disagrees with its authorization on the ledger, or with
+/// a new grant.
 pub fn disagreement(row: &Row, standing: Option<Standing>, today: Date) -> Option<RowError> {
     use Standing::{Annulled, Expired, NotYetValid, Revoked, Suspended, Valid, Withdrawn};
     let listed = row.status.as_ref()?.listed;

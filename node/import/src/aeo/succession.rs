@@ -1,7 +1,8 @@
 //! Rows whose number the ledger has under another identifier.
 //!
-//! An authorization never changes its operator. After a merger, the issuer declares the new identifier as an alias. After
-//! a typing error, the issuer annuls the authorization, and the *successor* `NUMBER-R1` takes its place in every list.
+//! An authorization never changes its operator. After a merger, the issuer declares the new
+//! identifier as an alias. After a typing error, the issuer annuls the authorization, and the
+//! *successor* `NUMBER-R1` takes its place in every list.
 
 use std::borrow::Cow;
 
@@ -12,8 +13,8 @@ use precinto_protocol::{
 
 use super::{Facts, Listed, Row};
 
-/// Returns the number of an authorization's successor: `T-1-R1` for `T-1`, and then `T-1-R2`. Returns `None` if that number
-/// is too long.
+/// Returns the number of an authorization's successor: `T-1-R1` for `T-1`, and then `T-1-R2`.
+/// Returns `None` if that number is too long.
 pub(super) fn successor(number: &str) -> Option<String> {
     let counted = number.rsplit_once("-R").and_then(|(base, text)| {
         let count = text.parse::<u8>().ok().filter(|it| it.to_string() == text)?;
@@ -23,7 +24,8 @@ pub(super) fn successor(number: &str) -> Option<String> {
     normalize_number(&format!("{base}-R{}", count + 1))
 }
 
-/// Whether an authorization is in force, or will be. No successor takes the place of such an authorization.
+/// Whether an authorization is in force, or will be. No successor takes the place of such an
+/// authorization.
 pub(super) fn is_in_force(standing: Standing) -> bool {
     matches!(standing, Standing::Valid | Standing::NotYetValid)
 }
@@ -55,13 +57,15 @@ impl Facts {
         self.is_merged() || self.operator == self.listed(row)
     }
 
-    /// Returns the operator's number that a spreadsheet may have turned into the row's unknown number.
+    /// Returns the operator's number that a spreadsheet may have turned into the row's unknown
+    /// number.
     pub fn twin(&self, row: &Row) -> Option<&String> {
         let is_unknown = !self.ledger.contains_key(&self.number);
         self.ledger.twin(self.listed(row).filter(|_| is_unknown)?, &self.number)
     }
 
-    /// Returns the number of the successor, if the row may apply to one. [`Facts::yields_to`] decides.
+    /// Returns the number of the successor, if the row may apply to one. [`Facts::yields_to`]
+    /// decides.
     pub fn successor(&self, row: &Row) -> Option<String> {
         let standing = self.ledger.get(&self.number)?.standing;
         let is_listed_ended = row.status.as_ref().is_some_and(|it| it.listed == Listed::Ended);
@@ -69,7 +73,8 @@ impl Facts {
         if is_meant || is_in_force(standing) { None } else { successor(&self.number) }
     }
 
-    /// Whether the row applies to the successor with these facts, which the import may have to grant.
+    /// Whether the row applies to the successor with these facts, which the import may have to
+    /// grant.
     pub fn yields_to(&self, row: &Row, successor: &Facts) -> bool {
         match successor.operator {
             Some(operator) => Some(operator) != self.operator,

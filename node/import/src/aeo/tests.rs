@@ -278,7 +278,8 @@ fn a_decision_needs_its_row_and_excludes_the_other_decision() {
 }
 
 proptest! {
-    /// The terms that an export writes are read back unchanged, with each separator and with quotes.
+    /// The terms that an export writes are read back unchanged, with each separator and with
+    /// quotes.
     #[test]
     fn written_terms_are_read_back(
         types in prop::sample::subsequence(AeoType::ALL, 1..=2),

@@ -1,7 +1,9 @@
-//! The status changes that an import causes when the user makes the file authoritative for statuses.
+//! The status changes that an import causes when the user makes the file authoritative for
+//! statuses.
 //!
-//! A change takes effect at the row's `status_since`, or else when it is recorded. The request names the version on
-//! which the decision is based, so the contract refuses the request if a colleague has changed the authorization since.
+//! A change takes effect at the row's `status_since`, or else when it is recorded. The request
+//! names the version on which the decision is based, so the contract refuses the request if a
+//! colleague has changed the authorization since.
 
 use precinto_protocol::aeo::{
     Action, AeoStatus, DAY_MS, Date, Moment, ReasonClass, Standing,
@@ -18,7 +20,8 @@ use crate::RowError;
 
 const NOT_GRANTED: &str = "not-granted";
 
-/// The reference of a change that a row's status causes. A row without a date may end such a suspension.
+/// The reference of a change that a row's status causes. A row without a date may end such a
+/// suspension.
 pub(super) const FROM_LIST: &str = "from-list";
 
 /// The versions of an authorization, as far as a change of status depends on them.
@@ -41,18 +44,20 @@ pub struct Timeline {
 /// What an import does about a row whose status differs from the ledger.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct StatusChange {
-    /// With a request: `suspend`, `grant-suspended`, `reinstate` or `revoke`. Without one: `proposal-pending`,
-    /// `already-recorded`, `kept`, `expired` or `not-granted`.
+    /// With a request: `suspend`, `grant-suspended`, `reinstate` or `revoke`. Without one:
+    /// `proposal-pending`, `already-recorded`, `kept`, `expired` or `not-granted`.
     pub code: &'static str,
     /// The change, or the reason why none is due, for people.
     pub detail: String,
-    /// The day on which the suspension or reinstatement began that the change ends. An outdated list would undo it.
+    /// The day on which the suspension or reinstatement began that the change ends. An outdated
+    /// list would undo it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub undoes: Option<String>,
     /// The time from which the change counts, if the row dates it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub effective_ms: Option<u64>,
-    /// The row of the batch route that makes the change. Send it only after the row's grant or amendment is committed.
+    /// The row of the batch route that makes the change. Send it only after the row's grant or
+    /// amendment is committed.
     #[serde(skip)]
     pub request: Option<Value>,
 }
@@ -78,7 +83,8 @@ impl Timeline {
         first_day(&self.moments).start_ms().max(self.now_ms)
     }
 
-    /// Returns the status that an authorization with this `standing` has while its last day has not passed.
+    /// Returns the status that an authorization with this `standing` has while its last day has not
+    /// passed.
     pub(super) fn unexpired(&self, standing: Standing) -> Standing {
         match (standing, self.present().status) {
             (Standing::Expired, Some(AeoStatus::Suspended)) => Standing::Suspended,
@@ -116,12 +122,13 @@ pub(super) fn earliest_ms(today: Date) -> u64 {
 }
 
 impl Statuses {
-    /// Decides on the status of a row. `known` is absent for a new authorization, and `amends` says whether the import gives
-    /// a known one the row's terms. Returns `None` if the row's status agrees with the ledger.
+    /// Decides on the status of a row. `known` is absent for a new authorization, and `amends` says
+    /// whether the import gives a known one the row's terms. Returns `None` if the row's status
+    /// agrees with the ledger.
     ///
     /// # Errors
-    /// If no change leads to the row's status, the list is older than the ledger, a scheduled change contradicts it, or a
-    /// row without a date would end a suspension that a person made.
+    /// If no change leads to the row's status, the list is older than the ledger, a scheduled
+    /// change contradicts it, or a row without a date would end a suspension that a person made.
     pub fn decide(
         self,
         row: &Row,
@@ -179,8 +186,8 @@ impl Statuses {
         Ok(Some(change))
     }
 
-    /// Decides by the timeline alone, which may be newer than the standing and which the request's guard protects.
-    /// Returns `None` if no change leads to the listed status.
+    /// Decides by the timeline alone, which may be newer than the standing and which the request's
+    /// guard protects. Returns `None` if no change leads to the listed status.
     fn of_known(
         self,
         row: &Row,
@@ -324,7 +331,8 @@ impl Statuses {
         }
     }
 
-    /// Returns the time from which the row's status counts, but not before `floor_ms` or the contract's limit.
+    /// Returns the time from which the row's status counts, but not before `floor_ms` or the
+    /// contract's limit.
     fn effective_ms(self, row: &Row, floor_ms: u64) -> Result<Option<u64>, RowError> {
         if row.since == Since::Unreadable {
             let hint = "write status_since as YYYY-MM-DD, or as a time with its offset";

@@ -11,7 +11,8 @@ use crate::{Error, mapping::label, placeholder::is_marker, problem::shortened};
 /// Different values that are kept of an unknown column.
 const SAMPLES: usize = 5;
 
-/// A column with values that the import does not understand, and that the user has neither mapped nor ignored.
+/// A column with values that the import does not understand, and that the user has neither mapped
+/// nor ignored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnknownColumn {
     /// The heading, or the position if there is none.

@@ -1,7 +1,7 @@
 //! Words for the status of an authorization, in the languages of the WCO and its larger members.
 //!
-//! The lists are model-written and cannot be complete. Commas separate their entries, and `*` stands for the rest of
-//! a word. Case, accents, digits and punctuation do not count.
+//! The lists are model-written and cannot be complete. Commas separate their entries, and `*`
+//! stands for the rest of a word. Case, accents, digits and punctuation do not count.
 
 use std::{collections::BTreeMap, sync::LazyLock};
 
@@ -63,8 +63,8 @@ pub(super) static ADVERSE: LazyLock<Phrases> = LazyLock::new(|| {
     )
 });
 
-/// Words that also occur in addresses, names and goods: `Baja California`, `suspension parts`. They count only if
-/// the rest of their clause is [`FILLERS`].
+/// Words that also occur in addresses, names and goods: `Baja California`, `suspension parts`. They
+/// count only if the rest of their clause is [`FILLERS`].
 pub(super) static DOUBTFUL: LazyLock<Phrases> = LazyLock::new(|| {
     Phrases::new(
         "suspension,susp,revocation,cancellation,withdrawal,expired,lapsed,invalid,blocked,disabled,closed,baja,\

@@ -12,7 +12,8 @@ use super::{
 };
 use crate::Place;
 
-/// A row of a list, with normalized values. `schemas/openapi.json` describes the fields, as `PlanRow`.
+/// A row of a list, with normalized values. `schemas/openapi.json` describes the fields, as
+/// `PlanRow`.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ListedRow {

@@ -1,4 +1,5 @@
-//! Names of fields and codes in the explorer's languages, and of countries. `scripts/labels.py` writes the data.
+//! Names of fields and codes in the explorer's languages, and of countries. `scripts/labels.py`
+//! writes the data.
 
 use std::{collections::BTreeMap, sync::LazyLock};
 
@@ -7,7 +8,8 @@ use precinto_tabular::fold;
 const DATA: [&str; 2] =
     [include_str!("../../data/labels.tsv"), include_str!("../../data/cldr/countries.tsv")];
 
-/// Words and signs between the alternatives of a name, as in `Cocaine or crack` and `MDMA (ecstasy)`.
+/// Words and signs between the alternatives of a name, as in `Cocaine or crack` and
+/// `MDMA (ecstasy)`.
 const ALTERNATIVES: [&str; 5] = [" or ", " o ", " ou ", "(", ")"];
 
 /// The codes of one list, with their names.
@@ -80,7 +82,8 @@ impl Labels {
     }
 }
 
-/// Returns the ISO 3166-1 code of a country that is named in English, Spanish, Portuguese or French, or by a code.
+/// Returns the ISO 3166-1 code of a country that is named in English, Spanish, Portuguese or
+/// French, or by a code.
 pub fn country(text: &str) -> Option<&'static str> {
     let countries = Labels::named("countries")?;
     let by_code = countries.codes.iter().map(|it| it.0).find(|it| it.eq_ignore_ascii_case(text));
@@ -92,7 +95,8 @@ pub fn country(text: &str) -> Option<&'static str> {
     })
 }
 
-/// Returns the codes of a list, such as `drug-types`, that a text names in English, Spanish, Portuguese or French.
+/// Returns the codes of a list, such as `drug-types`, that a text names in English, Spanish,
+/// Portuguese or French.
 pub fn codes_named(list: &str, text: &str) -> &'static [&'static str] {
     Labels::named(list).map_or(&[], |it| it.all(text))
 }

@@ -1,8 +1,9 @@
 //! Draft mappings: proposes, in one run, the whole mapping for an unfamiliar file.
 //!
-//! A draft has a proposed column for each field that a heading or a check digit supports, the required fields that remain,
-//! the values of each coded column with the known translations, and the open decisions. The mapping is marked as a
-//! draft, and imports refuse it until the user removes that mark.
+//! A draft has a proposed column for each field that a heading or a check digit supports, the
+//! required fields that remain, the values of each coded column with the known translations, and
+//! the open decisions. The mapping is marked as a draft, and imports refuse it until the user
+//! removes that mark.
 
 pub(crate) mod columns;
 pub(crate) mod labels;
@@ -61,13 +62,15 @@ pub struct Draft {
 /// A column of the file.
 #[derive(Debug)]
 pub struct DraftColumn {
-    /// The name by which a mapping refers to the column: its heading, or its position, such as `#7`.
+    /// The name by which a mapping refers to the column: its heading, or its position, such as
+    /// `#7`.
     pub name: String,
     /// The first different values.
     pub samples: Vec<String>,
     /// Whether the column supplies a field, or the user ignores it.
     pub is_read: bool,
-    /// For a column that is not read: the `codes` that it may need if the user assigns it, with the known translations.
+    /// For a column that is not read: the `codes` that it may need if the user assigns it, with the
+    /// known translations.
     pub codes: Vec<(String, Option<String>)>,
 }
 
@@ -108,14 +111,16 @@ pub struct DraftField {
     pub state: State,
     /// The column that supplies the field, if it is a single one.
     pub column: Option<String>,
-    /// The allowed values, each with its English name, which may be empty. Empty unless the values are few.
+    /// The allowed values, each with its English name, which may be empty. Empty unless the values
+    /// are few.
     pub allowed: Vec<(String, String)>,
-    /// The different values of a coded column, each with its translation if one is known. Empty if the import
-    /// understands all values as they are.
+    /// The different values of a coded column, each with its translation if one is known. Empty if
+    /// the import understands all values as they are.
     pub codes: Vec<(String, Option<String>)>,
     /// The other field, and those of its values, that require this field.
     pub condition: Option<(String, Vec<String>)>,
-    /// The `when` of a constant for this field, which describes a column that some rows leave empty.
+    /// The `when` of a constant for this field, which describes a column that some rows leave
+    /// empty.
     pub when: Option<String>,
     /// The sources among which the user may choose for an open field, from the likeliest.
     pub offers: Vec<Rule>,
@@ -144,7 +149,8 @@ pub(crate) trait Subject {
     /// Proposes sources for the fields that have none.
     fn propose(&self, sources: &mut Sources<'_>);
 
-    /// Returns the fields that need a source. `values` returns all values of a field, if they are known.
+    /// Returns the fields that need a source. `values` returns all values of a field, if they are
+    /// known.
     fn required(
         &self,
         sources: &Sources<'_>,
@@ -281,7 +287,8 @@ pub(crate) fn rule_of(column: &Column) -> Rule {
     Rule { column: Some(column.name.clone()), ..Rule::default() }
 }
 
-/// Returns the different values of a coded column with their translations, and adds the known ones to the rule.
+/// Returns the different values of a coded column with their translations, and adds the known ones
+/// to the rule.
 fn translate(
     subject: &dyn Subject,
     name: &str,
@@ -330,8 +337,9 @@ fn translate(
     all
 }
 
-/// Returns the values of a column that is not read, if they are few or mostly the names of one open field's codes. For
-/// another column, returns translations of its placeholders. The user can then assign the column without a second draft.
+/// Returns the values of a column that is not read, if they are few or mostly the names of one open
+/// field's codes. For another column, returns translations of its placeholders. The user can then
+/// assign the column without a second draft.
 fn foresee(subject: &dyn Subject, open: &[&str], column: &Column) -> Vec<(String, Option<String>)> {
     let code = |field: &str, value: &str| match subject.read(field, value)? {
         Reading::Translated(code) => Some(code),
@@ -360,7 +368,8 @@ fn foresee(subject: &dyn Subject, open: &[&str], column: &Column) -> Vec<(String
 }
 
 impl Draft {
-    /// Completes a mapping, which may be empty or a draft itself. The user's choices stay as they are.
+    /// Completes a mapping, which may be empty or a draft itself. The user's choices stay as they
+    /// are.
     ///
     /// # Errors
     /// If the file is not a readable table, or an option is invalid.
@@ -463,7 +472,8 @@ impl Draft {
         Ok(Draft { mapping, columns, fields, optional, adds_sources, questions: questions.open })
     }
 
-    /// Whether the draft spares the user more than the one option that the import's error already names.
+    /// Whether the draft spares the user more than the one option that the import's error already
+    /// names.
     pub fn is_useful(&self) -> bool {
         let translates = |it: &DraftField| {
             it.codes.iter().any(|(value, to)| to.as_ref().is_some_and(|it| it != value))

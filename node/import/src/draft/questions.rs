@@ -1,5 +1,5 @@
-//! Finds the open decisions of a file. The import itself is tried, with a provisional answer to each decision that
-//! stops it, so a draft asks exactly what later runs would ask one at a time.
+//! Finds the open decisions of a file. The import itself is tried, with a provisional answer to
+//! each decision that stops it, so a draft asks exactly what later runs would ask one at a time.
 
 use std::io::{Read, Seek};
 
@@ -16,7 +16,8 @@ const MAX_TRIALS: usize = 24;
 /// Most entries that a question about a list offers.
 const MAX_ENTRIES: usize = 50;
 
-/// The errors of rows that show an open decision. For other errors, an option is only one possible cause.
+/// The errors of rows that show an open decision. For other errors, an option is only one possible
+/// cause.
 const UNDECIDED: [&str; 12] = [
     "ambiguous-date",
     "ambiguous-number",
@@ -115,8 +116,8 @@ impl Questions {
         true
     }
 
-    /// Tries the import until it raises no further question. `required` are the fields that still have no source.
-    /// Returns the notices of the last trial.
+    /// Tries the import until it raises no further question. `required` are the fields that still
+    /// have no source. Returns the notices of the last trial.
     pub(super) fn find<'a>(
         &mut self,
         input: &mut (impl Read + Seek),

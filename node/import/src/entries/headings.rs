@@ -1,4 +1,5 @@
-//! Interprets the heading of a manifest's column: the kind of its values, and the party that they describe.
+//! Interprets the heading of a manifest's column: the kind of its values, and the party that they
+//! describe.
 
 use precinto_protocol::aeo::SupplyChainRole;
 use precinto_tabular::fold;
@@ -77,7 +78,8 @@ pub(crate) fn content(heading: &str) -> Option<Content> {
     }
 }
 
-/// Whether a heading names the country of a party. The origin and the destination are those of the goods.
+/// Whether a heading names the country of a party. The origin and the destination are those of the
+/// goods.
 pub(super) fn is_country(heading: &str) -> bool {
     let words = words(heading);
     let is_known = |it: &String| {

@@ -1,8 +1,8 @@
-//! Lists of operators to check: one operator in each row of any table or text, by its identifier, authorization number,
-//! name and country.
+//! Lists of operators to check: one operator in each row of any table or text, by its identifier,
+//! authorization number, name and country.
 //!
-//! Such a file often has no headings, and a name may contain commas. A line of text is therefore split only at tabs,
-//! unless the file is evidently delimited text.
+//! Such a file often has no headings, and a name may contain commas. A line of text is therefore
+//! split only at tabs, unless the file is evidently delimited text.
 
 mod headings;
 mod parties;
@@ -118,8 +118,8 @@ impl Line {
 
 /// The rows of a file, before a column is chosen.
 pub struct Sheet {
-    /// The format, and a heading for every column. A column without one is named by its position, such as `#2`. The
-    /// line is 0 if the file has no headings.
+    /// The format, and a heading for every column. A column without one is named by its position,
+    /// such as `#2`. The line is 0 if the file has no headings.
     pub head: Head,
     lines: Vec<Line>,
     /// Index of the line with the headings.
@@ -132,7 +132,8 @@ impl Sheet {
     /// Reads the rows of a file. `column` is a heading or a position from 1.
     ///
     /// # Errors
-    /// If the file is neither text nor a workbook, or is empty; `too-many-entries` beyond [`MAX_ENTRIES`].
+    /// If the file is neither text nor a workbook, or is empty; `too-many-entries` beyond
+    /// [`MAX_ENTRIES`].
     pub fn read(file: &[u8], column: Option<&str>, options: &Options) -> Result<Sheet, Error> {
         let whole = Sheet::load(file, column, options);
         let may_be_delimited = options.separator.is_none()
@@ -185,7 +186,8 @@ impl Sheet {
         &self.lines[self.heading.map_or(0, |at| at + 1)..]
     }
 
-    /// Whether the separator at which the lines were split divides columns, and not the parts of names.
+    /// Whether the separator at which the lines were split divides columns, and not the parts of
+    /// names.
     fn is_table(&self) -> bool {
         let (rows, Some(first)) = (self.rows(), self.lines.get(self.heading.unwrap_or(0))) else {
             return false;
@@ -232,11 +234,13 @@ impl Sheet {
         self.rows().iter().map(move |it| it.cell(column)).filter(|it| !it.is_empty())
     }
 
-    /// Returns the entries of one party: that of the column that the user named, or else the only party, or the one with
-    /// `role`. `parts` has the user's column for a part, or an empty text if none is to be read.
+    /// Returns the entries of one party: that of the column that the user named, or else the only
+    /// party, or the one with `role`. `parts` has the user's column for a part, or an empty text if
+    /// none is to be read.
     ///
     /// # Errors
-    /// `bad-columns`, with the choices, if the named column does not exist, or no single party or column is best.
+    /// `bad-columns`, with the choices, if the named column does not exist, or no single party or
+    /// column is best.
     pub fn entries(
         &self,
         parts: &BTreeMap<String, String>,
@@ -316,7 +320,8 @@ impl Sheet {
         })
     }
 
-    /// Returns the columns of the parts, one of which is `column`, and the headings that may be those of a part too.
+    /// Returns the columns of the parts, one of which is `column`, and the headings that may be
+    /// those of a part too.
     fn companions(
         &self,
         column: usize,
@@ -334,7 +339,8 @@ impl Sheet {
             columns.insert(part.as_str(), self.choose(Some(name), |_| true)?);
         }
         if !columns.values().any(|at| *at == column) {
-            // Any part takes the only cell of a row, so the order matters only beside other columns.
+            // Any part takes the only cell of a row, so the order matters only beside other
+            // columns.
             let own = part_of(column).filter(|it| *it != "country");
             let own = own
                 .or_else(|| self.values(column).next().filter(|it| !is_code(it)).map(|_| "name"));
@@ -451,7 +457,8 @@ fn used_columns(lines: &[Line]) -> Vec<usize> {
     (0..columns).filter(|at| lines.iter().any(|it| !it.cell(*at).is_empty())).collect()
 }
 
-/// Returns the index of the line that has a known heading or the `named` one. Only lines with fewer values may precede it.
+/// Returns the index of the line that has a known heading or the `named` one. Only lines with fewer
+/// values may precede it.
 fn heading_row(lines: &[Line], named: Option<&str>) -> Option<usize> {
     let named = named.filter(|it| position(it).is_none());
     let has_headings = |index: usize| {

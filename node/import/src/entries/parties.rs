@@ -1,4 +1,5 @@
-//! The parties of a manifest, such as the shipper and the consignee, and the columns that describe each.
+//! The parties of a manifest, such as the shipper and the consignee, and the columns that describe
+//! each.
 
 use precinto_protocol::aeo::SupplyChainRole;
 use precinto_tabular::{Error, Remedy};
@@ -98,8 +99,8 @@ impl Sheet {
         Err(Error::new("bad-columns", message, "choose the party to check").with(remedy))
     }
 
-    /// Returns the column with the check digits of the identifiers in `column`. Either its heading names their party, or
-    /// it follows them before another identifier or party.
+    /// Returns the column with the check digits of the identifiers in `column`. Either its heading
+    /// names their party, or it follows them before another identifier or party.
     pub(super) fn check_digits(&self, column: usize) -> Option<usize> {
         let headings = &self.head.headings;
         let owners = self.owners();
@@ -116,8 +117,8 @@ impl Sheet {
     }
 }
 
-/// Joins an identifier and the cell with its check digit. Without the digit, a short number could be another operator's
-/// complete identifier, so it then ends with the hyphen that shows the gap.
+/// Joins an identifier and the cell with its check digit. Without the digit, a short number could
+/// be another operator's complete identifier, so it then ends with the hyphen that shows the gap.
 pub(super) fn with_check_digit(text: &str, digit: &str) -> String {
     let digit = if digit.chars().all(char::is_alphanumeric) { digit } else { "" };
     let has_digit = text.rsplit_once('-').is_some_and(|it| matches!(it.1.trim().len(), 1 | 2));

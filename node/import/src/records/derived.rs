@@ -7,23 +7,26 @@ use precinto_tabular::{Cell, Row};
 
 use crate::{Binding, Notice, mapping::label, problem::Examples};
 
-/// Hexadecimal digits of a reference: 80 bits, so that two different rows never share one in practice.
+/// Hexadecimal digits of a reference: 80 bits, so that two different rows never share one in
+/// practice.
 const DIGITS: usize = 20;
 
-/// Derives the reference of each row from its values. The reference therefore survives sorting, added rows and another
-/// file format. Rows with equal values are numbered, so that each is a record of its own.
+/// Derives the reference of each row from its values. The reference therefore survives sorting,
+/// added rows and another file format. Rows with equal values are numbered, so that each is a
+/// record of its own.
 pub(super) struct Derived {
     columns: Vec<usize>,
     counts: BTreeMap<[u8; DIGITS / 2], u32>,
 }
 
-/// Whether partners may be denied a field. They see a reference, and could test guesses of such a value against its digest.
+/// Whether partners may be denied a field. They see a reference, and could test guesses of such a
+/// value against its digest.
 pub(super) fn is_private(field: &str) -> bool {
     field.starts_with("operators/") || field.ends_with("/remarks") || field.ends_with("/note")
 }
 
-/// Returns the problem of a digest that lacks a column which the records have. Two different rows could then get one
-/// reference, and the second would replace the first.
+/// Returns the problem of a digest that lacks a column which the records have. Two different rows
+/// could then get one reference, and the second would replace the first.
 pub(super) fn check(binding: &Binding, headings: &[String]) -> Option<String> {
     let digested = binding.fields.iter().find_map(|it| it.digested())?;
     let read = binding.fields.iter().filter(|it| !is_private(&it.name)).flat_map(|it| it.columns());
@@ -36,7 +39,8 @@ pub(super) fn check(binding: &Binding, headings: &[String]) -> Option<String> {
     (!lacking.is_empty()).then_some(problem)
 }
 
-/// Warns of the columns of a digest that the records lack. A mapping with such columns must keep its references.
+/// Warns of the columns of a digest that the records lack. A mapping with such columns must keep
+/// its references.
 pub(super) fn notice(binding: &Binding, headings: &[String]) -> Option<Notice> {
     let digested = binding.fields.iter().find_map(|it| it.digested())?;
     let mut unread = Examples::default();

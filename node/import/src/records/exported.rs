@@ -1,4 +1,5 @@
-//! Whole records as a table that imports as the same documents. docs/using/EXPORT.md defines the layout.
+//! Whole records as a table that imports as the same documents. docs/using/EXPORT.md defines the
+//! layout.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +15,8 @@ use super::{
 };
 use crate::Mapping;
 
-/// Heading of the column that marks an export. Its cells name the empty lists and objects, which no other cell can.
+/// Heading of the column that marks an export. Its cells name the empty lists and objects, which no
+/// other cell can.
 pub(super) const MARKER: &str = "precinto_export";
 
 /// Digits that a spreadsheet keeps.
@@ -38,8 +40,8 @@ impl Export {
         Export { record_type, shape: Shape::of(record_type), columns }
     }
 
-    /// Returns the rows of a document. Each of several declaration lines has a row of its own, because 999 lines
-    /// exceed the columns of a sheet.
+    /// Returns the rows of a document. Each of several declaration lines has a row of its own,
+    /// because 999 lines exceed the columns of a sheet.
     pub fn rows(&mut self, mut document: Value) -> Vec<ExportedRow> {
         let is_split =
             self.record_type == RecordType::ControlResult && document[LINES].get(1).is_some();
@@ -51,7 +53,8 @@ impl Export {
         rows
     }
 
-    /// Returns the headings of all rows so far, each with whether a workbook may store the column as numbers.
+    /// Returns the headings of all rows so far, each with whether a workbook may store the column
+    /// as numbers.
     pub fn columns(&self) -> Vec<(&str, bool)> {
         let mut columns: Vec<_> =
             self.columns.iter().map(|(name, it)| (name.as_str(), *it)).collect();
@@ -100,7 +103,8 @@ fn each_value(pointer: &str, value: &Value, see: &mut impl FnMut(&str, &Value)) 
     }
 }
 
-/// Returns a JSON string for text that a spreadsheet or the reader could alter. `_x` begins an escape of XLSX.
+/// Returns a JSON string for text that a spreadsheet or the reader could alter. `_x` begins an
+/// escape of XLSX.
 fn cell(text: &str) -> String {
     let is_visible = |it: char| it.is_alphanumeric() || it.is_ascii_graphic();
     let is_fragile = text.contains(['\t', '\r'])
@@ -119,7 +123,8 @@ fn path(name: &str) -> Vec<Step> {
     name.split('/').map(step).collect()
 }
 
-/// Whether the values of an export are still spelled as in records. Another separator reveals a spreadsheet's locale.
+/// Whether the values of an export are still spelled as in records. Another separator reveals a
+/// spreadsheet's locale.
 pub(super) fn is_exact(head: &Head, mapping: &Mapping) -> bool {
     !matches!(head.format, Format::Delimited(separator) if separator != b',')
         && mapping.fields.is_empty()
@@ -143,8 +148,8 @@ pub(super) fn value(cell: &Cell, kind: &Kind, is_exact: bool) -> Option<Value> {
     }
 }
 
-/// Returns the empty lists and objects that a cell of [`MARKER`] names, or `None` if it has anything else. `names`
-/// are those of [`Shape::names`].
+/// Returns the empty lists and objects that a cell of [`MARKER`] names, or `None` if it has
+/// anything else. `names` are those of [`Shape::names`].
 pub(super) fn empty_fields(cell: &Cell, names: &[String]) -> Option<Vec<(Vec<Step>, Value)>> {
     let text = if cell.is_empty() { "{}" } else { cell.text() };
     let fields: BTreeMap<String, Value> = serde_json::from_str(text).ok()?;

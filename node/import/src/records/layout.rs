@@ -47,7 +47,8 @@ pub(super) fn key_of(record_type: RecordType) -> &'static str {
     }
 }
 
-/// Returns the required fields that these fields lack, except those that the import or the node fills in.
+/// Returns the required fields that these fields lack, except those that the import or the node
+/// fills in.
 pub(super) fn missing(record_type: RecordType, shape: &Shape, present: &[&[Step]]) -> Vec<String> {
     let mut missing = Vec::new();
     shape.missing(&[], present, &mut missing);
@@ -68,7 +69,8 @@ pub(super) fn class(shape: &Shape, key: &str, name: &str) -> Class {
     shape.find(name).filter(|_| name != key).map_or(Class::Key, |it| it.1.class())
 }
 
-/// Returns the field without which a field means nothing: the amount of a currency, or the identifier of a scheme.
+/// Returns the field without which a field means nothing: the amount of a currency, or the
+/// identifier of a scheme.
 pub(super) fn qualified(name: &str) -> Option<String> {
     match name.rsplit_once('/')? {
         (parent, "currency" | "unit") => Some(format!("{parent}/amount")),
@@ -83,7 +85,8 @@ fn paths(shape: &Shape, binding: &Binding) -> Vec<(Vec<Step>, Kind)> {
 }
 
 impl Layout {
-    /// Returns the layout of a table of declarations, in which a column without a heading is only reported.
+    /// Returns the layout of a table of declarations, in which a column without a heading is only
+    /// reported.
     pub(super) fn of_declarations(shape: &Shape, mut binding: Binding, key: usize) -> Layout {
         binding.unread.iter_mut().for_each(|(at, heading)| *heading = label(*at, heading));
         Layout {
@@ -110,7 +113,8 @@ impl Layout {
         binding.unread.retain(|(at, _)| Some(*at) != marker);
         binding.is_exact = marker.is_some() && exported::is_exact(head, mapping);
         let fields = paths(shape, &binding);
-        // Without a mapping, an unknown column is probably a misspelt field, whose data must not get lost.
+        // Without a mapping, an unknown column is probably a misspelt field, whose data must not
+        // get lost.
         let unknown =
             binding.unread.iter().filter(|it| mapping.fields.is_empty() && !it.1.is_empty());
         let names = shape.names();

@@ -1,4 +1,5 @@
-//! The JSON Lines of `record find --export`, in which each document comes with its owner and its state.
+//! The JSON Lines of `record find --export`, in which each document comes with its owner and its
+//! state.
 
 use std::{
     collections::BTreeSet,
@@ -35,7 +36,8 @@ impl Listed {
     /// Returns the document. With a `member`, the record must be that member's.
     ///
     /// # Errors
-    /// If filing the document would take over a partner's record, revive a withdrawn one, or lose fields.
+    /// If filing the document would take over a partner's record, revive a withdrawn one, or lose
+    /// fields.
     pub fn document(&self, place: Place, member: Option<&str>) -> Result<&str, RowError> {
         let refuse = |code, reason: &str| {
             Err(RowError::of_row(place, reason, "remove the line, or skip bad rows").coded(code))

@@ -58,7 +58,8 @@ impl Group {
         }
     }
 
-    /// Returns the record. One bad row refuses all of it, because the others alone would be a different record.
+    /// Returns the record. One bad row refuses all of it, because the others alone would be a
+    /// different record.
     pub(super) fn finish(
         mut self,
         columns: &Arc<[String]>,
@@ -145,8 +146,8 @@ impl Group {
         }
     }
 
-    /// Numbers declaration lines that have no number. In a table with one row for each line, an irregularity concerns
-    /// the line of its row.
+    /// Numbers declaration lines that have no number. In a table with one row for each line, an
+    /// irregularity concerns the line of its row.
     fn number_lines(&mut self, equal_rows: Option<Decision>, further: &mut Examples) {
         let path = [Step::Name("line".into())];
         let is_merged = self.trees.len() > 1;

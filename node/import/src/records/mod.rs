@@ -1,4 +1,5 @@
-//! Tables whose rows are records. Each field has one column, whose heading is the field's path in the document.
+//! Tables whose rows are records. Each field has one column, whose heading is the field's path in
+//! the document.
 
 pub mod declarations;
 mod derived;
@@ -48,7 +49,8 @@ use crate::{
 };
 pub(crate) use proposing::Records;
 
-/// A document that was built from one row or from several. It has not been checked against its schema.
+/// A document that was built from one row or from several. It has not been checked against its
+/// schema.
 #[derive(Debug)]
 pub struct Record {
     /// Place of the first row.
@@ -98,8 +100,8 @@ pub struct Origins {
 }
 
 impl Origins {
-    /// Returns the row and the column of a JSON pointer into the document. For a field that has no cell, the row is
-    /// the first of its nearest values, and the column is the field's name.
+    /// Returns the row and the column of a JSON pointer into the document. For a field that has no
+    /// cell, the row is the first of its nearest values, and the column is the field's name.
     pub fn locate(&self, pointer: &str) -> (Place, String) {
         let shared = |other: &str| {
             other.split('/').zip(pointer.split('/')).take_while(|(a, b)| a == b).count()
@@ -152,8 +154,8 @@ pub struct Summary {
     pub notices: Vec<Notice>,
     /// Number of rows, without those that a notice reports as skipped.
     pub rows: u64,
-    /// Places of the records whose reference appears again further down. These records are incomplete, and must
-    /// not be filed.
+    /// Places of the records whose reference appears again further down. These records are
+    /// incomplete, and must not be filed.
     pub spoiled: BTreeSet<Place>,
 }
 
@@ -169,8 +171,8 @@ pub fn fields(record_type: RecordType) -> Vec<(String, bool)> {
     shape.names().into_iter().map(|name| (name.clone(), required.contains(&name))).collect()
 }
 
-/// Passes each record of a table to `see`. Adjacent rows with one reference are one record. The caller applies
-/// [`Record::of_member`] before it files a record.
+/// Passes each record of a table to `see`. Adjacent rows with one reference are one record. The
+/// caller applies [`Record::of_member`] before it files a record.
 ///
 /// # Errors
 /// If the file cannot be read, its columns do not fit, or it has no rows; and any error of `see`.
@@ -226,7 +228,8 @@ struct Reader {
     layout: Layout,
     columns: Arc<[String]>,
     group: Option<Group>,
-    /// The first line of each reference, by a digest, so that memory does not depend on the references' length.
+    /// The first line of each reference, by a digest, so that memory does not depend on the
+    /// references' length.
     first_lines: BTreeMap<[u8; 16], Place>,
     repeated: Repeats,
     /// References whose display format adds to the stored number.

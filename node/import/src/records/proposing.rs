@@ -25,7 +25,8 @@ const HS: &str = "lines/0/hs";
 const FINDING: &str = "irregularities/0/type";
 const DRUG: &str = "irregularities/0/drug/type";
 
-/// The values of a control result's field that require further fields. A field precedes those that it requires.
+/// The values of a control result's field that require further fields. A field precedes those that
+/// it requires.
 pub(super) const CONDITIONS: [(&str, &[&str], &[&str]); 5] = [
     ("kind", &["dismissal"], &["selection/suspicions/0/type", "selection/suspicions/0/verdict"]),
     ("selection/reason", &["risk-rule"], &["selection/rule"]),
@@ -133,7 +134,8 @@ impl Records {
         }
     }
 
-    /// Returns the fields that a heading may name: as in a table of declarations, or by the explorer's label.
+    /// Returns the fields that a heading may name: as in a table of declarations, or by the
+    /// explorer's label.
     fn named(&self, heading: &str, fields: &[String]) -> Vec<String> {
         let declared = declarations::field(heading)
             .map(|it| if it == "accepted" { "controlled".into() } else { it });
@@ -160,7 +162,8 @@ impl Records {
                     .flat_map(|it| self.named(it.0, fields))
                     .filter(|it| it.ends_with("mass")),
             );
-            // A label such as `Type` or `Unit` has several meanings, so the values must be names of the field's codes.
+            // A label such as `Type` or `Unit` has several meanings, so the values must be names of
+            // the field's codes.
             let is_vague = named.iter().any(|it| it == "kind" || it.ends_with("/unit"));
             let has_name = |field: &str| {
                 let is_name = |it: &str| it.contains(char::is_alphabetic) && fold(it) != "other";
@@ -204,7 +207,8 @@ impl Records {
         code.map(str::to_owned)
     }
 
-    /// Returns the possible sources of a reference: the unique columns, and then a digest of the imported columns.
+    /// Returns the possible sources of a reference: the unique columns, and then a digest of the
+    /// imported columns.
     fn references(&self, sources: &Sources<'_>) -> Vec<Rule> {
         let is_key = |it: &&&Column| {
             it.is_unique()
@@ -266,7 +270,8 @@ impl Records {
     }
 }
 
-/// Returns the nearest field of the same object or entry whose column has gaps. A constant must be left out with it.
+/// Returns the nearest field of the same object or entry whose column has gaps. A constant must be
+/// left out with it.
 fn anchor(sources: &Sources<'_>, field: &str) -> Option<String> {
     let is_optional = |parent: &&str| !["selection", "author", "controls"].contains(parent);
     let parents = field.rmatch_indices('/').map(|it| &field[..it.0]).filter(is_optional);

@@ -1,4 +1,5 @@
-//! Finds conflicting documents (*rivals*): different documents with the same reference in one file or request.
+//! Finds conflicting documents (*rivals*): different documents with the same reference in one file
+//! or request.
 
 use std::collections::BTreeMap;
 
@@ -8,8 +9,9 @@ use serde_json::Value;
 
 use super::layout::key_of;
 
-/// Returns the place of each JSON document that has a rival, with the place of one rival. Chance would decide which of
-/// them stays on record. The node compares the documents of one request, and a client those of a whole file.
+/// Returns the place of each JSON document that has a rival, with the place of one rival. Chance
+/// would decide which of them stays on record. The node compares the documents of one request, and
+/// a client those of a whole file.
 pub fn rivals<'a, Place: Copy + Ord>(
     record_type: RecordType,
     documents: impl Iterator<Item = (Place, &'a str)>,

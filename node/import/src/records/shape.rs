@@ -100,7 +100,8 @@ impl Shape {
         self
     }
 
-    /// Finds the field of a heading. Steps are separated by `/` or `.`, and entry 0 of a list need not be written.
+    /// Finds the field of a heading. Steps are separated by `/` or `.`, and entry 0 of a list need
+    /// not be written.
     pub(super) fn find(&self, heading: &str) -> Option<(Vec<Step>, &Kind)> {
         let mut words = heading.trim_start_matches('/').split(['/', '.']).map(str::trim).peekable();
         let mut shape = self;
@@ -177,7 +178,8 @@ impl Shape {
     }
 }
 
-/// Returns the codes of an enumeration or a built-in code list, by the [`code_key`] of each code and of its text.
+/// Returns the codes of an enumeration or a built-in code list, by the [`code_key`] of each code
+/// and of its text.
 fn choices(place: &Value, base: &Value) -> Option<BTreeMap<String, String>> {
     if let Some(values) = base["enum"].as_array() {
         let codes = values.iter().map(|it| Some((code_key(it.as_str()?), it.as_str()?.into())));

@@ -14,7 +14,8 @@ pub(super) struct Origin {
     /// Index among the bound fields.
     pub field: usize,
     pub source: Source,
-    /// Whether the value is a quantity, a mass or a sum of money, which adds up over the entries of a list.
+    /// Whether the value is a quantity, a mass or a sum of money, which adds up over the entries of
+    /// a list.
     pub is_amount: bool,
 }
 
@@ -89,7 +90,8 @@ impl Tree {
         entries.into_iter().flatten()
     }
 
-    /// Adds the values of another row. Lists gain the entries that they lack; other fields must agree.
+    /// Adds the values of another row. Lists gain the entries that they lack; other fields must
+    /// agree.
     pub(super) fn merge(&mut self, other: Tree, is_numbered: bool, merge: &mut Merge) {
         match (self, other) {
             // The empty list or object of an export, which a further row fills.
@@ -122,8 +124,9 @@ impl Tree {
         }
     }
 
-    /// Removes the entries whose merged cells continue an amount of the `previous` row. Adds to `shared` the merged
-    /// amounts of entries that differ, each of which would count the whole amount.
+    /// Removes the entries whose merged cells continue an amount of the `previous` row. Adds to
+    /// `shared` the merged amounts of entries that differ, each of which would count the whole
+    /// amount.
     pub(super) fn remove_copies(
         &mut self,
         previous: &Tree,

@@ -47,15 +47,16 @@ fn split(heading: &str) -> (&str, Vec<&str>) {
     (name, end.split(is_gap).filter(is_word).collect())
 }
 
-/// Returns the name in a heading that ends with a metric unit of mass, and the scale that gives kilograms.
+/// Returns the name in a heading that ends with a metric unit of mass, and the scale that gives
+/// kilograms.
 pub(super) fn of_mass(heading: &str) -> Option<(&str, i8)> {
     let (name, words) = split(heading);
     let [unit] = words[..] else { return None };
     Some((name, scale(code(unit)?, "KGM")?))
 }
 
-/// Refuses an amount that its format or heading states in another unit than the record would have. `text` returns a field
-/// of the same row.
+/// Refuses an amount that its format or heading states in another unit than the record would have.
+/// `text` returns a field of the same row.
 pub(super) fn check(
     field: &BoundField,
     cell: &Cell,

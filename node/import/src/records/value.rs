@@ -1,4 +1,5 @@
-//! Converts a cell into the value of a record's field. The record's checker validates the value later.
+//! Converts a cell into the value of a record's field. The record's checker validates the value
+//! later.
 
 use std::collections::BTreeMap;
 
@@ -96,8 +97,8 @@ impl Kind {
     }
 }
 
-/// Reads a number. Beside a unit or a currency, the number is rewritten only in a file with decimal commas, where it
-/// would otherwise change its meaning. Any other text stays as it is.
+/// Reads a number. Beside a unit or a currency, the number is rewritten only in a file with decimal
+/// commas, where it would otherwise change its meaning. Any other text stays as it is.
 fn figure(cell: &Cell, spelling: &Spelling) -> Result<String, Misread> {
     let Cell::Text(text) = cell else { return Ok(cell.text().into()) };
     let number = text.trim_matches(|it: char| !it.is_numeric());
@@ -113,7 +114,8 @@ fn figure(cell: &Cell, spelling: &Spelling) -> Result<String, Misread> {
     })
 }
 
-/// Removes the error of binary floating point from a number that has too many decimals: `3.3000000000000003` is 3.3.
+/// Removes the error of binary floating point from a number that has too many decimals:
+/// `3.3000000000000003` is 3.3.
 fn without_noise(number: String) -> String {
     let fits = |text: &str| text.split_once('.').is_none_or(|it| it.1.len() <= MAX_DECIMALS);
     let digits =
@@ -131,7 +133,8 @@ fn without_noise(number: String) -> String {
 const LOST_ZEROS: &str =
     "format the column as text, or restore leading zeros with `pad` in a mapping";
 
-/// Returns the digits of a commodity code. A spreadsheet turns `0803.90` into `803.9`, so groups must be whole pairs.
+/// Returns the digits of a commodity code. A spreadsheet turns `0803.90` into `803.9`, so groups
+/// must be whole pairs.
 fn commodity_code(cell: &Cell) -> Result<String, Misread> {
     let text = without_fraction(cell.text());
     let groups = text.split(['.', ' ', '\u{a0}', '-']);

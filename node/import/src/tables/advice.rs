@@ -20,8 +20,8 @@ pub struct Advice {
     pub errors: Vec<RowError>,
 }
 
-/// Tries a publication with the first sheet that could hold the table, the column that has the most codes, and its bad
-/// rows accepted. Returns `None` unless that succeeds.
+/// Tries a publication with the first sheet that could hold the table, the column that has the most
+/// codes, and its bad rows accepted. Returns `None` unless that succeeds.
 pub fn advise(bytes: &[u8], version: (TableKind, &str, &str), given: &Choices) -> Option<Advice> {
     let mut choices = given.clone();
     let mut advice = Advice { remedies: Vec::new(), errors: Vec::new() };
@@ -54,7 +54,8 @@ pub fn advise(bytes: &[u8], version: (TableKind, &str, &str), given: &Choices) -
     }
 }
 
-/// Returns the heading of the column with the most codes in its first rows, if most of its values are codes.
+/// Returns the heading of the column with the most codes in its first rows, if most of its values
+/// are codes.
 fn code_column(bytes: &[u8], list: List, choices: &Choices) -> Option<String> {
     let mut headings = Vec::new();
     let mut counts = Vec::new();

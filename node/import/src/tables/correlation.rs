@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{Layout, Table, find_column, hs, name_lines, scan};
 
-/// Number of codes from which a table that names its editions lists a whole edition, and not only the changes. An
-/// edition has over 5,000 subheadings, and a revision changes some hundred.
+/// Number of codes from which a table that names its editions lists a whole edition, and not only
+/// the changes. An edition has over 5,000 subheadings, and a revision changes some hundred.
 const WHOLE_EDITION: usize = 4000;
 
 /// A correlation table, read in one direction.
@@ -22,10 +22,12 @@ pub struct Correlation {
 }
 
 impl Correlation {
-    /// Reads the file of a version that has this `source`, to convert codes between the editions of two years.
+    /// Reads the file of a version that has this `source`, to convert codes between the editions of
+    /// two years.
     ///
     /// # Errors
-    /// If the file is unreadable, lacks one of the two columns, has no rows, or its headings name other editions.
+    /// If the file is unreadable, lacks one of the two columns, has no rows, or its headings name
+    /// other editions.
     pub fn read(bytes: &[u8], source: &str, from: u16, to: u16) -> Result<Correlation, Error> {
         let table = super::Usage::Correlation.read(bytes, Layout::split(source)?.1.as_ref())?;
         let backwards = from > to;
@@ -56,8 +58,8 @@ impl Correlation {
         })
     }
 
-    /// Returns each listed code with the codes that replace it: none if the code ended. A table of a whole edition also
-    /// lists the codes that did not change.
+    /// Returns each listed code with the codes that replace it: none if the code ended. A table of
+    /// a whole edition also lists the codes that did not change.
     pub fn changes(&self) -> &BTreeMap<String, BTreeSet<String>> {
         &self.became
     }
@@ -110,7 +112,8 @@ pub(super) fn edition_of(heading: &str) -> Option<u16> {
     hs::edition(year).ok().and(year.parse().ok())
 }
 
-/// Returns the edition in any heading of a column that is known to hold codes, such as `Versión 2017`.
+/// Returns the edition in any heading of a column that is known to hold codes, such as
+/// `Versión 2017`.
 pub(super) fn year_in(heading: &str) -> Option<u16> {
     hs::edition(heading).ok()?.parse().ok()
 }

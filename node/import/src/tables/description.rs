@@ -9,10 +9,11 @@ use super::{Layout, Usage};
 /// The text of a required field about which a publication says nothing.
 const NOT_STATED: &str = "not stated";
 
-/// Returns the document that describes a version, whose file has `bytes` bytes. The format and the columns come from `content`.
+/// Returns the document that describes a version, whose file has `bytes` bytes. The format and the
+/// columns come from `content`.
 ///
-/// The schema is narrower than a publication. Texts and counts are fitted to its limits, and a file without headings is
-/// described as one column.
+/// The schema is narrower than a publication. Texts and counts are fitted to its limits, and a file
+/// without headings is described as one column.
 pub fn describe(publish: &Publish, bytes: u64, content: Option<&[u8]>) -> Value {
     let Publish { name, kind, edition } = publish;
     let split = Layout::split(&edition.source).ok();

@@ -1,7 +1,7 @@
 //! The layout of a published file: its sheet, heading row, encoding and code columns.
 //!
-//! The ledger has the layout at the end of a version's `source`, as `layout={...}`. Every module of the contract stores
-//! that text, endorsers sign it, and proofs cover it.
+//! The ledger has the layout at the end of a version's `source`, as `layout={...}`. Every module of
+//! the contract stores that text, endorsers sign it, and proofs cover it.
 
 use std::{collections::BTreeSet, fmt, io::Cursor};
 
@@ -15,7 +15,8 @@ const MARKER: &str = "layout={";
 /// The contract's limit.
 const MAX_SOURCE_BYTES: usize = 200;
 
-/// How every partner reads a file. A layout with an unknown key is refused, so a later release can add keys safely.
+/// How every partner reads a file. A layout with an unknown key is refused, so a later release can
+/// add keys safely.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Layout {
@@ -77,7 +78,8 @@ impl Layout {
         Ok(source)
     }
 
-    /// Returns the positions of the code columns, of which there must be `count` if that is specified.
+    /// Returns the positions of the code columns, of which there must be `count` if that is
+    /// specified.
     pub(super) fn positions(&self, head: &Head, count: Option<usize>) -> Result<Vec<usize>, Error> {
         let exist = self.columns.iter().all(|it| (1..=head.headings.len()).contains(it));
         if !exist || count.is_some_and(|it| it != self.columns.len()) {
@@ -129,7 +131,8 @@ pub(super) fn is_accepted(layout: Option<&Layout>, row: &Row) -> bool {
     layout.is_some_and(|it| it.skip.contains(&row.line))
 }
 
-/// Whether the default reading knows a heading. Published versions depend on these names, so they never change.
+/// Whether the default reading knows a heading. Published versions depend on these names, so they
+/// never change.
 pub(super) fn is_default_heading(list: Option<List>, heading: &str) -> bool {
     let heading = fold(heading);
     let own = list.map(List::headings).unwrap_or_default();

@@ -1,9 +1,10 @@
 //! Reference tables, as `table publish`, `table diff`, `table correlate` and nodes read them.
 //!
-//! A published file stays byte for byte, because the ledger holds its digest. Every reader must therefore interpret
-//! the file in the same way: by the version's [`Layout`], or by the default reading if the version has none. The
-//! default reading is that of the releases without layouts, and never changes. Publishing is strict ([`prepare`],
-//! [`Table::refusal`]). Loading is lenient ([`load`]), because earlier releases published tables without checking them.
+//! A published file stays byte for byte, because the ledger holds its digest. Every reader must
+//! therefore interpret the file in the same way: by the version's [`Layout`], or by the default
+//! reading if the version has none. The default reading is that of the releases without layouts,
+//! and never changes. Publishing is strict ([`prepare`], [`Table::refusal`]). Loading is lenient
+//! ([`load`]), because earlier releases published tables without checking them.
 
 mod advice;
 mod contents;

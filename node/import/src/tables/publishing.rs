@@ -1,4 +1,5 @@
-//! Prepares a file for publication: finds its layout, and decides whether the ledger must record it.
+//! Prepares a file for publication: finds its layout, and decides whether the ledger must record
+//! it.
 
 use std::{collections::BTreeSet, io::Cursor};
 
@@ -19,7 +20,8 @@ const TARIFF_HEADINGS: [&str; 4] = ["HTS Number", "htsno", "HS부호", "NCM"];
 pub struct Choices {
     /// Sheet, heading row, encoding and separator.
     pub options: Options,
-    /// Headings or numbers (from 1) of the code columns. A correlation table has the older edition first.
+    /// Headings or numbers (from 1) of the code columns. A correlation table has the older edition
+    /// first.
     pub columns: Vec<String>,
     /// Whether the publisher accepts all bad rows. They admit no code.
     pub skip_bad: bool,
@@ -41,7 +43,8 @@ pub struct Publication {
 }
 
 impl Publication {
-    /// Returns the version's `source`. A layout that was copied into `text` from another version is replaced.
+    /// Returns the version's `source`. A layout that was copied into `text` from another version is
+    /// replaced.
     ///
     /// # Errors
     /// If the text leaves no room for the layout.
@@ -54,8 +57,9 @@ impl Publication {
 /// Reads a file that is to be published.
 ///
 /// # Errors
-/// If the file is unreadable or too large, a required column is missing (`no-codes`), the label of an HS table names no
-/// edition (`bad-label`), or an earlier release would use other codes (`ambiguous-table`). Bad rows are in [`Table::errors`].
+/// If the file is unreadable or too large, a required column is missing (`no-codes`), the label of
+/// an HS table names no edition (`bad-label`), or an earlier release would use other codes
+/// (`ambiguous-table`). Bad rows are in [`Table::errors`].
 pub fn prepare(
     bytes: &[u8],
     (kind, name, label): (TableKind, &str, &str),
@@ -142,13 +146,14 @@ fn accepted(table: &Table, lines: &[u64]) -> Result<BTreeSet<u64>, Error> {
     Err(Error::new("bad-option", message, "accept only the rows that a dry run lists as errors"))
 }
 
-/// Whether a heading marks the correlation sheet of the UN's workbooks. Their other sheet, for conversion, keeps only one
-/// pair for each code, and has no such column.
+/// Whether a heading marks the correlation sheet of the UN's workbooks. Their other sheet, for
+/// conversion, keeps only one pair for each code, and has no such column.
 fn is_relationship(heading: &str) -> bool {
     fold(heading) == "relationship"
 }
 
-/// Describes what a node that ignores layouts does with a table, and refuses a table that such a node would misread.
+/// Describes what a node that ignores layouts does with a table, and refuses a table that such a
+/// node would misread.
 fn at_earlier_nodes(
     bytes: &[u8],
     list: List,
@@ -177,7 +182,8 @@ fn ambiguous() -> Error {
     )
 }
 
-/// Finds the headings and the code columns. The headings of a table that `is_plain` are sought as in the default reading first.
+/// Finds the headings and the code columns. The headings of a table that `is_plain` are sought as
+/// in the default reading first.
 fn detect(
     bytes: &[u8],
     usage: Usage,
@@ -254,7 +260,8 @@ fn chosen(headings: &[String], columns: &[String], usage: Usage) -> Result<Vec<u
         .with(Remedy::open("columns")))
 }
 
-/// Refuses a heading that is a code, because the file probably has no headings and would lose its first row.
+/// Refuses a heading that is a code, because the file probably has no headings and would lose its
+/// first row.
 fn check_heading(heading: &str, usage: Usage) -> Result<(), Error> {
     let list = usage.list().unwrap_or(List::Hs);
     let is_code = list.codes(heading.trim_start_matches("ex")).is_ok_and(|it| !it.is_empty());

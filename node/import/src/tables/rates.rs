@@ -1,4 +1,5 @@
-//! The table `exchange-rates`, with which risk models convert amounts. docs/using/TABLES.md defines the format.
+//! The table `exchange-rates`, with which risk models convert amounts. docs/using/TABLES.md defines
+//! the format.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +16,8 @@ use crate::{
     problem::{Examples, shortened},
 };
 
-/// Folded headings of the currency's code, by preference: beside `Code`, the column `Currency` has names.
+/// Folded headings of the currency's code, by preference: beside `Code`, the column `Currency` has
+/// names.
 const CURRENCY_HEADINGS: &str = "iso4217 iso isocode codigoiso codeiso currencycode code codigo currency moneda divisa moeda devise monnaie";
 
 /// Folded headings of the number of units that a rate is quoted for.
@@ -39,7 +41,8 @@ const HEADING_HINT: &str = "name the column `per USD` if it has the units of eac
 pub struct ExchangeRates {
     /// ISO 4217 code of the base currency.
     pub base: String,
-    /// Value of one unit of each currency in the base currency, which is included as 1. Every value is finite and positive.
+    /// Value of one unit of each currency in the base currency, which is included as 1. Every value
+    /// is finite and positive.
     pub in_base: BTreeMap<String, f64>,
 }
 
@@ -50,7 +53,8 @@ impl ExchangeRates {
     /// Reads the file of a version that has this `source`.
     ///
     /// # Errors
-    /// If the file is unreadable, or with `no-rates` if its headings or any of its rates have no certain meaning.
+    /// If the file is unreadable, or with `no-rates` if its headings or any of its rates have no
+    /// certain meaning.
     pub fn read(bytes: &[u8], source: &str) -> Result<ExchangeRates, Error> {
         read(bytes, Layout::split(source)?.1.as_ref()).map(|(rates, _)| rates)
     }
@@ -101,12 +105,14 @@ fn unusable(message: impl Into<String>, hint: impl Into<String>) -> Error {
 /// The meaning of the column of rates.
 struct Quotation {
     base: &'static str,
-    /// Whether a rate is the number of units for one unit of the base currency, and not the value of one unit.
+    /// Whether a rate is the number of units for one unit of the base currency, and not the value
+    /// of one unit.
     is_per_base: bool,
 }
 
 impl Quotation {
-    /// Reads a heading. Any further word, as in `per 100 USD`, could change the meaning, so such a heading has none.
+    /// Reads a heading. Any further word, as in `per 100 USD`, could change the meaning, so such a
+    /// heading has none.
     fn of(heading: &str) -> Option<Quotation> {
         let words = currency::words(heading);
         let is_leading = |word: &&str| LEADING_WORDS.split(' ').any(|it| it == *word);
@@ -168,7 +174,8 @@ impl Columns {
         unusable(format!("{heading} {text:?} {reason}"), hint).at(row.line)
     }
 
-    /// Refuses an unread column that looks like numbers of units, without which some rates would be 100 times too high.
+    /// Refuses an unread column that looks like numbers of units, without which some rates would be
+    /// 100 times too high.
     fn check_unread(&self, rows: &[Row]) -> Result<(), Error> {
         let is_unread = |at: &usize| *at != self.rate && Some(*at) != self.units;
         for at in (0..self.head.headings.len()).filter(is_unread) {

@@ -124,7 +124,8 @@ fn a_derived_reference_survives_sorting_and_another_format() {
         references(SEIZURES.join("\n").replace("|gramos|a", "|gramos|closed").as_bytes()),
         first
     );
-    // A stored mapping with a column that is not imported keeps its references in every later release.
+    // A stored mapping with a column that is not imported keeps its references in every later
+    // release.
     let mut stored = seizures();
     stored.fields.get_mut("reference").unwrap().0.digest.push("Sumario".into());
     let (documents, _, notices) = import_results(SEIZURES.join("\n").as_bytes(), &stored).unwrap();
@@ -139,7 +140,8 @@ fn a_derived_reference_survives_sorting_and_another_format() {
     let later = references(&sheet(Format::Xlsx, &typed));
     assert!(later.len() == 2 && later.is_subset(&first), "{later:?}");
 
-    // Without its amount in the digest, a further seizure of the same day would replace an earlier one.
+    // Without its amount in the digest, a further seizure of the same day would replace an earlier
+    // one.
     let mut narrow = seizures();
     narrow.fields.get_mut("reference").unwrap().0.digest.retain(|it| it != "Cantidad");
     assert!(

@@ -1,5 +1,5 @@
-//! Random tables in random layouts and formats. Each gives the result of its clean file, unless it has a trap: then the
-//! refusal names the cause.
+//! Random tables in random layouts and formats. Each gives the result of its clean file, unless it
+//! has a trap: then the refusal names the cause.
 #![allow(clippy::unwrap_used)]
 
 mod decisions;

@@ -15,7 +15,8 @@ const STYLES: &str = r#"<styleSheet><numFmts><numFmt numFmtId="164" formatCode="
 <xf numFmtId="165" fontId="0"/><xf numFmtId="0" fontId="1"/>
 <xf numFmtId="166" fontId="0"/><xf numFmtId="167" fontId="0"/><xf numFmtId="168" fontId="0"/><xf numFmtId="169" fontId="0"/></cellXfs></styleSheet>"#;
 
-/// Returns a workbook. A row that starts with `!` is hidden, and `77@2` is a number with the third of [`STYLES`].
+/// Returns a workbook. A row that starts with `!` is hidden, and `77@2` is a number with the third
+/// of [`STYLES`].
 pub(crate) fn workbook(text: &str, merged: &[&str]) -> Vec<u8> {
     with_sheet("A", text, merged)
 }

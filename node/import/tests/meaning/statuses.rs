@@ -32,7 +32,8 @@ const SUSPENDED: Known = Known(Standing::Suspended, &[(Suspend, "2026-05-10")]);
 const REINSTATED: Known =
     Known(Standing::Valid, &[(Suspend, "2026-04-01"), (Reinstate, "2026-05-10")]);
 
-/// Returns the code of the decision or of the error, then the request's action and version, the undone day, and the effective day.
+/// Returns the code of the decision or of the error, then the request's action and version, the
+/// undone day, and the effective day.
 fn decide(row: &Row, known: Option<Known>, amends: bool, has_proposal: bool) -> String {
     let known = known.map(|Known(standing, changes)| {
         let mut terms = (*row.terms).clone();

@@ -14,7 +14,8 @@ use precinto_tabular::Options;
 const HS: (TableKind, &str, &str) = (TableKind::Nomenclature, "hs", "2022");
 const CHANGES: (TableKind, &str, &str) = (TableKind::Correlation, "changes", "1");
 
-/// Two revisions of a tariff in Korea's shape, of which `2024` has a struck-through code, and a sheet of labels.
+/// Two revisions of a tariff in Korea's shape, of which `2024` has a struck-through code, and a
+/// sheet of labels.
 const SHEETS: &[u8] = include_bytes!("sheets.xlsx");
 
 fn choices(sheet: Option<&str>, columns: &[&str]) -> Choices {
@@ -30,7 +31,8 @@ fn tariff(text: &str) -> Publication {
     prepare(text.as_bytes(), HS, &Choices::default()).unwrap()
 }
 
-/// Returns the subheadings that a partner's node loads, from the file and the ledger's `source` alone.
+/// Returns the subheadings that a partner's node loads, from the file and the ledger's `source`
+/// alone.
 fn admitted(file: &[u8], choices: &Choices) -> Result<String, Error> {
     let publication = prepare(file, HS, choices)?;
     publication.table.refusal().map_or(Ok(()), Err)?;

@@ -13,7 +13,8 @@ use crate::{
     labels::table,
 };
 
-/// Returns the tables at the node of `uy`: the common one, and an own one of `pe` with the same name and version.
+/// Returns the tables at the node of `uy`: the common one, and an own one of `pe` with the same
+/// name and version.
 fn tables() -> LabelTables {
     let taxonomy = &blank()["taxonomy"];
     let name = taxonomy["table"].as_str().expect("the example names a table");

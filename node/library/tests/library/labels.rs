@@ -8,7 +8,8 @@ use precinto_protocol::{
 };
 use serde_json::{Value, json};
 
-/// Returns the version `label` of a table whose file has these rows of code and description. Its number is its time.
+/// Returns the version `label` of a table whose file has these rows of code and description. Its
+/// number is its time.
 pub(crate) fn table(
     path: (&str, &str),
     label: &str,

@@ -1,5 +1,5 @@
-//! The examples of `schemas/records`: good ones pass, and of bad ones exactly what is written beside
-//! them is reported.
+//! The examples of `schemas/records`: good ones pass, and of bad ones exactly what is written
+//! beside them is reported.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -41,7 +41,8 @@ fn good_examples_pass() {
     }
 }
 
-/// A process compiles a schema on first use, so no node's start would reveal a broken earlier version.
+/// A process compiles a schema on first use, so no node's start would reveal a broken earlier
+/// version.
 #[test]
 fn every_version_of_a_schema_refuses_an_empty_record() {
     for schema in Schema::ALL {

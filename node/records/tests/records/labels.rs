@@ -7,7 +7,8 @@ use crate::now_ms;
 const ANNOTATED: &[u8] =
     include_bytes!("../../../../schemas/records/reference-data/examples/good/adjudicated.json");
 
-/// What is said of a record with the labels `narcotics.brick` and `spare-part` of `cargo-labels`, version 2026-1.
+/// What is said of a record with the labels `narcotics.brick` and `spare-part` of `cargo-labels`,
+/// version 2026-1.
 fn said(tables: Tables) -> Vec<String> {
     let schema = Schema::newest(RecordType::ReferenceData);
     let checked = Checker::new(tables).check(schema, ANNOTATED, now_ms());

@@ -1,9 +1,10 @@
 //! The keys that link operators for a withholding. Two operators are linked if they share a key.
 //!
-//! An operator's keys are its own tag, the tags of its aliases, and the tags of all spellings of its identifiers. The spellings
-//! of a branch include its head office, so a company and its branches are linked in both directions. An identifier counts if
-//! it was ever published, or if it is in the operator's record and no other firm claims it. A question can also [teach](Spellings::learn) the
-//! spellings of a tag. Names never link.
+//! An operator's keys are its own tag, the tags of its aliases, and the tags of all spellings of
+//! its identifiers. The spellings of a branch include its head office, so a company and its
+//! branches are linked in both directions. An identifier counts if it was ever published, or if it
+//! is in the operator's record and no other firm claims it. A question can also
+//! [teach](Spellings::learn) the spellings of a tag. Names never link.
 
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
@@ -25,7 +26,8 @@ use crate::{Checker, Links, links::read, register::Entry};
 #[derive(Clone, Copy)]
 pub(super) struct Link {
     pub(super) to: Hash,
-    /// The ledger time since which the link is known. A private record counts from the grant of its authorization.
+    /// The ledger time since which the link is known. A private record counts from the grant of its
+    /// authorization.
     pub(super) known_ms: u64,
     /// The tag of the identifier that makes the link.
     pub(super) identifier: Option<Hash>,
@@ -47,20 +49,23 @@ struct Key {
     is_own: bool,
 }
 
-/// Returns the tags of an identifier's spellings, its own first. The flag is false for those of a branch's head office.
+/// Returns the tags of an identifier's spellings, its own first. The flag is false for those of a
+/// branch's head office.
 fn spellings(checker: &Checker<'_>, identifier: &(Scheme, String)) -> Vec<(Hash, bool)> {
     let same = 1 + usize::from(equivalent_identifier(identifier.0, &identifier.1).is_some());
     checker.tags_of(identifier).into_iter().enumerate().map(|(at, it)| (it, at < same)).collect()
 }
 
-/// Finds the authorizations whose identifiers spell a tag. It never forgets one, so its results are only candidates.
+/// Finds the authorizations whose identifiers spell a tag. It never forgets one, so its results are
+/// only candidates.
 #[derive(Default)]
 pub(super) struct Spellings {
     /// For each entry of the register, a digest of the identifiers that are indexed.
     indexed: Vec<u64>,
     /// The first bytes of a spelling's tag, and the entry.
     entries: BTreeSet<(u64, usize)>,
-    /// The pairs of tags that questions have shown to be spellings, in both orders, with the flag of [`spellings`].
+    /// The pairs of tags that questions have shown to be spellings, in both orders, with the flag
+    /// of [`spellings`].
     taught: BTreeMap<Hash, BTreeMap<Hash, bool>>,
 }
 
@@ -69,8 +74,8 @@ fn prefix(tag: &Hash) -> u64 {
 }
 
 impl Spellings {
-    /// Notes the spellings of an identifier that somebody asked about. The ledger must know its tag, which bounds their number.
-    /// Only tags are kept. Returns whether they are new.
+    /// Notes the spellings of an identifier that somebody asked about. The ledger must know its
+    /// tag, which bounds their number. Only tags are kept. Returns whether they are new.
     pub(super) fn learn(&mut self, checker: &Checker<'_>, identifier: &(Scheme, String)) -> bool {
         let all = spellings(checker, identifier);
         let asked = all[0].0;

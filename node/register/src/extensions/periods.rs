@@ -21,8 +21,8 @@ pub(super) fn is_decided(entry: &RecordedWithholding) -> bool {
     entry.decision.is_withheld && !entry.decision.is_automatic()
 }
 
-/// Returns the entry that the entry at a position repeats. After a lifting or an extension, the contract repeats the operator's
-/// other withholdings, and such a repetition is no decision.
+/// Returns the entry that the entry at a position repeats. After a lifting or an extension, the
+/// contract repeats the operator's other withholdings, and such a repetition is no decision.
 fn repeated(log: &[RecordedWithholding], at: usize) -> Option<&RecordedWithholding> {
     let follows_directly = |at: usize| at > 0 && log[at - 1].recorded_ms == log[at].recorded_ms;
     if !follows_directly(at) {
@@ -33,7 +33,8 @@ fn repeated(log: &[RecordedWithholding], at: usize) -> Option<&RecordedWithholdi
     original.map(|it| &log[it])
 }
 
-/// Returns the entries of a party's log of an operator, without those that the contract only repeats.
+/// Returns the entries of a party's log of an operator, without those that the contract only
+/// repeats.
 pub fn without_repetitions(
     log: &[RecordedWithholding],
 ) -> impl DoubleEndedIterator<Item = &RecordedWithholding> {
@@ -60,7 +61,8 @@ impl<'a> Period<'a> {
             let source = start.decision.source().unwrap_or(start.decision.operator);
             let of_source = all.log(&source, &start.decision.party);
             let mut later = Vec::from_iter(&log[at + 1..]);
-            // An extension implies nothing beyond the end of its source, whatever the operator's own log says.
+            // An extension implies nothing beyond the end of its source, whatever the operator's
+            // own log says.
             if start.decision.is_automatic() {
                 let decisions = without_repetitions(of_source);
                 let since = decisions.filter(|it| it.recorded_ms >= start.recorded_ms);
@@ -98,8 +100,9 @@ impl<'a> Period<'a> {
             && end_ms(implied) >= self.end_ms()
     }
 
-    /// Returns the period that this one implies for an operator whose link is known since `known_ms`. The result is empty if
-    /// the operator was never withheld, because the period had been lifted from its start by then.
+    /// Returns the period that this one implies for an operator whose link is known since
+    /// `known_ms`. The result is empty if the operator was never withheld, because the period had
+    /// been lifted from its start by then.
     pub(super) fn implied(
         &self,
         operator: Hash,

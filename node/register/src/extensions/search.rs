@@ -1,10 +1,11 @@
 //! The search for the operators that one period of withholding reaches.
 //!
-//! The search follows shared [keys](super::keys), and the successors of annulled authorizations. It never goes back from a
-//! successor, because the annulled identifier may be a stranger's. A recorded extension is a link too, so the link outlasts
-//! the private record that revealed it.
+//! The search follows shared [keys](super::keys), and the successors of annulled authorizations. It
+//! never goes back from a successor, because the annulled identifier may be a stranger's. A
+//! recorded extension is a link too, so the link outlasts the private record that revealed it.
 //!
-//! A release ends the period for an operator, for its identifier in other spellings, and for all that only these link.
+//! A release ends the period for an operator, for its identifier in other spellings, and for all
+//! that only these link.
 
 use std::{
     cmp::Reverse,
@@ -56,7 +57,8 @@ struct Path {
 struct Recorded {
     link: Link,
     source: Hash,
-    /// The ledger time at which the extension was lifted. Backdating a lifting does not deny the link.
+    /// The ledger time at which the extension was lifted. Backdating a lifting does not deny the
+    /// link.
     until_ms: u64,
 }
 
@@ -85,7 +87,8 @@ impl<'a> Search<'a> {
             let mut releases = all.releases(&operator, &start.decision.party);
             if let Some((_, release)) = releases.find(|it| std::ptr::eq(it.0, start)) {
                 search.releases.entry(source).or_default().push(release);
-            // The repetition of an ended period states no link: its operator may have been released.
+            // The repetition of an ended period states no link: its operator may have been
+            // released.
             } else if period.lifted_ms() > start.recorded_ms
                 && register.held_by(&source).all(|it| it.status != AeoStatus::Annulled)
             {
@@ -159,7 +162,8 @@ impl<'a> Search<'a> {
         released
     }
 
-    /// Returns an operator's successors, and those that an extension of another decision has joined with it since a period began.
+    /// Returns an operator's successors, and those that an extension of another decision has joined
+    /// with it since a period began.
     fn neighbours(&self, operator: Hash, period: &Period<'_>) -> Vec<Link> {
         let successors = self.register.successors(&operator).into_iter();
         let recorded = self.recorded.get(&operator).into_iter().flatten().filter(|it| {

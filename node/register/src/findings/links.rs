@@ -99,7 +99,8 @@ pub(super) struct Revised {
 pub struct Matching {
     /// The finding.
     pub finding: Arc<Finding>,
-    /// What the declaration has in common with it: `exporter`, `importer`, `container` and `subheading`.
+    /// What the declaration has in common with it: `exporter`, `importer`, `container` and
+    /// `subheading`.
     pub matched: BTreeSet<&'static str>,
 }
 
@@ -110,7 +111,8 @@ pub struct FindingLinks {
     pub(super) revised: BTreeMap<FindingKey, Revised>,
     /// The partners' [general](Linked::is_general) findings, by the time of their recording.
     pub(super) general: BTreeSet<(u64, FindingKey)>,
-    /// The member's own serious findings that name a partner's authorization, by the time of their recording.
+    /// The member's own serious findings that name a partner's authorization, by the time of their
+    /// recording.
     own: BTreeSet<(u64, FindingKey)>,
     pub(super) by_firm: BTreeSet<(Hash, FindingKey)>,
     by_container: BTreeSet<(String, FindingKey)>,
@@ -123,7 +125,8 @@ pub struct FindingLinks {
 }
 
 impl FindingLinks {
-    /// Links the findings that changed, or all of them if identifiers may lead to other operators than before.
+    /// Links the findings that changed, or all of them if identifiers may lead to other operators
+    /// than before.
     pub fn follow(&mut self, findings: &Findings, checker: &Checker<'_>, party: &str) {
         let identities =
             (checker.register.identities(), checker.names.map_or(0, |it| it.revision()));
@@ -181,19 +184,21 @@ impl FindingLinks {
         self.journal.is_new(key)
     }
 
-    /// Whether an agreement has shared a replaced finding of a result for alerts, and the node has none of their documents.
+    /// Whether an agreement has shared a replaced finding of a result for alerts, and the node has
+    /// none of their documents.
     pub fn is_erased(&self, key: &FindingKey) -> bool {
         let is_unread = |it: &Revised| it.earlier.iter().all(|it| !it.finding.is_read);
         self.revised.get(key).is_some_and(|it| it.revision.was_shared && is_unread(it))
     }
 
-    /// Returns the partners' results that changed after a number, each with its finding if it has one now.
+    /// Returns the partners' results that changed after a number, each with its finding if it has
+    /// one now.
     pub fn after(&self, number: u64) -> impl Iterator<Item = (u64, &FindingKey, Option<&Linked>)> {
         self.journal.after(number).map(|(number, key)| (number, key, self.all.get(key)))
     }
 
-    /// Returns the member's recent serious findings whose exporter or importer is an eligible partner operator on which the
-    /// member has not decided since, the newest first.
+    /// Returns the member's recent serious findings whose exporter or importer is an eligible
+    /// partner operator on which the member has not decided since, the newest first.
     pub fn undecided(&self, view: &View<'_>) -> Vec<(Arc<Finding>, Vec<Named>)> {
         let from_ms = view.now.recorded_ms.saturating_sub(ANNOUNCED_MS);
         let inquiry = Inquiry::new(view.party.into(), view.now);
@@ -222,7 +227,8 @@ impl FindingLinks {
         self.since(keys, now_ms.saturating_sub(FIRM_WINDOW_MS))
     }
 
-    /// Adds the identifiers with which findings name a firm. These may be the only source of an unpublished one.
+    /// Adds the identifiers with which findings name a firm. These may be the only source of an
+    /// unpublished one.
     pub fn complete(&self, firm: &mut Firm, checker: &Checker<'_>) {
         let names = |it: &&Linked| it.named.iter().any(|it| firm.tags.contains(&it.operator));
         let operators =
@@ -241,8 +247,8 @@ impl FindingLinks {
         findings.filter(|it| it.controlled_ms >= from_ms).collect()
     }
 
-    /// Returns the recent serious findings on a declaration's firms or containers: first those of the same goods, then
-    /// the newest.
+    /// Returns the recent serious findings on a declaration's firms or containers: first those of
+    /// the same goods, then the newest.
     pub fn matching(
         &self,
         declared: &Shipment,

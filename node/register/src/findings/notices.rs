@@ -1,7 +1,9 @@
-//! What one account is told of partners' results: new findings, and their corrections and withdrawals.
+//! What one account is told of partners' results: new findings, and their corrections and
+//! withdrawals.
 //!
-//! A finding is announced if it is serious, answers an own result, or names an own AEO or a watched firm. Its end is
-//! announced to the same accounts, whether or not they have looked, and to every account that was shown the finding.
+//! A finding is announced if it is serious, answers an own result, or names an own AEO or a watched
+//! firm. Its end is announced to the same accounts, whether or not they have looked, and to every
+//! account that was shown the finding.
 
 use std::{
     cmp::Reverse,
@@ -32,7 +34,8 @@ pub struct Audience {
     pub dismissed: BTreeMap<FindingKey, u64>,
     /// The results whose findings the account was shown.
     pub told: BTreeSet<FindingKey>,
-    /// The member's measures. Few notices need them, so the first of those reads them from the register.
+    /// The member's measures. Few notices need them, so the first of those reads them from the
+    /// register.
     pub measures: OnceLock<Vec<Measure>>,
 }
 
@@ -98,7 +101,8 @@ pub struct Holder {
     pub named: Named,
     /// Whether no finding of the result names the holder any longer.
     pub is_former: bool,
-    /// Time at which the member recorded a suspension, revocation or annulment that followed a replaced finding and stands.
+    /// Time at which the member recorded a suspension, revocation or annulment that followed a
+    /// replaced finding and stands.
     pub suspended_ms: Option<u64>,
     /// The same for a withholding.
     pub withheld_ms: Option<u64>,
@@ -110,7 +114,8 @@ impl From<Named> for Holder {
     }
 }
 
-/// A standing decision of the member against an authorization: a suspension, a revocation, an annulment or a withholding.
+/// A standing decision of the member against an authorization: a suspension, a revocation, an
+/// annulment or a withholding.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Measure {
     /// Time at which the member recorded the decision.
@@ -135,7 +140,8 @@ pub struct Notice<'a> {
 }
 
 impl Notice<'_> {
-    /// Returns the value that a dismissal stores. A correction is announced again when its awaited document arrives.
+    /// Returns the value that a dismissal stores. A correction is announced again when its awaited
+    /// document arrives.
     pub fn stamp(recorded_ms: u64, is_awaited: bool) -> u64 {
         recorded_ms.saturating_sub(u64::from(is_awaited))
     }
@@ -214,7 +220,8 @@ impl Notice<'_> {
                 let mut countries = self.findings().flat_map(|it| &it.finding.route);
                 countries.any(|it| it == audience.country.as_bytes())
             }
-            // The issuer may have revoked the authorization because of a finding that has since been replaced.
+            // The issuer may have revoked the authorization because of a finding that has since
+            // been replaced.
             Concern::OwnAeo => {
                 self.standing.is_some_and(|it| it.named.iter().any(|it| view.monitors(it)))
                     || self
@@ -234,7 +241,8 @@ impl Notice<'_> {
 }
 
 impl View<'_> {
-    /// Whether the member issued an authorization that has not ended. A former holder is no longer the issuer's to monitor.
+    /// Whether the member issued an authorization that has not ended. A former holder is no longer
+    /// the issuer's to monitor.
     pub fn monitors(&self, named: &Named) -> bool {
         let is_open =
             |it| matches!(it, Standing::Valid | Standing::Suspended | Standing::NotYetValid);
@@ -242,7 +250,8 @@ impl View<'_> {
         named.member == self.party && found().is_some_and(|it| is_open(it.standing))
     }
 
-    /// Returns the time at which the member recorded the last status of its authorization, if that status is a sanction.
+    /// Returns the time at which the member recorded the last status of its authorization, if that
+    /// status is a sanction.
     fn suspended_ms(&self, member: &str, number: &str) -> Option<u64> {
         let at = self.register.position(member, number)?;
         self.sanctioned_ms(&self.register.entries[at])
@@ -255,7 +264,8 @@ impl View<'_> {
         (entry.key().0 == self.party && is_sanction).then_some(last.recorded_ms)
     }
 
-    /// Returns the time at which the member recorded its standing withholding of an operator's benefits.
+    /// Returns the time at which the member recorded its standing withholding of an operator's
+    /// benefits.
     fn withheld_ms(&self, operator: &Hash) -> Option<u64> {
         let deciding = self.removals.withholdings().deciding(operator, self.party, self.now);
         deciding.filter(|it| it.decision.is_withheld).map(|it| it.recorded_ms)
@@ -276,8 +286,8 @@ impl View<'_> {
 }
 
 impl FindingLinks {
-    /// Returns an account's notices: first those that have or may have a [`Concern`], then replaced findings, serious ones,
-    /// and the newest.
+    /// Returns an account's notices: first those that have or may have a [`Concern`], then replaced
+    /// findings, serious ones, and the newest.
     pub fn notices<'a>(&'a self, view: &View<'_>, audience: &Audience) -> Vec<Notice<'a>> {
         let from_ms = view.now.recorded_ms.saturating_sub(ANNOUNCED_MS);
         let first = (from_ms, (String::new(), RecordId([0; 16])));
@@ -310,7 +320,8 @@ impl FindingLinks {
         let revised = self.revised.get(key);
         let revision = revised.map(|it| &*it.revision);
         let newest = standing.map(|it| &it.finding).or(revision.map(|it| &it.newest))?;
-        // An officer may have read an erased finding without a notice, so a measure of that period makes its end news to all.
+        // An officer may have read an erased finding without a notice, so a measure of that period
+        // makes its end news to all.
         let may_have_measure = |it: &Revision| {
             let last_ms = it.earlier.last().map(|it| it.1);
             let first = audience.measures_since(it.first_ms, view).first();

@@ -18,8 +18,8 @@ const MIN_IDENTIFIER_CHARS: usize = 6;
 /// Returns the lookup tag of a normalized identifier.
 type Tagger = Arc<dyn Fn(Scheme, &str) -> Hash + Send + Sync>;
 
-/// The words of a name, identifiers and firms. A document mentions them if it has all words, any identifier, or names
-/// one of the firms as an operator.
+/// The words of a name, identifiers and firms. A document mentions them if it has all words, any
+/// identifier, or names one of the firms as an operator.
 #[derive(Clone)]
 pub struct Mention {
     words: Vec<String>,
@@ -55,7 +55,8 @@ impl NameIndex {
 }
 
 impl Mention {
-    /// Creates the query from a text and normalized identifiers; `None` if it has neither a word nor an identifier.
+    /// Creates the query from a text and normalized identifiers; `None` if it has neither a word
+    /// nor an identifier.
     pub fn new(text: &str, operators: &[(Scheme, String)]) -> Option<Mention> {
         let words: Vec<String> = fold(text).split_whitespace().map(String::from).collect();
         let identifiers: Vec<String> = operators.iter().flat_map(folded).collect();
@@ -63,8 +64,8 @@ impl Mention {
         (!is_empty).then_some(Mention { words, identifiers, firms: None })
     }
 
-    /// Adds firms. An authorization number counts only as an operator's identifier, because other fields have such numbers.
-    /// The words no longer find the `aeo` records of the `namesakes`.
+    /// Adds firms. An authorization number counts only as an operator's identifier, because other
+    /// fields have such numbers. The words no longer find the `aeo` records of the `namesakes`.
     pub fn with_firms(mut self, firms: &[Firm], namesakes: &[Firm], tag: Tagger) -> Mention {
         let identifiers = firms.iter().flat_map(|it| &it.identifiers);
         self.identifiers.extend(identifiers.filter(|it| it.0 != Scheme::Aeo).flat_map(folded));
@@ -106,7 +107,8 @@ impl Mention {
                 }))
     }
 
-    /// Returns the JSON pointers of the fields that match; none if the document does not mention the query.
+    /// Returns the JSON pointers of the fields that match; none if the document does not mention
+    /// the query.
     pub fn places(&self, document: &Value) -> Vec<String> {
         let mut of_words = Vec::new();
         let mut places = Vec::new();
@@ -164,7 +166,8 @@ fn has_phrase(text: &str, phrase: &str) -> bool {
         && [0].into_iter().chain(text.match_indices(' ').map(|it| it.0 + 1)).any(spells)
 }
 
-/// Whether a folded text has an identifier, with any punctuation, and not as a part of a longer number.
+/// Whether a folded text has an identifier, with any punctuation, and not as a part of a longer
+/// number.
 fn has_identifier(text: &str, identifier: &str) -> bool {
     let joined = text.replace(' ', "");
     if identifier.len() < MIN_IDENTIFIER_CHARS || !joined.contains(identifier) {

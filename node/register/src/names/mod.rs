@@ -31,7 +31,8 @@ use self::{
 /// Number of entries up to which the words of a query are counted, to find the rarest one.
 const SAMPLE: usize = 2_000;
 
-/// Names with one word of a text that are compared with all its words. A more frequent word says little.
+/// Names with one word of a text that are compared with all its words. A more frequent word says
+/// little.
 const MAX_SHARING: usize = 200;
 
 /// Bytes at the start of a first word by which names are found that differ later in that word.
@@ -127,7 +128,8 @@ pub struct NameIndex {
     names: Vec<Option<Name>>,
     /// The sketch of each slot's name. A scan for typing errors reads only this.
     sketches: Vec<Sketch>,
-    /// The [`sort_prefix`] of each first name, by [`authorization_key`]. A key that several names have had is absent.
+    /// The [`sort_prefix`] of each first name, by [`authorization_key`]. A key that several names
+    /// have had is absent.
     prefixes: HashMap<u64, u128>,
     free: Vec<u32>,
     /// See [`Name::heads`].
@@ -213,8 +215,8 @@ impl NameIndex {
         self.first_name(member, number).map(|it| &*it.spelling.folded)
     }
 
-    /// Returns the [`sort_prefix`] of that text, which takes far fewer reads of memory. The result may be `None` for an
-    /// authorization that has a name.
+    /// Returns the [`sort_prefix`] of that text, which takes far fewer reads of memory. The result
+    /// may be `None` for an authorization that has a name.
     pub(crate) fn known_prefix(&self, authorization_key: u64) -> Option<u128> {
         self.prefixes.get(&authorization_key).copied()
     }
@@ -248,8 +250,9 @@ impl NameIndex {
         names.filter_map(|it| Some((&*it.record, query.grade_words(&it.spelling, it.is_legal)?)))
     }
 
-    /// Returns the matching records, each once, with the grade of the first name that matched. Matches of the whole name
-    /// come first, then typing errors, then names with some of the words; the caller pays only for those that it takes.
+    /// Returns the matching records, each once, with the grade of the first name that matched.
+    /// Matches of the whole name come first, then typing errors, then names with some of the words;
+    /// the caller pays only for those that it takes.
     pub fn find<'a>(
         &'a self,
         query: &'a NameQuery,
@@ -349,7 +352,8 @@ pub(crate) fn authorization_key(member: &str, number: &str) -> u64 {
     digest((member, number))
 }
 
-/// Returns the first 16 bytes of a text as a number. Texts with different prefixes sort like their prefixes.
+/// Returns the first 16 bytes of a text as a number. Texts with different prefixes sort like their
+/// prefixes.
 pub(crate) fn sort_prefix(text: &str) -> u128 {
     let mut bytes = [0; 16];
     let length = text.len().min(16);

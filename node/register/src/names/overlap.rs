@@ -1,5 +1,5 @@
-//! Names that share their leading words with a text that has more, fewer or other words: an address, a remark, a
-//! translated or misspelt word.
+//! Names that share their leading words with a text that has more, fewer or other words: an
+//! address, a remark, a translated or misspelt word.
 
 use super::spelling::{Spelling, written_out};
 
@@ -23,8 +23,8 @@ fn is_misspelt(typed: &str, word: &str) -> bool {
             && strsim::osa_distance(typed, word) <= 1)
 }
 
-/// Returns how many typed words and how many words of a name, from the start of each, are one word. A space may be
-/// missing on either side.
+/// Returns how many typed words and how many words of a name, from the start of each, are one word.
+/// A space may be missing on either side.
 fn first_word(typed: &[&str], name: &[&str]) -> Option<(usize, usize)> {
     let is_joined = |whole: &str, parts: &[&str]| {
         let rest =
@@ -39,10 +39,12 @@ fn first_word(typed: &[&str], name: &[&str]) -> Option<(usize, usize)> {
     joined.or_else(|| is_misspelt(written_out(one), written_out(other)).then_some((1, 1)))
 }
 
-/// Returns a measure of the words that a text shares with a name, if the name may be meant. Higher is better.
+/// Returns a measure of the words that a text shares with a name, if the name may be meant. Higher
+/// is better.
 ///
-/// The text must begin with the name's first word, and have its second and about half of its further words: the first
-/// word alone may be a city. Or else the text has all of two or more words of the name, after other words such as `to the order of`.
+/// The text must begin with the name's first word, and have its second and about half of its
+/// further words: the first word alone may be a city. Or else the text has all of two or more words
+/// of the name, after other words such as `to the order of`.
 pub(super) fn overlap(typed: &Spelling, name: &Spelling) -> Option<usize> {
     let typed: Vec<&str> = typed.core.split(' ').take(MAX_WORDS).collect();
     let name: Vec<&str> = name.core.split(' ').take(MAX_WORDS).collect();

@@ -15,7 +15,8 @@ pub enum Grade {
     Same,
     /// Each typed word begins a word of a legal or trading name.
     Words,
-    /// Another or no legal form, an abbreviated word, up to two typing errors, or the name's leading words among others.
+    /// Another or no legal form, an abbreviated word, up to two typing errors, or the name's
+    /// leading words among others.
     Similar,
 }
 
@@ -46,8 +47,9 @@ impl NameQuery {
         })
     }
 
-    /// Whether the text can be taken for a name, if an identifier names that company too: it is a spelling of the name with
-    /// no other legal form, or the whole name followed by an address or a remark.
+    /// Whether the text can be taken for a name, if an identifier names that company too: it is a
+    /// spelling of the name with no other legal form, or the whole name followed by an address or a
+    /// remark.
     pub(super) fn confirms(&self, name: &Spelling) -> bool {
         let Spelling { folded, form, .. } = &self.spelling;
         let is_whole = |at: usize| {
@@ -96,7 +98,8 @@ impl NameQuery {
     }
 }
 
-/// Whether each word of `typed` begins a word of `name`, or is within one in a script that needs it.
+/// Whether each word of `typed` begins a word of `name`, or is within one in a script that needs
+/// it.
 fn has_words(name: &str, typed: &str) -> bool {
     typed.split(' ').all(|word| {
         name.contains(word)

@@ -1,12 +1,14 @@
 //! A summary of a name that rules out most other names as its misspellings.
 
-/// Pairs of neighbouring letters that one typing error can remove from a name: a swap changes three.
+/// Pairs of neighbouring letters that one typing error can remove from a name: a swap changes
+/// three.
 const PAIRS_PER_ERROR: u32 = 3;
 
 /// Two Bloom filters of a name's letters.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Sketch {
-    /// Each letter with the number of its earlier occurrences. One typing error removes at most one of these.
+    /// Each letter with the number of its earlier occurrences. One typing error removes at most one
+    /// of these.
     letters: u128,
     /// Each pair of neighbouring letters.
     pairs: u128,

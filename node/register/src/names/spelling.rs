@@ -1,4 +1,5 @@
-//! The comparable form of a company's name: without case, accents and punctuation, and with its legal form apart.
+//! The comparable form of a company's name: without case, accents and punctuation, and with its
+//! legal form apart.
 
 use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 
@@ -48,7 +49,8 @@ const LEGAL_FORMS: &[&str] = &[
     "株式会社",
 ];
 
-/// Usual abbreviations, each with its word. A name that differs only in these is similar, and not the same.
+/// Usual abbreviations, each with its word. A name that differs only in these is similar, and not
+/// the same.
 const ABBREVIATIONS: [(&str, &str); 7] = [
     ("hnos", "hermanos"),
     ("hnas", "hermanas"),
@@ -124,7 +126,8 @@ fn is_unspaced(letter: char) -> bool {
     matches!(letter, '\u{e00}'..='\u{e7f}' | '\u{3040}'..='\u{30ff}' | '\u{3400}'..='\u{9fff}' | '\u{20000}'..='\u{323af}')
 }
 
-/// Whether a search may begin within a word at this letter. Arabic and Korean attach particles and articles to words.
+/// Whether a search may begin within a word at this letter. Arabic and Korean attach particles and
+/// articles to words.
 pub(super) fn is_searched_within(letter: char) -> bool {
     is_unspaced(letter) || matches!(letter, '\u{621}'..='\u{6d3}' | '\u{1100}'..='\u{1112}')
 }
@@ -143,7 +146,8 @@ pub(super) fn fold(text: &str) -> String {
     let decomposed = DecomposingNormalizerBorrowed::new_nfkd().normalize(text);
     for letter in decomposed.chars().flat_map(char::to_lowercase) {
         match letter {
-            // Accents, Arabic vowel signs and the stroke that stretches an Arabic word, and invisible characters.
+            // Accents, Arabic vowel signs and the stroke that stretches an Arabic word, and
+            // invisible characters.
             '\u{300}'..='\u{36f}' | '\u{64b}'..='\u{65f}' | '\u{670}' | '\u{640}' => {}
             '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}' => {}
             // Unicode has no decomposition for these letters.

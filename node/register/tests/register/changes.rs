@@ -143,7 +143,8 @@ fn view(world: &World) -> View<'_> {
     View { register: &world.register, removals: &world.removals, party: BR, now: world.now() }
 }
 
-/// Four exporters of Uruguay, under an arrangement that also recognizes importers, and ends on day 120.
+/// Four exporters of Uruguay, under an arrangement that also recognizes importers, and ends on
+/// day 120.
 fn exporters() -> World {
     let mut world = World::new();
     for number in ["1", "2", "3", "4"] {

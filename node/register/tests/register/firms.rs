@@ -1,4 +1,5 @@
-//! Generated firms, each named in every way: all routes agree on a firm's records and on its eligibility.
+//! Generated firms, each named in every way: all routes agree on a firm's records and on its
+//! eligibility.
 
 use std::{collections::BTreeSet, sync::Arc};
 

@@ -1,4 +1,5 @@
-//! All identifiers of a firm lead to the same operator, the same rates and the same control results.
+//! All identifiers of a firm lead to the same operator, the same rates and the same control
+//! results.
 
 use precinto_protocol::{
     aeo::{
@@ -36,7 +37,8 @@ fn declare(world: &mut World, by: &str, alias: Identifier, publish: bool, until_
     });
 }
 
-/// An operator of Uruguay with a published alias, an unpublished one, one that serves only Chile, and a listed identifier.
+/// An operator of Uruguay with a published alias, an unpublished one, one that serves only Chile,
+/// and a listed identifier.
 fn world() -> World {
     let mut world = World::new();
     world.grant(UY, "U-1", RUT, "");

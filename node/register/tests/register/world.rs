@@ -62,7 +62,8 @@ impl World {
         self.register.advance(1, now_ms);
     }
 
-    /// Grants an exporter's authorization from day 10. An empty name is one that the node does not have.
+    /// Grants an exporter's authorization from day 10. An empty name is one that the node does not
+    /// have.
     pub(crate) fn grant(
         &mut self,
         member: &str,
@@ -153,7 +154,8 @@ impl World {
         self.record(Action::Amend, next);
     }
 
-    /// Records another first day one millisecond later, with effect from the earlier of the two days.
+    /// Records another first day one millisecond later, with effect from the earlier of the two
+    /// days.
     pub(crate) fn correct_first_day(&mut self, member: &str, number: &str, first_day: u32) {
         self.now_ms += 1;
         let history = &self.histories[&(member.into(), number.into())];

@@ -1,4 +1,5 @@
-//! Storage tests: a conformance suite that runs on both engines, and tests that are specific to one engine.
+//! Storage tests: a conformance suite that runs on both engines, and tests that are specific to one
+//! engine.
 
 mod cached;
 mod chain;

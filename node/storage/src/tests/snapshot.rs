@@ -1,4 +1,5 @@
-//! Tests that snapshots are byte-identical everywhere, and that a ledger can continue from a snapshot.
+//! Tests that snapshots are byte-identical everywhere, and that a ledger can continue from a
+//! snapshot.
 
 use std::{cell::Cell, fs};
 
@@ -105,7 +106,8 @@ fn any_state_survives_the_journey_and_goes_on() {
             let node = chain.nodes.iter().find(|node| (node.level, node.index) == (level, index));
             prop_assert_eq!(loaded.view().log_node(level, index).unwrap(), node.map(|n| n.hash));
         }
-        // So is the block's own leaf, without which nothing of the state could be proven before the next block.
+        // So is the block's own leaf, without which nothing of the state could be proven before the
+        // next block.
         let node = |level, index| loaded.view().log_node(level, index).unwrap();
         prop_assert!(inclusion_proof(size - 1, size, node).is_ok());
         let leaf = loaded.view().leaf(size - 1).unwrap();

@@ -1,5 +1,5 @@
-//! Distinguishes the encodings of the Latin alphabet by the words that they give. The detector of web pages knows
-//! neither Mac nor DOS encodings, and needs more text than a column of names has.
+//! Distinguishes the encodings of the Latin alphabet by the words that they give. The detector of
+//! web pages knows neither Mac nor DOS encodings, and needs more text than a column of names has.
 
 use std::collections::BTreeSet;
 
@@ -56,7 +56,8 @@ impl Words {
     /// Returns the detector's `guess`, unless another encoding gives more plausible words.
     pub(super) fn improve(mut self, guess: Charset) -> Charset {
         self.pass(b' ');
-        // Other scripts have long runs of non-ASCII bytes, or alternate them with ASCII. Vietnamese combines accents.
+        // Other scripts have long runs of non-ASCII bytes, or alternate them with ASCII. Vietnamese
+        // combines accents.
         let runs = || self.words.iter().flat_map(|it| it.split(u8::is_ascii)).map(<[u8]>::len);
         let high = runs().sum::<usize>();
         let single = runs().filter(|it| *it == 1).count();
@@ -85,7 +86,8 @@ impl Words {
         better.max_by_key(|it| it.0).map_or(guess, |it| it.1)
     }
 
-    /// Returns the number of plausible words, the most words of one language, and how usual that language is.
+    /// Returns the number of plausible words, the most words of one language, and how usual that
+    /// language is.
     fn score(&self, charset: Charset, is_guess: bool) -> (usize, usize, usize) {
         let words: Vec<String> = self.words.iter().map(|it| charset.decode(it)).collect();
         // Hungarian `ő` is `õ` in windows-1252. Estonian has that letter, but no acute accents.

@@ -39,7 +39,8 @@ impl Charset {
         }
     }
 
-    /// Decodes whole characters, and replaces invalid bytes. In a DOS code page, every byte is a valid character.
+    /// Decodes whole characters, and replaces invalid bytes. In a DOS code page, every byte is a
+    /// valid character.
     pub(crate) fn decode(self, bytes: &[u8]) -> String {
         let text = match self {
             Charset::Web(encoding) => encoding.decode_without_bom_handling(bytes).0,
@@ -51,8 +52,8 @@ impl Charset {
     }
 }
 
-/// Returns an encoding in which the whole file is valid, and whether it is a guess. `marked` is the encoding that the
-/// first bytes prove.
+/// Returns an encoding in which the whole file is valid, and whether it is a guess. `marked` is the
+/// encoding that the first bytes prove.
 pub(crate) fn choose(
     input: &mut dyn Input,
     marked: Option<&'static Encoding>,

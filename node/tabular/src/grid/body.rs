@@ -24,7 +24,8 @@ const TOTALS: [&str; 14] = [
     "합계",
 ];
 
-/// The rows below the headings. A line that looks like a note waits until it is known whether data follows.
+/// The rows below the headings. A line that looks like a note waits until it is known whether data
+/// follows.
 pub(crate) struct Body {
     headings: Headings,
     /// Number of columns up to the last one that has a heading.
@@ -90,8 +91,8 @@ impl Body {
         self.waiting.into_iter().map(|row| Row { kind: RowKind::Note, ..row })
     }
 
-    /// Whether a line is a note if no data follows: it is mostly empty, and is a total, has a label, or is prose that
-    /// is set apart from the table.
+    /// Whether a line is a note if no data follows: it is mostly empty, and is a total, has a
+    /// label, or is prose that is set apart from the table.
     fn is_note(&self, line: &Line) -> bool {
         let filled = line.filled();
         let columns = self.named;

@@ -1,4 +1,5 @@
-//! Finds the headings among the lines of delimited text or of a sheet, and aligns the other lines with the columns.
+//! Finds the headings among the lines of delimited text or of a sheet, and aligns the other lines
+//! with the columns.
 
 mod area;
 mod body;
@@ -180,8 +181,8 @@ impl Sample {
         Ok(headings)
     }
 
-    /// Returns the first line with more than half as many known headings as the best line. Choosing the best line
-    /// would lose the rows above a second, better spelled heading row.
+    /// Returns the first line with more than half as many known headings as the best line. Choosing
+    /// the best line would lose the rows above a second, better spelled heading row.
     fn by_names(&self, known: &[usize]) -> Option<&Line> {
         let best = *known.iter().max()?;
         let mut good = self.lines.iter().zip(known).filter(|it| it.1 * 2 > best).map(|it| it.0);
@@ -197,7 +198,8 @@ impl Sample {
         (best > 1 || wide <= MAX_WIDE_TITLES).then_some(line)
     }
 
-    /// Returns the first line that is not a comment and is more than half as full as the median line.
+    /// Returns the first line that is not a comment and is more than half as full as the median
+    /// line.
     fn by_shape(&self) -> Option<&Line> {
         let is_comment =
             |line: &Line| line.cells.first().is_some_and(|it| it.text().starts_with("# "));

@@ -54,8 +54,8 @@ pub(super) fn join(
 /// Longest heading that extends over several columns, each of which gets a copy, in bytes.
 const MAX_GROUP_BYTES: usize = 256;
 
-/// Returns for each column the column whose heading extends over it. In a line without merged cells, a heading extends
-/// over the empty cells to its right.
+/// Returns for each column the column whose heading extends over it. In a line without merged
+/// cells, a heading extends over the empty cells to its right.
 fn owners(line: &Line, width: usize) -> Vec<usize> {
     let mut owners: Vec<usize> = (0..width).collect();
     let mut extend = |at: usize| {
@@ -103,7 +103,8 @@ fn is_lower(upper: &Line, lower: &Line, is_known: &dyn Fn(&str) -> bool) -> bool
     own.iter().all(is_word) && (singles > 2 || (singles > 0 && own.iter().any(is_heading)))
 }
 
-/// Whether `upper` has merged captions above some of the complete headings in `lower`, and is not the table's title.
+/// Whether `upper` has merged captions above some of the complete headings in `lower`, and is not
+/// the table's title.
 fn has_captions(upper: &Line, lower: &Line) -> bool {
     let first = lower.cells.iter().position(|it| !it.is_empty()).unwrap_or(0);
     upper.number + 1 == lower.number && upper.spans.iter().any(|it| it.left as usize > first)

@@ -14,7 +14,8 @@ use crate::{Cell, MAX_COLUMNS, values};
 const MAX_DEPTH: usize = 32;
 const MAX_HEADING_BYTES: usize = 1024;
 
-/// Returns the headings and cells of an object, or its problem. Stops after more than [`MAX_COLUMNS`] cells.
+/// Returns the headings and cells of an object, or its problem. Stops after more than
+/// [`MAX_COLUMNS`] cells.
 pub(super) fn flatten(text: &str) -> Result<Vec<(String, Cell)>, String> {
     if !text.starts_with('{') {
         return Err("the row is not a JSON object".into());

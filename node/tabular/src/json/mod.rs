@@ -1,4 +1,5 @@
-//! JSON and JSON Lines. A table takes two passes: one for the union of the keys, and one for the rows.
+//! JSON and JSON Lines. A table takes two passes: one for the union of the keys, and one for the
+//! rows.
 
 mod flatten;
 mod scan;
@@ -156,7 +157,8 @@ fn each<E: From<Error>>(
     }
 }
 
-/// Distinguishes JSON Lines from a document by the start of the file. Either can have a syntax error there.
+/// Distinguishes JSON Lines from a document by the start of the file. Either can have a syntax
+/// error there.
 fn layout(source: &mut Source<'_>) -> Result<Layout, Error> {
     let mut text = source.text()?;
     let mut start = Vec::new();

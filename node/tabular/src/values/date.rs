@@ -16,8 +16,8 @@ pub(super) const SERIAL: &str = "excel";
 /// The values of the option `days` that settle an ambiguous date.
 const DAY_ORDERS: [&str; 2] = ["day-first", "month-first"];
 
-/// Folded names in English, Spanish, Portuguese, French, German, Italian, Turkish and Russian, except those that begin
-/// another name of their month.
+/// Folded names in English, Spanish, Portuguese, French, German, Italian, Turkish and Russian,
+/// except those that begin another name of their month.
 const MONTHS: [&str; 12] = [
     "january enero janeiro janvier janner gennaio ocak январь января",
     "february febrero fevereiro fevrier febbraio subat февраль февраля",
@@ -162,7 +162,8 @@ pub(crate) fn serial_date(days: f64, is_1904: bool) -> Option<DateTime> {
     epoch.at(0, 0, 0, 0).checked_add(elapsed).ok()
 }
 
-/// Checks that a date format gives a date, and returns the order of day and month that the format implies.
+/// Checks that a date format gives a date, and returns the order of day and month that the format
+/// implies.
 pub(super) fn order_of_pattern(pattern: &str) -> Result<DayOrder, Error> {
     if pattern == SERIAL {
         return Ok(DayOrder::YearFirst);

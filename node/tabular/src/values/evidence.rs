@@ -23,8 +23,9 @@ pub struct Evidence {
 /// A decision about a file's conventions that the user should check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
-    /// The convention by which `value` is read: `day-first`, `month-first`, `decimal-point` or `decimal-comma`. Or else
-    /// `mixed-dates` or `mixed-decimals`: the file shows two conventions, so values with two readings are refused.
+    /// The convention by which `value` is read: `day-first`, `month-first`, `decimal-point` or
+    /// `decimal-comma`. Or else `mixed-dates` or `mixed-decimals`: the file shows two conventions,
+    /// so values with two readings are refused.
     pub cause: &'static str,
     /// A value to which the finding applies.
     pub value: String,
@@ -52,7 +53,8 @@ impl fmt::Display for Witness {
     }
 }
 
-/// The first values, with their lines, that fit only one of two conventions, or both with different results.
+/// The first values, with their lines, that fit only one of two conventions, or both with different
+/// results.
 #[derive(Debug, Default)]
 struct Witnesses {
     only: [Option<Witness>; 2],
@@ -70,8 +72,9 @@ impl Witnesses {
         first.get_or_insert_with(|| Witness(text.into(), line));
     }
 
-    /// Returns the only convention that the values show, and explains a decision that matters. Each convention
-    /// has its name for people and its [`Finding::cause`]; `mixed` is the cause if the values show both.
+    /// Returns the only convention that the values show, and explains a decision that matters. Each
+    /// convention has its name for people and its [`Finding::cause`]; `mixed` is the cause if the
+    /// values show both.
     fn decide<T: Copy>(
         &self,
         conventions: [(T, &str, &'static str); 2],
@@ -134,8 +137,8 @@ impl Evidence {
         }
     }
 
-    /// Adds a cell that may hold anything. An amount such as `1.250,50` there decides nothing, but shows that the
-    /// file's format does not imply a decimal point.
+    /// Adds a cell that may hold anything. An amount such as `1.250,50` there decides nothing, but
+    /// shows that the file's format does not imply a decimal point.
     pub fn other(&mut self, cell: &Cell, line: u64) {
         let Some(text) = text_of(cell).filter(|_| self.stray_comma.is_none()) else { return };
         if text.contains(',') && number::readings(&ascii(text)) == [false, true] {

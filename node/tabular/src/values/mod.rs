@@ -36,7 +36,8 @@ const YES: [&str; 14] = [
 ];
 const NO: [&str; 9] = ["no", "n", "false", "f", "0", "nao", "non", "falso", "faux"];
 
-/// Returns the letters and digits of a text, in lower case and without accents: `Valid from` gives `validfrom`.
+/// Returns the letters and digits of a text, in lower case and without accents: `Valid from` gives
+/// `validfrom`.
 pub fn fold(text: &str) -> String {
     if text.is_ascii() {
         return text
@@ -55,7 +56,8 @@ pub fn fold(text: &str) -> String {
     icu_normalizer::ComposingNormalizerBorrowed::new_nfc().normalize_iter(folded).collect()
 }
 
-/// Returns a text with composed accents (NFC). Some systems save a letter and its accent as two characters.
+/// Returns a text with composed accents (NFC). Some systems save a letter and its accent as two
+/// characters.
 pub fn composed(text: &str) -> String {
     icu_normalizer::ComposingNormalizerBorrowed::new_nfc().normalize(text).into_owned()
 }
@@ -63,8 +65,8 @@ pub fn composed(text: &str) -> String {
 /// The zeros of the Arabic, Persian, Devanagari, Bengali, Thai, Lao, Myanmar and Khmer digits.
 const ZEROS: [u32; 8] = [0x660, 0x6f0, 0x966, 0x9e6, 0xe50, 0xed0, 0x1040, 0x17e0];
 
-/// Returns a code, a number or a date with ASCII in place of other digits and full-width characters, and without
-/// direction marks.
+/// Returns a code, a number or a date with ASCII in place of other digits and full-width
+/// characters, and without direction marks.
 pub fn ascii(text: &str) -> Cow<'_, str> {
     if text.is_ascii() {
         return text.into();
@@ -89,7 +91,8 @@ pub(crate) fn is_digits(text: &str) -> bool {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum DayOrder {
-    /// No order is specified. A date that ends with the year is accepted if it has only one reading.
+    /// No order is specified. A date that ends with the year is accepted if it has only one
+    /// reading.
     #[default]
     YearFirst,
     /// `24/10/2025`
@@ -156,8 +159,8 @@ pub struct Spelling {
 impl Spelling {
     /// Creates the conventions of a file.
     ///
-    /// `date_format` is a strftime pattern that is tried first, or `excel` for spreadsheet serial numbers. `zone` is an
-    /// IANA name, `UTC`, or an offset such as `-03:00`.
+    /// `date_format` is a strftime pattern that is tried first, or `excel` for spreadsheet serial
+    /// numbers. `zone` is an IANA name, `UTC`, or an offset such as `-03:00`.
     ///
     /// # Errors
     /// If the pattern cannot give a date, or the zone is unknown.

@@ -14,7 +14,8 @@ const GROUPING: [char; 7] = [' ', '\u{a0}', '\u{202f}', '\u{2009}', '\'', '\u{20
 const ARABIC_DECIMAL: char = '\u{66b}';
 
 impl Spelling {
-    /// Reads a number as plain decimal text, with the decimals as written: `1.250,50` gives `1250.50`.
+    /// Reads a number as plain decimal text, with the decimals as written: `1.250,50` gives
+    /// `1250.50`.
     ///
     /// # Errors
     /// If the cell is not a number, is ambiguous, or contradicts the specified decimal sign.
@@ -111,7 +112,8 @@ impl Spelling {
     }
 }
 
-/// Returns whether a text with a point or a comma is a number with a decimal point, and with a decimal comma.
+/// Returns whether a text with a point or a comma is a number with a decimal point, and with a
+/// decimal comma.
 pub(super) fn readings(text: &str) -> [bool; 2] {
     match split(text) {
         Some((_, digits, None)) if digits.contains(['.', ',']) => {
@@ -150,7 +152,8 @@ fn split(text: &str) -> Option<(bool, &str, Option<i16>)> {
     Some((negated.is_some(), digits, Some(exponent)))
 }
 
-/// Returns the digits before and after the decimal `sign`, if the other separators form valid groups.
+/// Returns the digits before and after the decimal `sign`, if the other separators form valid
+/// groups.
 fn parts(digits: &str, sign: char) -> Option<(String, &str)> {
     let (whole, fraction) = match digits.split_once(sign) {
         Some((_, fraction)) if !is_digits(fraction) => return None,

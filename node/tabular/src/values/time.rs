@@ -30,7 +30,8 @@ impl Written {
 }
 
 impl Spelling {
-    /// Reads a date as `YYYY-MM-DD`. The times 00:00:00 and 23:59:59, which databases add to dates, are ignored.
+    /// Reads a date as `YYYY-MM-DD`. The times 00:00:00 and 23:59:59, which databases add to dates,
+    /// are ignored.
     ///
     /// # Errors
     /// If the cell is not a date, is ambiguous, or has another time of day.
@@ -47,7 +48,8 @@ impl Spelling {
         }
     }
 
-    /// Reads a time as RFC 3339. Fractions of a second are dropped, and a date stands for the first instant of its day.
+    /// Reads a time as RFC 3339. Fractions of a second are dropped, and a date stands for the first
+    /// instant of its day.
     ///
     /// # Errors
     /// If the cell is not a time, or has no offset and the zone does not give exactly one.

@@ -1,7 +1,8 @@
 //! Finds the columns of a workbook that a spreadsheet converted only in part.
 //!
-//! A spreadsheet that opens a text file of another locale converts the values that fit its own conventions, with the
-//! wrong meaning, and leaves the others as text: `04/05/2026` becomes 5 April, but `14/03/2026` stays.
+//! A spreadsheet that opens a text file of another locale converts the values that fit its own
+//! conventions, with the wrong meaning, and leaves the others as text: `04/05/2026` becomes 5
+//! April, but `14/03/2026` stays.
 
 use serde::{Deserialize, Serialize};
 
@@ -35,7 +36,8 @@ pub enum TypedNumbers {
 /// The text and the typed cells of one column of dates or numbers.
 #[derive(Clone, Debug, Default)]
 pub struct Mixture {
-    /// A text whose meaning depends on a convention: a date that ends with its year, or a number with a decimal sign.
+    /// A text whose meaning depends on a convention: a date that ends with its year, or a number
+    /// with a decimal sign.
     text: Option<Witness>,
     /// A typed value that has another meaning under the other convention.
     typed: Option<Witness>,
@@ -43,7 +45,8 @@ pub struct Mixture {
     whole: Option<Witness>,
     /// Whether a date that a spreadsheet would have converted is text.
     has_convertible_text: bool,
-    /// Whether a typed date has a day above 12. A person entered it, and may have entered others that must not be swapped.
+    /// Whether a typed date has a day above 12. A person entered it, and may have entered others
+    /// that must not be swapped.
     has_late_day: bool,
     /// Whether the column holds dates.
     has_dates: bool,
@@ -99,7 +102,8 @@ fn stored(cell: &Cell) -> Option<&str> {
     }
 }
 
-/// Returns a date that is text and ends with its year; whether it has two readings; and whether its year has four digits.
+/// Returns a date that is text and ends with its year; whether it has two readings; and whether its
+/// year has four digits.
 fn text_date(cell: &Cell) -> Option<(&str, bool, bool)> {
     let text = text_of(cell)?;
     let plain = ascii(text);
@@ -142,7 +146,8 @@ impl Mixture {
         }
     }
 
-    /// Adds a cell of a column that is not read as dates. A date that stayed text there shows a conversion too.
+    /// Adds a cell of a column that is not read as dates. A date that stayed text there shows a
+    /// conversion too.
     pub fn other(&mut self, cell: &Cell, line: u64) {
         if text_date(cell).is_some_and(|(_, _, has_year)| has_year) {
             self.date(cell, line);
@@ -159,18 +164,20 @@ impl Mixture {
             _ => {}
         }
         let Some(text) = text_of(cell) else { return };
-        // Numbers with a decimal point are often stored as text, so such a text counts only if commas group it.
+        // Numbers with a decimal point are often stored as text, so such a text counts only if
+        // commas group it.
         let readings = number::readings(&ascii(text));
         if readings == [false, true] || (readings == [true, false] && text.contains(',')) {
             keep(&mut self.text, text, line);
         }
     }
 
-    /// Settles the columns of dates of one file, each with its heading. `others` has the file's other cells. Returns what the
-    /// user should check.
+    /// Settles the columns of dates of one file, each with its heading. `others` has the file's
+    /// other cells. Returns what the user should check.
     ///
     /// # Errors
-    /// `mixed-cells`, if the file shows a conversion and the user has not decided, or if a column cannot be swapped.
+    /// `mixed-cells`, if the file shows a conversion and the user has not decided, or if a column
+    /// cannot be swapped.
     pub fn settle_dates(
         columns: &mut [(&str, &mut Mixture)],
         others: &Mixture,
@@ -191,7 +198,8 @@ impl Mixture {
         settle(columns, &Mixture::default(), &NUMBERS, undoes)
     }
 
-    /// Returns the value that a cell had before the spreadsheet converted it, or `None` if the cell stays as it is.
+    /// Returns the value that a cell had before the spreadsheet converted it, or `None` if the cell
+    /// stays as it is.
     ///
     /// # Errors
     /// If the conversion of a number cannot be undone: 12 may have been `12` or `12.000`.
@@ -214,14 +222,16 @@ impl Mixture {
     }
 }
 
-/// Stops at each column of typed values in a file whose text shows a conversion, unless the user decided whether to undo it.
+/// Stops at each column of typed values in a file whose text shows a conversion, unless the user
+/// decided whether to undo it.
 fn settle(
     columns: &mut [(&str, &mut Mixture)],
     others: &Mixture,
     conversion: &Conversion,
     undoes: Option<bool>,
 ) -> Result<Vec<Finding>, Error> {
-    // First days of months are all converted, while their last days all stay text in the next column.
+    // First days of months are all converted, while their last days all stay text in the next
+    // column.
     let all = columns.iter().map(|it| &*it.1).chain([others]);
     let left_over = all.filter(|it| !it.has_convertible_text).find_map(|it| it.text.clone());
     let mut findings = Vec::new();

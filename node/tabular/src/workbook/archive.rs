@@ -16,7 +16,8 @@ const MAX_PARTS: usize = 10_000;
 const MAX_DESCRIPTION_BYTES: u64 = 16 << 20;
 /// Most XML tags in the shared strings. A plain string has four.
 const MAX_STRING_TAGS: u64 = 12_000_000;
-/// Largest product of the styles' tags and their longest tag: calamine copies fonts and formats into each style.
+/// Largest product of the styles' tags and their longest tag: calamine copies fonts and formats
+/// into each style.
 const MAX_STYLE_BYTES: u64 = 512 << 20;
 
 /// Recognizes a ZIP archive by the names of its parts.
@@ -53,8 +54,8 @@ pub(crate) fn kind(input: &mut (impl Read + Seek)) -> Result<Kind, Error> {
     }
 }
 
-/// Refuses a workbook beyond the limits, or returns its inflated size and the length of its longest shared text.
-/// Every part is inflated, because its declared size may be false.
+/// Refuses a workbook beyond the limits, or returns its inflated size and the length of its longest
+/// shared text. Every part is inflated, because its declared size may be false.
 pub(super) fn check(input: &mut (impl Read + Seek), format: Format) -> Result<(u64, u64), Error> {
     let mut zip = ZipArchive::new(input).map_err(damaged)?;
     let limit = if format == Format::Ods { MAX_ODS_INFLATED_BYTES } else { MAX_INFLATED_BYTES };

@@ -48,7 +48,8 @@ fn serial(value: &ExcelDateTime) -> Cell {
     if value.is_duration() || (0.0..1.0).contains(&days) {
         return duration(days * 86_400.0);
     }
-    // Calamine has no accessor for the date system, and its own conversion clamps values that are out of range.
+    // Calamine has no accessor for the date system, and its own conversion clamps values that are
+    // out of range.
     let is_1904 = *value == ExcelDateTime::new(days, ExcelDateTimeType::DateTime, true);
     match values::serial_date(days, is_1904) {
         Some(date) => time(&date.to_string()),

@@ -1,7 +1,7 @@
 //! Display formats in Excel's notation, such as `0%` and `"OEA-"0000`.
 //!
-//! Only the parts that change a value's meaning are applied: text, zeros and scale. A formatting library would also
-//! round and group the digits, and would not report the scale.
+//! Only the parts that change a value's meaning are applied: text, zeros and scale. A formatting
+//! library would also round and group the digits, and would not report the scale.
 
 use std::cmp::Ordering;
 
@@ -44,7 +44,8 @@ impl Token {
     }
 }
 
-/// The format of positive numbers, negative numbers, zero or text, or of the numbers that meet a condition.
+/// The format of positive numbers, negative numbers, zero or text, or of the numbers that meet a
+/// condition.
 #[derive(Default)]
 struct Section {
     tokens: Vec<Token>,

@@ -11,8 +11,8 @@ use crate::{
 /// Bytes that each cell of a merged range counts towards the limit, beside its text.
 const MERGED_CELL_BYTES: usize = 8;
 
-/// Passes each line that shows a value of its own to `visit`, until that returns false. The cells have their row and
-/// column counted from 0. Formats and merged cells may add `max_text` bytes.
+/// Passes each line that shows a value of its own to `visit`, until that returns false. The cells
+/// have their row and column counted from 0. Formats and merged cells may add `max_text` bytes.
 pub(super) fn assemble<E: From<Error>>(
     cells: impl Iterator<Item = Result<(u32, u32, Cell), Error>>,
     look: &Look,
@@ -76,7 +76,8 @@ pub(super) fn assemble<E: From<Error>>(
 struct Merges<'a> {
     /// The ranges that start further down, in order.
     waiting: &'a [Area],
-    /// The ranges that cover the current line by their first column, with their value and whether it is struck through.
+    /// The ranges that cover the current line by their first column, with their value and whether
+    /// it is struck through.
     open: BTreeMap<u32, (Area, Cell, bool)>,
     added: u64,
 }

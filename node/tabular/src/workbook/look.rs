@@ -1,4 +1,5 @@
-//! The appearance of a sheet, whatever its format: all that its author sees beside the stored values.
+//! The appearance of a sheet, whatever its format: all that its author sees beside the stored
+//! values.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -65,7 +66,8 @@ impl Formats {
 pub(super) enum Results {
     #[default]
     Calculated,
-    /// The workbook is calculated when it is opened. Its writer may have saved 0 or an empty text for each result.
+    /// The workbook is calculated when it is opened. Its writer may have saved 0 or an empty text
+    /// for each result.
     OnLoad,
     /// The workbook was saved without being calculated.
     Outdated,

@@ -1,5 +1,6 @@
-//! XLSX, ODS and XLS workbooks. Each format supplies the stored values of a sheet and its [`Look`], from which
-//! [`assemble`] builds the lines that the author sees. Calamine reads the values of XLSX and ODS.
+//! XLSX, ODS and XLS workbooks. Each format supplies the stored values of a sheet and its [`Look`],
+//! from which [`assemble`] builds the lines that the author sees. Calamine reads the values of XLSX
+//! and ODS.
 
 mod archive;
 mod cell;
@@ -33,11 +34,13 @@ use crate::{
 /// Most sheets among which the table is sought.
 const MAX_SHEETS: usize = 256;
 
-/// Bytes of shared text that cells may repeat for each inflated byte, beyond [`MAX_SHARED_STRINGS_BYTES`]. A cell takes
-/// about 35 bytes, so a table of any length can average 140 bytes in each cell.
+/// Bytes of shared text that cells may repeat for each inflated byte, beyond
+/// [`MAX_SHARED_STRINGS_BYTES`]. A cell takes about 35 bytes, so a table of any length can average
+/// 140 bytes in each cell.
 const MAX_EXPANSION: u64 = 4;
 
-/// Length of a shared text above which the limits are checked in a first pass, before the caller spends time on rows.
+/// Length of a shared text above which the limits are checked in a first pass, before the caller
+/// spends time on rows.
 const LONG_TEXT_BYTES: u64 = 4096;
 
 pub(crate) fn read<S, E: From<Error>>(
@@ -92,7 +95,8 @@ pub(crate) fn read_lines(
     Ok(Head { format, sheet: Some(sheet), other_sheets: book.others, ..Head::default() })
 }
 
-/// Opens a workbook. Also returns the sheet that holds the table, and the length of the longest shared text.
+/// Opens a workbook. Also returns the sheet that holds the table, and the length of the longest
+/// shared text.
 fn open<'a, R: Read + Seek>(
     input: &'a RefCell<R>,
     format: Format,

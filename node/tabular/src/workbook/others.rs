@@ -16,7 +16,8 @@ impl OtherSheet {
         OtherSheet { name: name.into(), rows: 0, prose: Some(Vec::new()) }
     }
 
-    /// Counts a line. A sheet is prose while each line is one sentence, except for a title without digits.
+    /// Counts a line. A sheet is prose while each line is one sentence, except for a title without
+    /// digits.
     pub(super) fn add(&mut self, line: &Line) {
         self.rows += 1;
         let is_title = |text: &str| self.rows == 1 && !text.contains(char::is_numeric);

@@ -1,4 +1,5 @@
-//! Reads the appearance of an XLSX sheet. This takes a pass of its own, because merged ranges follow the cells.
+//! Reads the appearance of an XLSX sheet. This takes a pass of its own, because merged ranges
+//! follow the cells.
 
 use std::{
     collections::BTreeMap,

@@ -5,8 +5,8 @@ use crate::{
     writing::{RELATIONSHIPS, zip},
 };
 
-/// Builds a workbook from each sheet's attributes and rows. Style 1 is a date, and style 2 is a duration.
-/// Shared text 1 has 32 KiB.
+/// Builds a workbook from each sheet's attributes and rows. Style 1 is a date, and style 2 is a
+/// duration. Shared text 1 has 32 KiB.
 pub(crate) fn xlsx(is_1904: bool, sheets: &[(&str, &str)]) -> Vec<u8> {
     let mut listed = String::new();
     let mut links = String::new();

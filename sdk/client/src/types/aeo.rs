@@ -72,8 +72,9 @@ pub struct StandingAuthorization {
     /// The authorization.
     #[serde(flatten)]
     pub authorization: Authorization,
-    /// Status at the effective time: `not-yet-valid`, `valid`, `suspended`, `expired`, `revoked`, `withdrawn` or
-    /// `annulled`. After the issuer's removal, `issuer-left` replaces the first three.
+    /// Status at the effective time: `not-yet-valid`, `valid`, `suspended`, `expired`, `revoked`,
+    /// `withdrawn` or `annulled`. After the issuer's removal, `issuer-left` replaces the first
+    /// three.
     pub standing: String,
     /// Whether the authorization is in force, which means that `standing` is `valid`.
     pub in_force: bool,
@@ -92,8 +93,8 @@ pub struct FoundAnswer {
     pub identifier: String,
     /// Lookup tag under the channel's lookup key.
     pub tag: String,
-    /// The operator with this identifier, then the operators to which aliases resolve for the node's member. Empty if
-    /// no member has granted an authorization.
+    /// The operator with this identifier, then the operators to which aliases resolve for the
+    /// node's member. Empty if no member has granted an authorization.
     pub operators: Vec<FoundOperator>,
     /// The state and times of the response.
     #[serde(flatten)]
@@ -112,7 +113,8 @@ impl FoundAnswer {
 pub struct FoundOperator {
     /// Lookup tag of the operator.
     pub operator: String,
-    /// The alias declarations that resolved to the operator; empty if the identifier is the operator's own.
+    /// The alias declarations that resolved to the operator; empty if the identifier is the
+    /// operator's own.
     pub via: Vec<Via>,
     /// The authorizations, sorted by member and number.
     pub authorizations: Vec<StandingAuthorization>,
@@ -142,7 +144,8 @@ pub struct NumberAnswer {
 pub struct HistoryAnswer {
     /// The entries, oldest first.
     pub entries: Vec<HistoryEntry>,
-    /// Index of the first entry of the next page. If this page is empty, that entry does not exist yet.
+    /// Index of the first entry of the next page. If this page is empty, that entry does not exist
+    /// yet.
     pub next: u64,
     /// The ledger state that was read.
     #[serde(flatten)]
@@ -359,7 +362,8 @@ pub struct Departure {
 pub struct BenefitAnswer {
     /// Whether the benefit is due.
     pub due: bool,
-    /// Reason code: `due`, or the reason why the benefit is not due (`suspended`, `mra-ended`, ...).
+    /// Reason code: `due`, or the reason why the benefit is not due (`suspended`, `mra-ended`,
+    /// ...).
     pub reason: String,
     /// The reason as a human-readable sentence.
     pub explanation: String,

@@ -13,8 +13,8 @@ pub struct CertifyRequest {
     pub scheme: String,
     /// The operator's identifier; spaces, hyphens, dots and slashes do not matter.
     pub identifier: String,
-    /// A number the member has never used: 1 to 24 letters, digits and hyphens. The node stores letters in
-    /// upper case, and spaces and slashes as hyphens.
+    /// A number the member has never used: 1 to 24 letters, digits and hyphens. The node stores
+    /// letters in upper case, and spaces and slashes as hyphens.
     pub number: String,
     /// `AEOC`, `AEOS` or both.
     pub types: Vec<String>,
@@ -37,7 +37,8 @@ pub struct CertifyRequest {
 /// An amendment of an authorization. It states all new terms, including the unchanged ones.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct AmendRequest {
-    /// Scheme of the operator's identifier. Leave this and `identifier` empty to select by `number` alone.
+    /// Scheme of the operator's identifier. Leave this and `identifier` empty to select by `number`
+    /// alone.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub scheme: String,
     /// The operator's identifier.
@@ -59,7 +60,8 @@ pub struct AmendRequest {
     /// Commitment of the private record, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub record: Option<String>,
-    /// Effective time: a date (its start in UTC), an RFC 3339 time or Unix time in milliseconds; default: now.
+    /// Effective time: a date (its start in UTC), an RFC 3339 time or Unix time in milliseconds;
+    /// default: now.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub effective: Option<String>,
 }
@@ -67,7 +69,8 @@ pub struct AmendRequest {
 /// A change of an authorization's status.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct ChangeRequest {
-    /// Scheme of the operator's identifier. Leave this and `identifier` empty to select by `number` alone.
+    /// Scheme of the operator's identifier. Leave this and `identifier` empty to select by `number`
+    /// alone.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub scheme: String,
     /// The operator's identifier.
@@ -79,7 +82,8 @@ pub struct ChangeRequest {
     pub class: String,
     /// The member's own reference of its decision; may be empty.
     pub reference: String,
-    /// Effective time: a date (its start in UTC), an RFC 3339 time or Unix time in milliseconds; default: now.
+    /// Effective time: a date (its start in UTC), an RFC 3339 time or Unix time in milliseconds;
+    /// default: now.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub effective: Option<String>,
 }
@@ -134,7 +138,8 @@ pub struct BatchAnswer {
     pub accepted: usize,
     /// Number of rows that were refused before or after submission.
     pub refused: usize,
-    /// One outcome for each row, in the order of the request; `None` for a valid row that was not submitted.
+    /// One outcome for each row, in the order of the request; `None` for a valid row that was not
+    /// submitted.
     pub results: Vec<Option<ItemAnswer>>,
 }
 
@@ -206,14 +211,16 @@ pub struct Activation {
     pub from: String,
 }
 
-/// The effective time, recorded time and consistency of a query. A time is a date (its last millisecond in UTC), an RFC
-/// 3339 time or Unix time in milliseconds.
+/// The effective time, recorded time and consistency of a query. A time is a date (its last
+/// millisecond in UTC), an RFC 3339 time or Unix time in milliseconds.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct Asked {
-    /// Effective time: the moment that the query is about. Default: `known`, or now if both are absent.
+    /// Effective time: the moment that the query is about. Default: `known`, or now if both are
+    /// absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub effective: Option<String>,
-    /// Recorded time: only data that the ledger had recorded by then counts. Default: all recorded data.
+    /// Recorded time: only data that the ledger had recorded by then counts. Default: all recorded
+    /// data.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub known: Option<String>,
     /// The read consistency.

@@ -20,11 +20,13 @@ pub struct AuthorizationVersions {
     pub as_of: AsOf,
 }
 
-/// A span of time whose status contradicts the last day of its period, because that day took effect only later.
+/// A span of time whose status contradicts the last day of its period, because that day took effect
+/// only later.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct KeptStatus {
-    /// The status during the span: `valid` or `suspended` after the last day, or `expired` before it.
+    /// The status during the span: `valid` or `suspended` after the last day, or `expired` before
+    /// it.
     pub standing: String,
     /// Start of the span, Unix time in milliseconds.
     pub from_ms: u64,
@@ -68,7 +70,8 @@ pub struct ChangedTerm {
 pub struct ChangeGuard {
     /// The version that the authorization must have.
     pub follows: Option<u32>,
-    /// The terms ([`ChangedTerm::term`]) in which an amendment may overwrite amendments that take effect later.
+    /// The terms ([`ChangedTerm::term`]) in which an amendment may overwrite amendments that take
+    /// effect later.
     pub overwrite: Vec<String>,
     /// The first day (UTC) of a new period that an amendment grants under the same number.
     pub renew_from: Option<String>,

@@ -28,16 +28,19 @@ pub struct SharingTerms {
     /// SHA-256 of the legal text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub text: Option<String>,
-    /// Retention period at a receiver, in days after a record was recorded. Default: as long as the owner allows.
+    /// Retention period at a receiver, in days after a record was recorded. Default: as long as the
+    /// owner allows.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub keep_days: Option<u32>,
     /// Id of an agreement that this one replaces between the parties that sign this one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replaces: Option<String>,
-    /// Permitted onward transfer: `with-consent` of the owner, or to `national-authorities`; none if absent.
+    /// Permitted onward transfer: `with-consent` of the owner, or to `national-authorities`; none
+    /// if absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub onward: Option<String>,
-    /// Whether each party needs two supervisors: one initials the agreement, and another signs it within seven days.
+    /// Whether each party needs two supervisors: one initials the agreement, and another signs it
+    /// within seven days.
     #[serde(default)]
     pub two_persons: bool,
 }
@@ -88,7 +91,8 @@ pub struct Agreement {
 pub struct Party {
     /// The member.
     pub member: String,
-    /// Time at which the first of two supervisors initialled the agreement; present until the second one signs.
+    /// Time at which the first of two supervisors initialled the agreement; present until the
+    /// second one signs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub initialled_ms: Option<u64>,
     /// Time since which the member is bound; absent until the member signs.

@@ -120,7 +120,8 @@ pub struct Evidence {
     pub node: u64,
     /// The member that runs the accused node.
     pub member: String,
-    /// The misconduct that the evidence proves; `None` if only the responding node's ledger contradicts the accused.
+    /// The misconduct that the evidence proves; `None` if only the responding node's ledger
+    /// contradicts the accused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub misconduct: Option<String>,
     /// Ledger time at which the responding node detected the misconduct, Unix time in milliseconds.

@@ -28,7 +28,8 @@ pub struct Channel {
 pub struct ChannelDifference {
     /// Name of the channel.
     pub channel: String,
-    /// `governance-not-enabled`, `root-key`, `root-key-unsealed`, `admin-key`, `ended-key` or `not-compared`.
+    /// `governance-not-enabled`, `root-key`, `root-key-unsealed`, `admin-key`, `ended-key` or
+    /// `not-compared`.
     pub code: String,
     /// Id of the key that the channel lacks, or must no longer accept.
     pub key_id: Option<String>,

@@ -36,7 +36,8 @@ pub struct IssueRequest {
 pub struct NewHolder {
     /// The holder's Ed25519 public key.
     pub key: String,
-    /// The holder's signature over transfer number 0 ([`HandOver`](precinto_protocol::documents::HandOver)).
+    /// The holder's signature over transfer number 0
+    /// ([`HandOver`](precinto_protocol::documents::HandOver)).
     pub acceptance: String,
 }
 
@@ -48,9 +49,11 @@ pub struct TransferRequest {
     pub to: Option<String>,
     /// Number of this transfer: the title's current number plus one.
     pub number: u32,
-    /// The present holder's signature over the [`HandOver`](precinto_protocol::documents::HandOver).
+    /// The present holder's signature over the
+    /// [`HandOver`](precinto_protocol::documents::HandOver).
     pub signature: String,
-    /// The next holder's signature over the same data. Required with `to`, and not allowed without `to`.
+    /// The next holder's signature over the same data. Required with `to`, and not allowed without
+    /// `to`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub acceptance: Option<String>,
 }
@@ -83,7 +86,8 @@ pub struct DocumentAnswer {
     pub document: Hash,
     /// The kind of document, as [`IssueRequest::kind`].
     pub kind: String,
-    /// Status: `valid`, `not-yet-valid`, `expired`, `revoked`, `replaced`, `surrendered` or `issuer-left`.
+    /// Status: `valid`, `not-yet-valid`, `expired`, `revoked`, `replaced`, `surrendered` or
+    /// `issuer-left`.
     pub standing: String,
     /// The member that issued the document.
     pub issuer: String,
@@ -184,13 +188,15 @@ impl From<RecordedMovement> for CarnetMovement {
 /// The filter of a list of documents. A document must meet every condition that is set.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize)]
 pub struct DocumentFilter {
-    /// Only documents that this member issued. If `issuer`, `holder` and `text` are all absent: the node's member.
+    /// Only documents that this member issued. If `issuer`, `holder` and `text` are all absent: the
+    /// node's member.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub issuer: Option<String>,
     /// Only documents whose title holder has this public key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub holder: Option<String>,
-    /// Words from a document's content, or its number. Finds only documents for which the node has a record.
+    /// Words from a document's content, or its number. Finds only documents for which the node has
+    /// a record.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub text: Option<String>,
     /// Only documents of this kind.
@@ -210,7 +216,8 @@ pub struct DocumentFilter {
 /// A page of documents.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DocumentsAnswer {
-    /// The documents, in order of issue. A `holder` filter sorts them by digest, and a `text` filter newest first.
+    /// The documents, in order of issue. A `holder` filter sorts them by digest, and a `text`
+    /// filter newest first.
     pub documents: Vec<DocumentAnswer>,
     /// `cursor` of the next page; absent on the last.
     pub next: Option<String>,
@@ -233,7 +240,8 @@ pub struct Title {
 /// The goods of an ATA carnet at one location.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PlacedGoods {
-    /// The member in whose country the goods are; absent for goods in transit between two countries.
+    /// The member in whose country the goods are; absent for goods in transit between two
+    /// countries.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub place: Option<String>,
     /// The number of pieces of each item, starting with item 1.

@@ -183,7 +183,8 @@ pub struct Proposal {
     pub ballots: Vec<Ballot>,
     /// The nodes' reports, if it installs a module or activates a protocol version.
     pub installs: Option<Installs>,
-    /// The condition that an accepted proposal waits for: `installs`, `time`, `height` or `node-change`.
+    /// The condition that an accepted proposal waits for: `installs`, `time`, `height` or
+    /// `node-change`.
     pub waiting: Option<String>,
     /// The problems that the pending proposal would cause if it took effect now.
     pub warnings: Vec<ProposalWarning>,
@@ -192,7 +193,8 @@ pub struct Proposal {
 /// One value before and after a proposal.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ProposalChange {
-    /// `member`, `node`, `parameter`, `contract`, `policy`, `protocol`, or `proposal` for a cancellation.
+    /// `member`, `node`, `parameter`, `contract`, `policy`, `protocol`, or `proposal` for a
+    /// cancellation.
     pub subject: String,
     /// Id or name of the subject; empty for the protocol version.
     pub name: String,

@@ -31,7 +31,8 @@ pub struct ExchangeReport {
     /// The own records with a file that is lost, or was never attached.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lost_files: Option<LostRecords>,
-    /// The progress of the recovery; present until all nodes that may hold the member's records have replied.
+    /// The progress of the recovery; present until all nodes that may hold the member's records
+    /// have replied.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recovery: Option<RecordRecovery>,
 }

@@ -20,12 +20,14 @@ pub struct StatusChanges {
     /// Partners' recent findings on own AEOs and watched operators.
     #[serde(default)]
     pub findings: Vec<FindingNotice>,
-    /// Number of findings, including those beyond the limit; absent while the node cannot list them.
+    /// Number of findings, including those beyond the limit; absent while the node cannot list
+    /// them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub total_findings: Option<usize>,
     /// Whether names are missing because the node is still indexing them.
     pub indexing: bool,
-    /// The next time at which any authorization changes without a transaction, Unix time in milliseconds.
+    /// The next time at which any authorization changes without a transaction, Unix time in
+    /// milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub changes_ms: Option<u64>,
     /// The ledger state that was read.
@@ -41,8 +43,8 @@ pub struct StatusChange {
     pub authorization: AuthorizationRow,
     /// Whether the change is a loss.
     pub lost: bool,
-    /// `status`, `eligibility`, `scheduled`, or `backdated` if past days lost validity or benefits. A node before release
-    /// 0.4 names none, and lists only changes of status.
+    /// `status`, `eligibility`, `scheduled`, or `backdated` if past days lost validity or benefits.
+    /// A node before release 0.4 names none, and lists only changes of status.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<String>,
     /// With the cause `eligibility`: the benefits that were lost or gained.

@@ -18,19 +18,22 @@ pub struct ImportOptions {
     /// Whether differing terms and names are only reported.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub no_amend: bool,
-    /// `renew` or `correct`: the meaning of a new first day, if the row's last day is not later too.
+    /// `renew` or `correct`: the meaning of a new first day, if the row's last day is not later
+    /// too.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first_day: Option<String>,
-    /// The reason class of [`ListedNumbers::suspend_missing`]. A row then reinstates an authorization that was
-    /// suspended because an earlier import file omitted it.
+    /// The reason class of [`ListedNumbers::suspend_missing`]. A row then reinstates an
+    /// authorization that was suspended because an earlier import file omitted it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub suspend_missing: Option<String>,
-    /// For [`Client::aeo_plan`](crate::Client::aeo_plan): the sender of the XML message that has the rows.
+    /// For [`Client::aeo_plan`](crate::Client::aeo_plan): the sender of the XML message that has
+    /// the rows.
     #[serde(skip)]
     pub sender: Option<String>,
 }
 
-/// The authorization numbers in an import file, and the options for authorizations that are missing from the file.
+/// The authorization numbers in an import file, and the options for authorizations that are missing
+/// from the file.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 #[non_exhaustive]
 pub struct ListedNumbers {
@@ -75,11 +78,14 @@ pub struct PlannedRow {
     pub lines: Vec<u64>,
     /// Position among the rows, if rows share a line.
     pub position: Option<u32>,
-    /// The reasons why the row cannot be imported. A `status_change` of the row applies despite these errors.
+    /// The reasons why the row cannot be imported. A `status_change` of the row applies despite
+    /// these errors.
     pub errors: Vec<PlannedError>,
-    /// `new`, `amend`, `unchanged`, `conflict`, or `status` for a row that has only a `status_change`.
+    /// `new`, `amend`, `unchanged`, `conflict`, or `status` for a row that has only a
+    /// `status_change`.
     pub verdict: Option<String>,
-    /// With `amend`: `renewal`, `extension`, `correction` or `consent`; absent for other amendments.
+    /// With `amend`: `renewal`, `extension`, `correction` or `consent`; absent for other
+    /// amendments.
     pub amendment: Option<String>,
     /// With `amend`: the spans after the row's last day that keep their status.
     #[serde(default)]
@@ -89,7 +95,8 @@ pub struct PlannedRow {
     /// The terms and the name that differ from the ledger.
     #[serde(default)]
     pub differences: Vec<PlannedChange>,
-    /// The row of [`Client::aeo_batch_of`](crate::Client::aeo_batch_of) that grants or amends the authorization.
+    /// The row of [`Client::aeo_batch_of`](crate::Client::aeo_batch_of) that grants or amends the
+    /// authorization.
     pub request: Option<Box<RawValue>>,
     /// The planned handling of a status that differs from the ledger.
     pub status_change: Option<PlannedStatus>,

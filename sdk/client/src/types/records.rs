@@ -11,7 +11,8 @@ use crate::error::Problem;
 /// The outcomes of filing documents.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct FiledAnswer {
-    /// Number of valid documents. Unless the request was only a check, they are on the ledger or on their way to it.
+    /// Number of valid documents. Unless the request was only a check, they are on the ledger or on
+    /// their way to it.
     pub good: usize,
     /// Number of documents that were refused.
     pub refused: usize,
@@ -22,8 +23,8 @@ pub struct FiledAnswer {
 /// The outcome of filing one document.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Filing {
-    /// `good` (only checked), `unchanged` (the ledger already has this content), `filed`, `proposed` (awaits four-eyes
-    /// approval) or `refused`.
+    /// `good` (only checked), `unchanged` (the ledger already has this content), `filed`,
+    /// `proposed` (awaits four-eyes approval) or `refused`.
     pub outcome: String,
     /// Id of the record.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -53,8 +54,8 @@ pub struct FilingOptions {
     pub mode: BatchMode,
     /// Whether the node fills in the fields that a control result may omit.
     pub complete: bool,
-    /// For each document, the version on which it is based: 0 if the record must be new, `None` for any
-    /// version. May be empty.
+    /// For each document, the version on which it is based: 0 if the record must be new, `None` for
+    /// any version. May be empty.
     pub follows: Vec<Option<u32>>,
 }
 
@@ -72,7 +73,8 @@ pub struct ComparedFiling {
     /// The outcome.
     #[serde(flatten)]
     pub filing: Filing,
-    /// For the outcome `good`: the comparison with the record. Nodes of earlier releases return none.
+    /// For the outcome `good`: the comparison with the record. Nodes of earlier releases return
+    /// none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub comparison: Option<Comparison>,
 }
@@ -81,11 +83,13 @@ pub struct ComparedFiling {
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Comparison {
-    /// `new`, `unchanged`, `correction`, `earlier` (the document may repeat a replaced version) or `withdrawn`.
+    /// `new`, `unchanged`, `correction`, `earlier` (the document may repeat a replaced version) or
+    /// `withdrawn`.
     pub verdict: String,
     /// Number of the newest version; 0 if the record is new.
     pub newest: u32,
-    /// For `earlier`: the repeated version; `None` if the node cannot compare with all earlier versions.
+    /// For `earlier`: the repeated version; `None` if the node cannot compare with all earlier
+    /// versions.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub repeats: Option<u32>,
     /// Up to 20 differences from the newest version.
@@ -100,8 +104,9 @@ pub struct Comparison {
 }
 
 impl Comparison {
-    /// Returns the entry of [`FilingOptions::follows`] for the compared document. A document that repeats a
-    /// replaced version names the newest version only with `restore`, so that the node otherwise refuses it.
+    /// Returns the entry of [`FilingOptions::follows`] for the compared document. A document that
+    /// repeats a replaced version names the newest version only with `restore`, so that the node
+    /// otherwise refuses it.
     pub fn follows(&self, restore: bool) -> Option<u32> {
         (restore || self.verdict != "earlier").then_some(self.newest)
     }
@@ -127,7 +132,8 @@ pub struct RecordFilter {
     /// The administration's own reference.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reference: Option<String>,
-    /// A scheme and an identifier of the consignment or of an operator, as in `container CSQU3054383`.
+    /// A scheme and an identifier of the consignment or of an operator, as in
+    /// `container CSQU3054383`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub identifier: Option<String>,
     /// Commodity code: 2, 4 or 6 digits.
@@ -145,7 +151,8 @@ pub struct RecordFilter {
     /// Words to search for in descriptions and remarks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub text: Option<String>,
-    /// Earliest time of the control or image: a date, an RFC 3339 time or Unix time in milliseconds.
+    /// Earliest time of the control or image: a date, an RFC 3339 time or Unix time in
+    /// milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
     /// Latest time of the control or image. A date means the end of that day.
@@ -159,7 +166,8 @@ pub struct RecordScope {
     /// Only own records, and partners' records that are shared for this purpose.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub purpose: Option<String>,
-    /// Deprecated: use the feed. Only records that changed or arrived since a date, a time or an earlier `resume`.
+    /// Deprecated: use the feed. Only records that changed or arrived since a date, a time or an
+    /// earlier `resume`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub changed_since: Option<String>,
 }
@@ -169,7 +177,8 @@ pub struct RecordScope {
 pub struct Coverage {
     /// Usable records by owner and agreement.
     pub sources: Vec<CoveredRecords>,
-    /// Partners' records at the node that no agreement in force shares (for the purpose, if one was requested).
+    /// Partners' records at the node that no agreement in force shares (for the purpose, if one was
+    /// requested).
     pub not_covered: u64,
 }
 
@@ -224,7 +233,8 @@ pub struct RecordsAnswer {
     /// Matching records that the page leaves out because they are not shared for the purpose.
     #[serde(default)]
     pub excluded: u64,
-    /// Deprecated: use the feed. On the first page: the [`RecordScope::changed_since`] value for later changes.
+    /// Deprecated: use the feed. On the first page: the [`RecordScope::changed_since`] value for
+    /// later changes.
     pub resume: Option<String>,
 }
 
@@ -246,7 +256,8 @@ pub struct KeptRecord {
     pub withdrawn: Option<String>,
     /// The public part of the record, which is on the ledger.
     pub public: PublicRecord,
-    /// The delays until the version was recorded; absent if the node cannot determine them from its document.
+    /// The delays until the version was recorded; absent if the node cannot determine them from its
+    /// document.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub delay: Option<Delay>,
     /// The document as its author wrote it; absent if the node does not have it.
@@ -284,7 +295,8 @@ pub struct RecordVersion {
     /// The version.
     #[serde(flatten)]
     pub version: KeptRecord,
-    /// The author and the method of the assessment; absent if the document omits them, or the node lacks the document.
+    /// The author and the method of the assessment; absent if the document omits them, or the node
+    /// lacks the document.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub author: Option<Value>,
     /// The differences from the previous version; absent if the node does not have both documents.
@@ -365,10 +377,12 @@ pub struct Partner {
     pub total: Deliveries,
     /// The counts for each agreement that covers records, by agreement id.
     pub agreements: BTreeMap<String, Deliveries>,
-    /// Time up to which all of the partner's nodes have delivered access reports; `None` if one has not reported yet.
+    /// Time up to which all of the partner's nodes have delivered access reports; `None` if one has
+    /// not reported yet.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub told_ms: Option<u64>,
-    /// Number of periods for which a partner's node notarized an access report, but delivered none or a different one.
+    /// Number of periods for which a partner's node notarized an access report, but delivered none
+    /// or a different one.
     pub untold: u64,
 }
 
@@ -377,7 +391,8 @@ pub struct Partner {
 pub struct Deliveries {
     /// Number of records that the partner has received and verified.
     pub given: u64,
-    /// Number of records pending delivery: the partner may receive them, but has not acknowledged them.
+    /// Number of records pending delivery: the partner may receive them, but has not acknowledged
+    /// them.
     pub owed: u64,
     /// Time since which a delivery has been pending.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -388,7 +403,8 @@ pub struct Deliveries {
     pub refused: u64,
     /// Number of the partner's records that the node holds.
     pub held: u64,
-    /// Number of missing records: the partner's records that the node may receive but does not hold.
+    /// Number of missing records: the partner's records that the node may receive but does not
+    /// hold.
     pub lacking: u64,
     /// Time since which a record has been missing.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -418,7 +434,8 @@ pub struct Holder {
     /// Time at which the holder declared that it had erased the record.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub destroyed_ms: Option<u64>,
-    /// Reads of the record at that node, from the access reports that the node notarized and delivered, newest first.
+    /// Reads of the record at that node, from the access reports that the node notarized and
+    /// delivered, newest first.
     pub readers: Vec<ReadBy>,
 }
 
@@ -441,7 +458,8 @@ pub struct Reads {
     pub content: String,
     /// The readers' roles at their member.
     pub roles: Vec<String>,
-    /// The purposes that the covering agreement allowed at that time; empty if no agreement still covered the record.
+    /// The purposes that the covering agreement allowed at that time; empty if no agreement still
+    /// covered the record.
     pub purposes: Vec<String>,
     /// Number of reads.
     pub count: u32,
@@ -450,7 +468,8 @@ pub struct Reads {
     pub training: bool,
 }
 
-/// The access report of another member's node for one period, with the proof that the node notarized this report.
+/// The access report of another member's node for one period, with the proof that the node
+/// notarized this report.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ToldReading {
     /// The reporting member.

@@ -6,13 +6,15 @@ use serde::{Deserialize, Serialize};
 
 use super::{AsKnown, AsOf, Eligibility, Fault, Identifier, OperatorHit, SearchAnswer};
 
-/// A list to check. A time is a date (its last millisecond in UTC), an RFC 3339 time or Unix time in milliseconds.
+/// A list to check. A time is a date (its last millisecond in UTC), an RFC 3339 time or Unix time
+/// in milliseconds.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 #[non_exhaustive]
 pub struct ListCheck {
     /// 1 to 10,000 identifiers, authorization numbers or names, in any mixture.
     pub entries: Vec<String>,
-    /// In place of `entries`: rows of a manifest, each with any of `identifier`, `number`, `name` and `country`.
+    /// In place of `entries`: rows of a manifest, each with any of `identifier`, `number`, `name`
+    /// and `country`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub rows: Vec<BTreeMap<String, String>>,
     /// The only scheme in which the entries are read.
@@ -30,7 +32,8 @@ pub struct ListCheck {
     /// Recorded time; all recorded data if absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub known: Option<String>,
-    /// Whether [`Client::aeo_check`](crate::Client::aeo_check) counts partners' recent serious findings on each firm.
+    /// Whether [`Client::aeo_check`](crate::Client::aeo_check) counts partners' recent serious
+    /// findings on each firm.
     #[serde(skip)]
     pub findings: bool,
 }
@@ -41,7 +44,8 @@ impl ListCheck {
         ListCheck { entries: entries.into_iter().map(Into::into).collect(), ..ListCheck::default() }
     }
 
-    /// Returns the check with the times of a response, so that its proof has that response's results.
+    /// Returns the check with the times of a response, so that its proof has that response's
+    /// results.
     #[must_use]
     pub fn at(self, as_of: &AsKnown) -> ListCheck {
         ListCheck {
@@ -60,9 +64,11 @@ pub struct CheckedList {
     pub rows: Vec<CheckedRow>,
     /// Number of eligible rows.
     pub eligible: usize,
-    /// Whether the account may read names. If not, no entry matches by name or by another identifier.
+    /// Whether the account may read names. If not, no entry matches by name or by another
+    /// identifier.
     pub names: bool,
-    /// Number of authorizations whose name the node does not have for the account. A name cannot find them.
+    /// Number of authorizations whose name the node does not have for the account. A name cannot
+    /// find them.
     pub unnamed: usize,
     /// The state and times of the response.
     #[serde(flatten)]
@@ -78,7 +84,8 @@ pub struct CheckedRow {
     /// The result.
     #[serde(flatten)]
     pub result: CheckedEntry,
-    /// If requested, and the entry has one identifier or number: the number of partners' recent serious findings on the firm.
+    /// If requested, and the entry has one identifier or number: the number of partners' recent
+    /// serious findings on the firm.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub findings: Option<usize>,
 }
@@ -87,13 +94,15 @@ pub struct CheckedRow {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct CheckedEntry {
-    /// `identifier`, `number`, `other-identifier` or `name`; never eligible: `similar`, `ambiguous`, `none` or `invalid`.
+    /// `identifier`, `number`, `other-identifier` or `name`; never eligible: `similar`,
+    /// `ambiguous`, `none` or `invalid`.
     #[serde(rename = "match")]
     pub matched: String,
     /// The eligibility.
     #[serde(flatten)]
     pub decision: MraDecision,
-    /// The parts of the entry that fit the operator: `identifier`, `branch`, `number`, `name` and `country`.
+    /// The parts of the entry that fit the operator: `identifier`, `branch`, `number`, `name` and
+    /// `country`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub evidence: Vec<String>,
     /// The identifier as which the entry was read.
@@ -102,7 +111,8 @@ pub struct CheckedEntry {
     /// The deciding authorization; absent unless the entry names one operator.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub authorization: Option<AuthorizationRow>,
-    /// Up to 10 other authorizations of the operator, or candidates for a similar or ambiguous entry.
+    /// Up to 10 other authorizations of the operator, or candidates for a similar or ambiguous
+    /// entry.
     pub others: Vec<AuthorizationRow>,
     /// The reason why the entry is, or may be, mistyped.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -115,7 +125,8 @@ pub struct CheckedEntry {
 pub struct MraDecision {
     /// Whether benefits are due under at least one arrangement.
     pub eligible: bool,
-    /// A reason code of [`Eligibility`], `own-authorization`, `no-arrangement`, or why the entry names no single operator.
+    /// A reason code of [`Eligibility`], `own-authorization`, `no-arrangement`, or why the entry
+    /// names no single operator.
     pub reason: String,
     /// The result under each arrangement with the issuer, closest to eligibility first.
     pub arrangements: Vec<Eligibility>,
@@ -135,7 +146,8 @@ pub struct AuthorizationRow {
     pub standing: String,
     /// Start of that status, Unix time in milliseconds.
     pub since_ms: u64,
-    /// With `issuer-left`: the status by the issuer's own decisions. The authorization is not in force, whatever this value.
+    /// With `issuer-left`: the status by the issuer's own decisions. The authorization is not in
+    /// force, whatever this value.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub own_standing: Option<String>,
     /// AEO types.
@@ -207,7 +219,8 @@ pub struct CheckedDeclaration {
     pub effective_ms: Option<u64>,
     /// One result for each operator of the declaration, in its order.
     pub operators: Vec<DeclaredOperator>,
-    /// If requested: up to five recent serious findings of partners on the declaration's firms or containers.
+    /// If requested: up to five recent serious findings of partners on the declaration's firms or
+    /// containers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub findings: Option<Vec<super::MatchedFinding>>,
     /// If requested: the number of such findings, including those beyond five.
@@ -279,7 +292,8 @@ pub struct RegisterPage {
     pub next: Option<String>,
     /// Whether names are missing because the node is still indexing them.
     pub indexing: bool,
-    /// The next time at which any authorization changes without a transaction, Unix time in milliseconds.
+    /// The next time at which any authorization changes without a transaction, Unix time in
+    /// milliseconds.
     pub changes_ms: Option<u64>,
     /// The state and times of the response.
     #[serde(flatten)]

@@ -91,7 +91,8 @@ pub struct ThreatScore {
     pub found_codes: Vec<String>,
 }
 
-/// The sum over the lines of the score for revenue, times the value, times the share of the value that findings recovered.
+/// The sum over the lines of the score for revenue, times the value, times the share of the value
+/// that findings recovered.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct AtStake {
@@ -99,7 +100,8 @@ pub struct AtStake {
     pub amount: String,
     /// The currency of the amount.
     pub currency: String,
-    /// `value`; a node of an earlier release also has `taxes`. Only amounts of one currency and basis are comparable.
+    /// `value`; a node of an earlier release also has `taxes`. Only amounts of one currency and
+    /// basis are comparable.
     pub basis: String,
 }
 
@@ -124,7 +126,8 @@ pub struct ModelHealth {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ModelStanding {
-    /// `works`, `too-few-cases`, `not-better-than-random`, `worse-than-card`, `pending` or `unknown`.
+    /// `works`, `too-few-cases`, `not-better-than-random`, `worse-than-card`, `pending` or
+    /// `unknown`.
     pub verdict: String,
     /// The verdict and its figures in English.
     pub summary: String,

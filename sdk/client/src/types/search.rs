@@ -203,7 +203,8 @@ pub struct UnerasedRecord {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct LoadProgress {
-    /// The index: `control-results`, `deliveries`, `names`, `register` or `scans`. Later releases may add indexes.
+    /// The index: `control-results`, `deliveries`, `names`, `register` or `scans`. Later releases
+    /// may add indexes.
     pub index: String,
     /// Number of records that the node has examined.
     pub done: u64,

@@ -10,7 +10,8 @@ use super::text::as_text;
 pub struct PublishRequest {
     /// The table's name: 1 to 32 lower-case letters, digits and hyphens.
     pub name: String,
-    /// `codes`, `nomenclature`, `duties`, `exchange-rates`, `controls`, `labels`, `schema` or `correlation`.
+    /// `codes`, `nomenclature`, `duties`, `exchange-rates`, `controls`, `labels`, `schema` or
+    /// `correlation`.
     pub kind: String,
     /// The name that the table's maintainer uses for this version.
     pub label: String,
@@ -87,8 +88,8 @@ pub struct Table {
 pub struct TableReceivers {
     /// Ids of the other members that can fetch the file.
     pub members: Vec<String>,
-    /// The reason why no member can: `no-agreement`, `awaits-approval`, `no-record`, `record-withdrawn`, `no-file`,
-    /// `private-file` or `no-contract`.
+    /// The reason why no member can: `no-agreement`, `awaits-approval`, `no-record`,
+    /// `record-withdrawn`, `no-file`, `private-file` or `no-contract`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub obstacle: Option<String>,
 }

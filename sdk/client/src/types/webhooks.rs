@@ -5,9 +5,11 @@ use serde::{Deserialize, Serialize};
 /// The selection of events that a webhook receives.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct WebhookFilter {
-    /// Topics such as `aeo.suspended`, or prefixes that end with a dot, such as `aeo.`; all topics if empty.
+    /// Topics such as `aeo.suspended`, or prefixes that end with a dot, such as `aeo.`; all topics
+    /// if empty.
     pub topics: Vec<String>,
-    /// Deprecated: use the feed. Whether to report received records of other members instead of ledger events.
+    /// Deprecated: use the feed. Whether to report received records of other members instead of
+    /// ledger events.
     pub received: bool,
 }
 
@@ -48,11 +50,13 @@ pub struct Webhook {
     pub url: String,
     /// Topics; all if empty.
     pub topics: Vec<String>,
-    /// Deprecated: use the feed. Whether the webhook reports received records instead of ledger events.
+    /// Deprecated: use the feed. Whether the webhook reports received records instead of ledger
+    /// events.
     pub received: bool,
     /// Time of creation, Unix time in milliseconds.
     pub created_ms: u64,
-    /// Delivery position: every earlier event was delivered or filtered out. `feed` for a webhook of the feed.
+    /// Delivery position: every earlier event was delivered or filtered out. `feed` for a webhook
+    /// of the feed.
     pub cursor: String,
     /// Time of the last successful delivery since the node started, Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -28,9 +28,10 @@ enum Entry {
 
 /// State, context and events of a call, with the limits and checks of a node.
 ///
-/// A contract uses this type as a [`Host`]. Through that trait, a refusal is recorded, the function returns as if the
-/// key were absent, and the call fails when the contract returns. The methods named after the module's imports
-/// ([`MockHost::state_get`] and so on) return refusals directly, for use by an adapter for a WASM engine.
+/// A contract uses this type as a [`Host`]. Through that trait, a refusal is recorded, the function
+/// returns as if the key were absent, and the call fails when the contract returns. The methods
+/// named after the module's imports ([`MockHost::state_get`] and so on) return refusals directly,
+/// for use by an adapter for a WASM engine.
 #[derive(Clone)]
 pub struct MockHost {
     context: CallContext,
@@ -74,7 +75,8 @@ impl MockHost {
         &self.events
     }
 
-    /// Returns the final result of the call: the contract's `result`, unless the host refused an operation.
+    /// Returns the final result of the call: the contract's `result`, unless the host refused an
+    /// operation.
     ///
     /// # Errors
     /// The first refusal, or the contract's rejection.

@@ -14,7 +14,8 @@ use precinto_protocol::{
 use super::{ContractRunner, Entry, Failure, MockHost, Native};
 use crate::Contract;
 
-/// Time of the first block, Unix time in milliseconds: 2026-01-01, which is easy to recognize in test failures.
+/// Time of the first block, Unix time in milliseconds: 2026-01-01, which is easy to recognize in
+/// test failures.
 const START_MS: u64 = 1_767_225_600_000;
 
 /// Ledger time between two calls.
@@ -25,8 +26,8 @@ const CHANNEL: Hash = Hash([0xcc; 32]);
 /// Id of the contract under test.
 const CONTRACT: u32 = 7;
 
-/// A mock ledger that runs each call of one contract in its own block and keeps the state. A failed call leaves no
-/// writes and no events.
+/// A mock ledger that runs each call of one contract in its own block and keeps the state. A failed
+/// call leaves no writes and no events.
 pub struct MockLedger {
     runner: Box<dyn ContractRunner>,
     host: MockHost,
@@ -97,7 +98,8 @@ impl MockLedger {
     }
 }
 
-/// Returns a test signer of `member` with these roles. Its key id is derived from the member and the roles.
+/// Returns a test signer of `member` with these roles. Its key id is derived from the member and
+/// the roles.
 pub fn signer(member: &str, roles: &[Role]) -> Signer {
     let names: Vec<u8> = roles.iter().flat_map(|role| role.name().bytes()).collect();
     Signer {

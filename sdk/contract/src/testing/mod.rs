@@ -89,8 +89,8 @@ pub trait ContractRunner {
     ) -> Result<Vec<u8>, Failure>;
 }
 
-/// Runs a contract that is compiled into the test. Its output is checked by the same rules as on a node, but fuel,
-/// memory and stack are limited only in a WASM engine.
+/// Runs a contract that is compiled into the test. Its output is checked by the same rules as on a
+/// node, but fuel, memory and stack are limited only in a WASM engine.
 pub struct Native<C>(PhantomData<C>);
 
 impl<C> Native<C> {
@@ -121,7 +121,8 @@ impl<C: Contract> ContractRunner for Native<C> {
     }
 }
 
-/// Applies a node's output checks to a method's result, whose encoding may have at most `limit` bytes.
+/// Applies a node's output checks to a method's result, whose encoding may have at most `limit`
+/// bytes.
 fn received(result: crate::Result<Vec<u8>>, limit: usize) -> crate::Result<Vec<u8>> {
     let has_bad_code = result.as_ref().is_err_and(|it| !is_code(it.code.as_bytes()));
     if has_bad_code || cbor::encode(&output(result.clone())).len() > limit {

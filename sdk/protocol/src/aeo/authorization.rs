@@ -56,8 +56,8 @@ named! {
 }
 
 named! {
-    /// The last recorded status of an authorization. Expiry is not recorded: it is derived from the validity period and
-    /// the queried time ([`super::Standing`]).
+    /// The last recorded status of an authorization. Expiry is not recorded: it is derived from the
+    /// validity period and the queried time ([`super::Standing`]).
     pub enum AeoStatus {
         /// In force during its validity period.
         Valid = 0, "valid";
@@ -100,7 +100,8 @@ named! {
 }
 
 named! {
-    /// The reason for a status change, in classes that partners can act on (based on UCC DA Art. 28 to 34).
+    /// The reason for a status change, in classes that partners can act on (based on UCC DA Art. 28
+    /// to 34).
     pub enum ReasonClass {
         /// The holder requested the change.
         HolderRequest = 0, "holder-request";
@@ -145,7 +146,8 @@ pub struct Terms {
     /// The covered roles: sorted, unique, not empty.
     #[n(1)]
     pub roles: Vec<SupplyChainRole>,
-    /// Last day of validity. If `None`, the authorization is valid until it is ended (as in the EU).
+    /// Last day of validity. If `None`, the authorization is valid until it is ended (as in the
+    /// EU).
     #[n(2)]
     pub valid_until: Option<Date>,
     /// Whether the holder consents to benefits abroad, and therefore to being identified there.
@@ -191,8 +193,8 @@ pub struct Authorization {
     pub terms_ms: u64,
 }
 
-/// Arguments of the method `certify`: the caller's member grants an authorization. It takes effect at the start of its
-/// first day, which may be long past in a bulk import.
+/// Arguments of the method `certify`: the caller's member grants an authorization. It takes effect
+/// at the start of its first day, which may be long past in a bulk import.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Certify {
     /// The operator's lookup tag.
@@ -218,8 +220,9 @@ pub struct Amend {
     /// The authorization's number.
     #[n(1)]
     pub number: String,
-    /// Effective time of the new terms, Unix time in milliseconds. Defaults to the time of recording, but not before
-    /// the first day of validity. If the old or the new last day has passed, that day's end is the default.
+    /// Effective time of the new terms, Unix time in milliseconds. Defaults to the time of
+    /// recording, but not before the first day of validity. If the old or the new last day has
+    /// passed, that day's end is the default.
     #[n(2)]
     pub effective_ms: Option<u64>,
     /// The complete new terms, including the unchanged ones.
@@ -227,8 +230,8 @@ pub struct Amend {
     pub terms: Terms,
 }
 
-/// Arguments of the methods that change a status. `suspend`, `reinstate` and `withdraw` take effect with one officer's
-/// call; `revoke` and `annul` create a [`super::PendingAction`].
+/// Arguments of the methods that change a status. `suspend`, `reinstate` and `withdraw` take effect
+/// with one officer's call; `revoke` and `annul` create a [`super::PendingAction`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ChangeStatus {
     /// The operator's lookup tag.
@@ -237,15 +240,16 @@ pub struct ChangeStatus {
     /// The authorization's number.
     #[n(1)]
     pub number: String,
-    /// Effective time of the change, Unix time in milliseconds. Defaults to the time of recording (for a revocation, of
-    /// approval), but not before the first day of validity. `annul` ignores this field and takes effect at the start of
-    /// the validity period.
+    /// Effective time of the change, Unix time in milliseconds. Defaults to the time of recording
+    /// (for a revocation, of approval), but not before the first day of validity. `annul` ignores
+    /// this field and takes effect at the start of the validity period.
     #[n(2)]
     pub effective_ms: Option<u64>,
     /// The reason for the change.
     #[n(3)]
     pub class: ReasonClass,
-    /// The member's own reference for its decision, `[A-Za-z0-9./-]{0,64}`. Must not contain personal data.
+    /// The member's own reference for its decision, `[A-Za-z0-9./-]{0,64}`. Must not contain
+    /// personal data.
     #[n(4)]
     pub reference: String,
 }
@@ -261,7 +265,8 @@ pub struct Transition {
     /// Effective time of the change, Unix time in milliseconds.
     #[n(1)]
     pub effective_ms: u64,
-    /// The reason for the change. Absent for `certify`, and for `amend` unless it corrects a first day.
+    /// The reason for the change. Absent for `certify`, and for `amend` unless it corrects a first
+    /// day.
     #[n(2)]
     pub class: Option<ReasonClass>,
     /// The member's reference for its decision; may be empty.
@@ -289,8 +294,8 @@ impl Transition {
     }
 }
 
-/// A correction of the first day has an eighth element. Verifiers before release 0.4 may take the first day from the
-/// grant, and so must be unable to decode such a history.
+/// A correction of the first day has an eighth element. Verifiers before release 0.4 may take the
+/// first day from the grant, and so must be unable to decode such a history.
 impl<C> Encode<C> for Transition {
     fn encode<W: encode::Write>(
         &self,

@@ -1,4 +1,5 @@
-//! Benefit queries: whether an operator is eligible under a mutual recognition arrangement, and why.
+//! Benefit queries: whether an operator is eligible under a mutual recognition arrangement, and
+//! why.
 
 use alloc::{
     collections::BTreeSet,
@@ -23,7 +24,8 @@ pub struct BenefitQuery {
     /// Id of the arrangement.
     #[n(0)]
     pub mra: String,
-    /// The member that would grant the benefit: the administration at whose border the operator appears.
+    /// The member that would grant the benefit: the administration at whose border the operator
+    /// appears.
     #[n(1)]
     pub member: MemberId,
     /// The member that authorized the operator.
@@ -44,8 +46,9 @@ pub struct BenefitQuery {
 }
 
 named! {
-    /// The reason why a benefit is due or not. If there are several authorizations, the one closest to eligibility
-    /// decides. If several reasons apply to an authorization, the first in this order is reported.
+    /// The reason why a benefit is due or not. If there are several authorizations, the one closest
+    /// to eligibility decides. If several reasons apply to an authorization, the first in this
+    /// order is reported.
     #[derive(PartialOrd, Ord)]
     pub enum BenefitReason {
         /// No arrangement has this id.
@@ -82,7 +85,8 @@ named! {
         RoleNotHeld = 15, "role-not-held";
         /// The holder did not consent.
         NoConsent = 16, "no-consent";
-        /// The authorization is suspended; or it is valid, and the member withholds its holder's benefits.
+        /// The authorization is suspended; or it is valid, and the member withholds its holder's
+        /// benefits.
         Suspended = 17, "suspended";
         /// The benefit is due.
         Due = 18, "due";
@@ -129,7 +133,8 @@ impl BenefitAnswer {
         (self.reason, self.is_withheld())
     }
 
-    /// Applies the member's decisions on the operator, the asked tag and the `reached` operators to a benefit that is otherwise due.
+    /// Applies the member's decisions on the operator, the asked tag and the `reached` operators to
+    /// a benefit that is otherwise due.
     fn after_withholdings(
         self,
         query: &BenefitQuery,
@@ -154,8 +159,9 @@ impl BenefitAnswer {
         }
     }
 
-    /// Returns this result adjusted so that a removed member has left the arrangement at its removal. The contract
-    /// cannot read the registry, so nodes apply this function to the contract's results.
+    /// Returns this result adjusted so that a removed member has left the arrangement at its
+    /// removal. The contract cannot read the registry, so nodes apply this function to the
+    /// contract's results.
     #[must_use]
     pub fn after_removals(self, query: &BenefitQuery, former: &[FormerMember]) -> BenefitAnswer {
         let is_party =
@@ -189,7 +195,8 @@ pub fn benefit(
     benefit_with(query, as_of, mra, authorizations, &Withholdings::default())
 }
 
-/// Evaluates a benefit query against the arrangement, the operator's authorizations at `as_of`, and the withholdings.
+/// Evaluates a benefit query against the arrangement, the operator's authorizations at `as_of`, and
+/// the withholdings.
 #[doc(hidden)]
 pub fn benefit_with(
     query: &BenefitQuery,
@@ -217,8 +224,8 @@ pub fn benefit_with(
         .unwrap_or_else(|| answer((BenefitReason::UnknownOperator, None), None))
 }
 
-/// Returns the time since which the arrangement is in force between the two members, or the reason why it is not. An
-/// arrangement is effective from its agreed day, and known from its acceptance.
+/// Returns the time since which the arrangement is in force between the two members, or the reason
+/// why it is not. An arrangement is effective from its agreed day, and known from its acceptance.
 fn arrangement(query: &BenefitQuery, as_of: AsOf, mra: Option<&Mra>) -> Result<u64, Reasoned> {
     use BenefitReason::{
         MemberNotParty, MraEnded, MraNotAccepted, MraNotYetInForce, PartnerNotParty,
@@ -363,7 +370,8 @@ pub fn explain(query: &BenefitQuery, answer: &BenefitAnswer) -> String {
     format!("Not eligible for MRA benefits: {reason}.")
 }
 
-/// Returns [`explain`], followed by a sentence for each of the two members that is known to have left the network.
+/// Returns [`explain`], followed by a sentence for each of the two members that is known to have
+/// left the network.
 pub fn explain_with(query: &BenefitQuery, answer: &BenefitAnswer, removals: &Removals) -> String {
     let mut text = explain(query, answer);
     for member in BTreeSet::from([&query.member, &query.partner]) {

@@ -34,7 +34,8 @@ pub struct Eligibility {
     pub query: BenefitQuery,
     /// The result of that query.
     pub answer: BenefitAnswer,
-    /// The evaluated authorization; absent if the identifier resolves to no authorization of this issuer.
+    /// The evaluated authorization; absent if the identifier resolves to no authorization of this
+    /// issuer.
     pub authorization: Option<StandingAuthorization>,
     /// The eligible types. Each is eligible in each of `roles`.
     pub types: BTreeSet<AeoType>,
@@ -48,8 +49,8 @@ impl Question {
         Question { tag, as_of, party: None, issuer: None, aeo_type: None, role: None }
     }
 
-    /// Evaluates an authorization of `issuer`, or the lack of one, at `party`. Returns `None` if the
-    /// arrangement was not yet proposed at the recorded time.
+    /// Evaluates an authorization of `issuer`, or the lack of one, at `party`. Returns `None` if
+    /// the arrangement was not yet proposed at the recorded time.
     #[deprecated(
         note = "ignores withholdings; use `ProvenOperators::decide` or `Inquiry::verdict`"
     )]
@@ -63,8 +64,8 @@ impl Question {
         self.evaluate_with(mra, (party, issuer), authorization, &Removals::new(former.to_vec()))
     }
 
-    /// Evaluates an authorization of `issuer`, or the lack of one, at `party`, after removals and withholdings. Returns
-    /// `None` if the arrangement was not yet proposed at the recorded time.
+    /// Evaluates an authorization of `issuer`, or the lack of one, at `party`, after removals and
+    /// withholdings. Returns `None` if the arrangement was not yet proposed at the recorded time.
     #[doc(hidden)]
     pub fn evaluate_with(
         &self,
@@ -104,8 +105,9 @@ impl Question {
         Some(Eligibility { query, answer, authorization, types, roles })
     }
 
-    /// Returns the time since which a result applies to this question. If the arrangement lacks a type or role that came
-    /// from the authorization, the refusal is no older than the terms: earlier terms may have been eligible.
+    /// Returns the time since which a result applies to this question. If the arrangement lacks a
+    /// type or role that came from the authorization, the refusal is no older than the terms:
+    /// earlier terms may have been eligible.
     fn since_ms(&self, answer: &BenefitAnswer, of: Option<&StandingAuthorization>) -> Option<u64> {
         let depends_on_terms = match answer.reason {
             BenefitReason::TypeNotRecognized => self.aeo_type.is_none(),

@@ -1,11 +1,11 @@
 //! Identifier equivalence: one operator, several identifiers.
 //!
-//! A declaration states that an identifier (the *alias*) refers to an operator. Its scope depends on the declaring
-//! member, so that nobody can borrow the reputation of another member's operator:
-//! * Declared by the member that granted the authorizations (modes `sender`, `adopted`, `common`): the alias resolves,
-//!   for everyone, to *that member's* authorizations of the operator.
-//! * Declared by a receiving member (mode `receiver`): the alias resolves to the operator's authorizations for *that
-//!   member alone*.
+//! A declaration states that an identifier (the *alias*) refers to an operator. Its scope depends
+//! on the declaring member, so that nobody can borrow the reputation of another member's operator:
+//! * Declared by the member that granted the authorizations (modes `sender`, `adopted`, `common`):
+//!   the alias resolves, for everyone, to *that member's* authorizations of the operator.
+//! * Declared by a receiving member (mode `receiver`): the alias resolves to the operator's
+//!   authorizations for *that member alone*.
 
 use alloc::vec::Vec;
 
@@ -15,7 +15,8 @@ use super::PublicIdentifier;
 use crate::{hash::Hash, identity::MemberId, names::named};
 
 named! {
-    /// The way in which two administrations identify the same operator (identity models of the WCO's AEO arrangements).
+    /// The way in which two administrations identify the same operator (identity models of the
+    /// WCO's AEO arrangements).
     pub enum AliasMode {
         /// The receiving member translates the sender's identifier into its own.
         Receiver = 0, "receiver";
@@ -28,7 +29,8 @@ named! {
     }
 }
 
-/// A period in which an alias declaration was in force. Times are ledger time, Unix time in milliseconds.
+/// A period in which an alias declaration was in force. Times are ledger time, Unix time in
+/// milliseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Period {
     /// Start of the period, inclusive.
@@ -42,7 +44,8 @@ pub struct Period {
     pub mode: AliasMode,
 }
 
-/// An alias declaration. Also the payload of the events `aeo.alias-declared` and `aeo.alias-retired`.
+/// An alias declaration. Also the payload of the events `aeo.alias-declared` and
+/// `aeo.alias-retired`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Alias {
     /// Lookup tag of the alias.
@@ -74,8 +77,8 @@ impl Alias {
         self.periods.iter().find(covers).map(|period| period.mode)
     }
 
-    /// Whether the alias, as recorded at `known_ms`, resolves for `viewer` to `issuer`'s authorizations of `operator`.
-    /// An absent viewer matches any member.
+    /// Whether the alias, as recorded at `known_ms`, resolves for `viewer` to `issuer`'s
+    /// authorizations of `operator`. An absent viewer matches any member.
     pub fn reaches(
         &self,
         operator: Hash,
@@ -92,7 +95,8 @@ impl Alias {
         self.periods.last().is_some_and(|period| period.until_ms.is_none())
     }
 
-    /// Whether the alias, if declared in `mode`, resolves for `viewer` to the authorizations that `granting` issued.
+    /// Whether the alias, if declared in `mode`, resolves for `viewer` to the authorizations that
+    /// `granting` issued.
     pub fn leads(&self, mode: AliasMode, viewer: Option<&str>, granting: &str) -> bool {
         match mode {
             AliasMode::Receiver => viewer == Some(self.member.as_str()),

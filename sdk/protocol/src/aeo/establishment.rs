@@ -1,7 +1,8 @@
 //! Establishments that share their company's authorization.
 //!
-//! Brazil grants a certificate to the CNPJ of the head office, and its benefits extend to all establishments, whose CNPJs
-//! begin with the same eight characters. A certificate that is granted to the CNPJ of a branch covers only that branch.
+//! Brazil grants a certificate to the CNPJ of the head office, and its benefits extend to all
+//! establishments, whose CNPJs begin with the same eight characters. A certificate that is granted
+//! to the CNPJ of a branch covers only that branch.
 
 use alloc::{format, string::String};
 
@@ -22,7 +23,8 @@ pub fn of_root(root: &str) -> Option<String> {
     Scheme::BrCnpj.normalize_stored(&cnpj).ok().filter(|_| root.len() == CNPJ_ROOT_CHARS)
 }
 
-/// Returns the identifier of the head office, in the same scheme, if a normalized identifier is that of a branch.
+/// Returns the identifier of the head office, in the same scheme, if a normalized identifier is
+/// that of a branch.
 pub fn head_office(scheme: Scheme, identifier: &str) -> Option<String> {
     let (country, cnpj) = match scheme {
         Scheme::BrCnpj => ("", identifier),
@@ -34,7 +36,8 @@ pub fn head_office(scheme: Scheme, identifier: &str) -> Option<String> {
     of_root(&cnpj[..CNPJ_ROOT_CHARS]).map(|it| format!("{country}{it}"))
 }
 
-/// Whether a branch's `own` authorizations take precedence over its head office's: true if one is valid or suspended.
+/// Whether a branch's `own` authorizations take precedence over its head office's: true if one is
+/// valid or suspended.
 pub fn decides_alone<'a>(own: impl IntoIterator<Item = &'a StandingAuthorization>) -> bool {
     own.into_iter().any(|it| matches!(it.standing, Standing::Valid | Standing::Suspended))
 }

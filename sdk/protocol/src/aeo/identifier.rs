@@ -1,8 +1,9 @@
 //! Operator identifiers: the format and the check digits of each register.
 //!
-//! An identifier is text, never a number: some contain letters (the CNPJ from July 2026 on), and some begin with zeros,
-//! which spreadsheets drop. Normalization maps all spellings to one text, so that an operator has one lookup tag. A
-//! wrong check digit is rejected, because the tag of a mistyped identifier cannot be distinguished from a correct tag.
+//! An identifier is text, never a number: some contain letters (the CNPJ from July 2026 on), and
+//! some begin with zeros, which spreadsheets drop. Normalization maps all spellings to one text, so
+//! that an operator has one lookup tag. A wrong check digit is rejected, because the tag of a
+//! mistyped identifier cannot be distinguished from a correct tag.
 
 use alloc::{format, string::String, vec::Vec};
 
@@ -12,8 +13,8 @@ use sha2::Sha256;
 use super::spelling::{damage, is_digits, plain};
 use crate::{hash::Hash, names::named};
 
-/// Maximum length of a normalized identifier, in characters (WCO TIN). No public text confirms this length, so members
-/// may want a different one.
+/// Maximum length of a normalized identifier, in characters (WCO TIN). No public text confirms this
+/// length, so members may want a different one.
 pub const MAX_IDENTIFIER_CHARS: usize = 35;
 
 named! {
@@ -104,12 +105,12 @@ impl Scheme {
         }
     }
 
-    /// Returns the normal form of an identifier: upper case, without spaces, dashes, dots and slashes,
-    /// with the leading zeros that belong to it. Use this method to certify an operator.
+    /// Returns the normal form of an identifier: upper case, without spaces, dashes, dots and
+    /// slashes, with the leading zeros that belong to it. Use this method to certify an operator.
     ///
     /// # Errors
-    /// If the shape or the check digit is wrong, or if the spelling shows that the check digit was left
-    /// off or that a spreadsheet rewrote the identifier as a number.
+    /// If the shape or the check digit is wrong, or if the spelling shows that the check digit was
+    /// left off or that a spreadsheet rewrote the identifier as a number.
     pub fn normalize(self, text: &str) -> Result<String, IdentifierError> {
         let identifier = self.normalize_lenient(text)?;
         if self == Scheme::MxRfc && !self.check_fits(&identifier) {
@@ -118,8 +119,8 @@ impl Scheme {
         Ok(identifier)
     }
 
-    /// Like [`Scheme::normalize`], but also accepts an RFC with a wrong check digit, because Mexico has issued such
-    /// RFCs. Use this method for lookups, changes and records.
+    /// Like [`Scheme::normalize`], but also accepts an RFC with a wrong check digit, because Mexico
+    /// has issued such RFCs. Use this method for lookups, changes and records.
     ///
     /// # Errors
     /// See [`Scheme::normalize`].
@@ -133,7 +134,8 @@ impl Scheme {
     }
 
     /// Like [`Scheme::normalize_lenient`], but does not examine the spelling. Use this method for
-    /// notarized data only: earlier releases accepted damaged spellings, and their records stay valid.
+    /// notarized data only: earlier releases accepted damaged spellings, and their records stay
+    /// valid.
     ///
     /// # Errors
     /// If the shape or the check digit is wrong.
@@ -153,7 +155,8 @@ impl Scheme {
         Ok(identifier)
     }
 
-    /// Returns the text in upper case without separators; `None` if it has an invalid character or is too long.
+    /// Returns the text in upper case without separators; `None` if it has an invalid character or
+    /// is too long.
     fn significant(self, text: &str) -> Option<String> {
         let mut written = String::with_capacity(text.len().min(MAX_IDENTIFIER_CHARS + 1));
         for character in text.chars().filter_map(plain) {
@@ -173,7 +176,8 @@ impl Scheme {
         Some(written)
     }
 
-    /// Restores the leading zeros in a fixed-length register, and removes them in a variable-length register.
+    /// Restores the leading zeros in a fixed-length register, and removes them in a variable-length
+    /// register.
     fn with_zeros(self, written: &str) -> String {
         match self {
             // Their check digits tell whether zeros were all that was missing.
@@ -221,8 +225,8 @@ impl Scheme {
         }
     }
 
-    /// Whether the check characters of a well-formed identifier are correct. True if the register publishes no rule, or
-    /// no longer follows it (Ecuador).
+    /// Whether the check characters of a well-formed identifier are correct. True if the register
+    /// publishes no rule, or no longer follows it (Ecuador).
     fn check_fits(self, identifier: &str) -> bool {
         let rule = match self {
             Scheme::ArCuit => Check { weights: &[2, 3, 4, 5, 6, 7], characters: "123456789-0" },
@@ -285,8 +289,8 @@ impl Check {
     }
 }
 
-/// Verifies the check character of an RFC (SAT, annex of the rules of operation). A company's RFC is padded with a
-/// leading space.
+/// Verifies the check character of an RFC (SAT, annex of the rules of operation). A company's RFC
+/// is padded with a leading space.
 fn rfc_check(identifier: &str) -> bool {
     const ALPHABET: &str = "0123456789ABCDEFGHIJKLMN&OPQRSTUVWXYZ Ñ";
     let value = |c: char| ALPHABET.chars().position(|known| known == c).map(|at| at as u32);

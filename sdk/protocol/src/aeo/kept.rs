@@ -1,7 +1,8 @@
 //! The times at which an authorization's status contradicts the last day of its period.
 //!
-//! An amendment changes no status before its effective time, and that time is at most 366 days ago. So after a last day
-//! was moved far back, the days behind it stay valid. After a late extension, the days of the gap stay expired.
+//! An amendment changes no status before its effective time, and that time is at most 366 days ago.
+//! So after a last day was moved far back, the days behind it stay valid. After a late extension,
+//! the days of the gap stay expired.
 
 use alloc::{collections::BTreeSet, vec::Vec};
 
@@ -21,7 +22,8 @@ pub struct KeptStatus {
     pub until_ms: u64,
 }
 
-/// Returns the spans that would have another status if each period had always had its final last day, in order.
+/// Returns the spans that would have another status if each period had always had its final last
+/// day, in order.
 pub fn kept_statuses(history: &[Recorded]) -> Vec<KeptStatus> {
     let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
     let version = |index: usize| &history[index].transition.authorization;
@@ -38,7 +40,8 @@ pub fn kept_statuses(history: &[Recorded]) -> Vec<KeptStatus> {
 
     let mut kept: Vec<KeptStatus> = Vec::new();
     for ((from_ms, stood), (until_ms, _)) in line.iter().zip(line.iter().skip(1)) {
-        // A backdated renewal can override the version with the final last day, so the history supplies that day.
+        // A backdated renewal can override the version with the final last day, so the history
+        // supplies that day.
         let mut amended = stood.authorization.clone();
         let newest =
             (0..history.len()).map(version).rfind(|it| it.valid_from == amended.valid_from);

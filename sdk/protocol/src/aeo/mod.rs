@@ -1,9 +1,9 @@
-//! Calls, records and events of the `aeo` contract, which records the authorizations of Authorized Economic Operators
-//! (AEOs) and the mutual recognition arrangements under which they get benefits.
+//! Calls, records and events of the `aeo` contract, which records the authorizations of Authorized
+//! Economic Operators (AEOs) and the mutual recognition arrangements under which they get benefits.
 //!
 //! # State
-//! An operator is identified by its lookup tag, HMAC-SHA-256(channel lookup key, scheme, normalized identifier).
-//! Holders of the key can search by tag; to everyone else a tag is opaque.
+//! An operator is identified by its lookup tag, HMAC-SHA-256(channel lookup key, scheme, normalized
+//! identifier). Holders of the key can search by tag; to everyone else a tag is opaque.
 //!
 //! | key | value |
 //! |---|---|
@@ -21,8 +21,9 @@
 //! | (`x`, source tag, party, tag) | empty: index of the extensions of an open withholding |
 //!
 //! # Effective time and recorded time
-//! Every transition has an *effective* time, which its member states, and a *recorded* time, which the ledger adds.
-//! [`standing`] derives from a history the status at an effective time, as it was known at a recorded time.
+//! Every transition has an *effective* time, which its member states, and a *recorded* time, which
+//! the ledger adds. [`standing`] derives from a history the status at an effective time, as it was
+//! known at a recorded time.
 
 pub mod authorization;
 pub mod benefit;
@@ -78,5 +79,6 @@ pub const ALIAS_OF: &[u8] = b"o";
 /// First component of the keys of [`Mra`]s.
 pub const MRA: &[u8] = b"m";
 
-/// Maximum length of an authorization number in bytes, so that state keys stay within their size limit.
+/// Maximum length of an authorization number in bytes, so that state keys stay within their size
+/// limit.
 pub const MAX_NUMBER_BYTES: usize = 24;

@@ -78,8 +78,8 @@ pub struct Departure {
     pub recorded_ms: u64,
 }
 
-/// An arrangement with its acceptances and departures. Also the payload of the events `aeo.mra-proposed`,
-/// `aeo.mra-accepted` and `aeo.mra-left`.
+/// An arrangement with its acceptances and departures. Also the payload of the events
+/// `aeo.mra-proposed`, `aeo.mra-accepted` and `aeo.mra-left`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Mra {
     /// Id of the arrangement.
@@ -108,7 +108,8 @@ impl Mra {
 }
 
 impl MraTerms {
-    /// Whether these terms recognize an authorization: a party granted it, and it has a recognized type and role.
+    /// Whether these terms recognize an authorization: a party granted it, and it has a recognized
+    /// type and role.
     pub fn covers(&self, authorization: &Authorization) -> bool {
         let terms = &authorization.terms;
         self.parties.contains(&authorization.member)
@@ -142,7 +143,8 @@ pub struct LeaveMra {
     /// Id of the arrangement.
     #[n(0)]
     pub id: String,
-    /// Effective time of the departure, Unix time in milliseconds. A past time is replaced by the time of recording.
+    /// Effective time of the departure, Unix time in milliseconds. A past time is replaced by the
+    /// time of recording.
     #[n(1)]
     pub effective_ms: u64,
 }

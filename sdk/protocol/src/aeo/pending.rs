@@ -1,4 +1,5 @@
-//! Four-eyes approval (maker-checker): revoking or annulling an authorization needs two persons of its member.
+//! Four-eyes approval (maker-checker): revoking or annulling an authorization needs two persons of
+//! its member.
 
 use alloc::string::String;
 
@@ -12,8 +13,8 @@ use crate::{
     transaction::TransactionId,
 };
 
-/// Time allowed for approving a pending action: seven days of ledger time. The limit prevents a forgotten action from
-/// taking effect long after its reason has ceased.
+/// Time allowed for approving a pending action: seven days of ledger time. The limit prevents a
+/// forgotten action from taking effect long after its reason has ceased.
 pub const PENDING_FOR_MS: u64 = 7 * super::DAY_MS;
 
 /// A person as the ledger identifies them: a key, and a pseudonym if a node signed for an officer.
@@ -33,8 +34,8 @@ impl Person {
         Person { key_id: signer.key_id, pseudonym: signer.pseudonym }
     }
 
-    /// Whether `self` and `other` are different persons. If both have pseudonyms, the pseudonyms are compared,
-    /// whichever nodes signed. Otherwise, the keys are compared.
+    /// Whether `self` and `other` are different persons. If both have pseudonyms, the pseudonyms
+    /// are compared, whichever nodes signed. Otherwise, the keys are compared.
     pub fn is_other_than(&self, other: &Person) -> bool {
         match (self.pseudonym, other.pseudonym) {
             (Some(one), Some(another)) => one != another,
@@ -43,8 +44,8 @@ impl Person {
     }
 }
 
-/// A revocation or annulment that awaits approval by a second person of the member. Also the payload of the events
-/// `aeo.proposed` and `aeo.declined`.
+/// A revocation or annulment that awaits approval by a second person of the member. Also the
+/// payload of the events `aeo.proposed` and `aeo.declined`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PendingAction {
     /// The operator's lookup tag.
@@ -82,14 +83,15 @@ pub struct PendingAction {
     pub expires_ms: u64,
 }
 
-/// Arguments of the methods `approve` and `decline`. The number identifies the authorization, because a member never
-/// reuses a number.
+/// Arguments of the methods `approve` and `decline`. The number identifies the authorization,
+/// because a member never reuses a number.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Decide {
     /// The authorization's number.
     #[n(0)]
     pub number: String,
-    /// Id of the proposing transaction. It ensures that the caller decides on the proposal that they saw.
+    /// Id of the proposing transaction. It ensures that the caller decides on the proposal that
+    /// they saw.
     #[n(1)]
     pub proposal: TransactionId,
 }

@@ -1,4 +1,5 @@
-//! Eligibility for MRA benefits, decided from the listings of a verified proof (docs/assurance/FORMATS.md).
+//! Eligibility for MRA benefits, decided from the listings of a verified proof
+//! (docs/assurance/FORMATS.md).
 
 use alloc::{
     collections::{BTreeMap, BTreeSet},
@@ -72,7 +73,8 @@ impl ProvenOperators {
         proven
     }
 
-    /// Sets the removals that decisions use: [`Removals::proven`] of the same bundle. The listed withholdings stay.
+    /// Sets the removals that decisions use: [`Removals::proven`] of the same bundle. The listed
+    /// withholdings stay.
     #[must_use]
     pub fn with_removals(self, removals: Removals) -> ProvenOperators {
         let removals = removals.with_withholdings(self.removals.withholdings().clone());
@@ -102,8 +104,8 @@ impl ProvenOperators {
         Some(())
     }
 
-    /// Returns the identifiers that the proof is about: those whose aliases it lists, or, if it lists
-    /// none, those whose histories it lists.
+    /// Returns the identifiers that the proof is about: those whose aliases it lists, or, if it
+    /// lists none, those whose histories it lists.
     pub fn identifiers(&self) -> Vec<Hash> {
         match self.aliases.is_empty() {
             true => self.histories.keys().copied().collect(),
@@ -111,7 +113,8 @@ impl ProvenOperators {
         }
     }
 
-    /// Whether the proof lists an identifier's aliases, its histories, and the histories of all the aliases' operators.
+    /// Whether the proof lists an identifier's aliases, its histories, and the histories of all the
+    /// aliases' operators.
     pub fn is_complete(&self, tag: Hash) -> bool {
         self.aliases.get(&tag).is_some_and(|aliases| {
             aliases
@@ -122,8 +125,9 @@ impl ProvenOperators {
         })
     }
 
-    /// Returns the authorizations to which an identifier resolves for `viewer` (for any member if `None`), sorted by
-    /// operator, issuer and number. [`Removals::authorization`] returns the status to report.
+    /// Returns the authorizations to which an identifier resolves for `viewer` (for any member if
+    /// `None`), sorted by operator, issuer and number. [`Removals::authorization`] returns the
+    /// status to report.
     pub fn authorizations(
         &self,
         tag: Hash,
@@ -142,7 +146,8 @@ impl ProvenOperators {
         histories.filter_map(|history| standing(history, as_of)).filter(is_reached).collect()
     }
 
-    /// Evaluates a query under an arrangement. Pass `None` for an arrangement that is proven absent.
+    /// Evaluates a query under an arrangement. Pass `None` for an arrangement that is proven
+    /// absent.
     pub fn decide(&self, mra: Option<&Mra>, question: &Question) -> Decision {
         let Question { tag, as_of, .. } = *question;
         let mut results = Vec::new();
@@ -167,7 +172,8 @@ impl ProvenOperators {
                     issued.push(None);
                 }
                 let evaluate = |it: Option<StandingAuthorization>| {
-                    // One authorization is evaluated at a time, so the question must name the tag whose decision governs.
+                    // One authorization is evaluated at a time, so the question must name the tag
+                    // whose decision governs.
                     let own = it.as_ref().map_or(tag, |it| it.authorization.operator);
                     let governing = self.removals.withholdings().governing(
                         own,
@@ -205,7 +211,8 @@ impl ProvenOperators {
     }
 }
 
-/// Returns all arrangements by id, if a verified bundle lists them. The `aeo` contract has the id `contract`.
+/// Returns all arrangements by id, if a verified bundle lists them. The `aeo` contract has the id
+/// `contract`.
 pub fn read_arrangements(bundle: &ProofBundle, contract: u32) -> Option<Vec<Mra>> {
     let prefix = StateKey::new(contract).component(MRA).ok()?;
     let listing = bundle.listings().find(|it| it.prefix == prefix)?;

@@ -1,4 +1,5 @@
-//! Queries of the `aeo` contract. If a query's [`AsOf`] is absent, both times default to the current ledger time.
+//! Queries of the `aeo` contract. If a query's [`AsOf`] is absent, both times default to the
+//! current ledger time.
 
 use alloc::{string::String, vec::Vec};
 
@@ -37,7 +38,8 @@ pub struct StandingAuthorization {
     pub terms_ms: u64,
 }
 
-/// Query `find`: resolves an identifier to operators, directly and through aliases. The result is [`FindAnswer`].
+/// Query `find`: resolves an identifier to operators, directly and through aliases. The result is
+/// [`FindAnswer`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct FindQuery {
     /// Lookup tag of the identifier.
@@ -57,8 +59,8 @@ pub struct FindAnswer {
     /// The effective and recorded times to which the result applies.
     #[n(0)]
     pub as_of: AsOf,
-    /// The operator with the queried tag first, then the operators found through aliases, sorted by tag. Operators
-    /// without an authorization at `as_of` are omitted.
+    /// The operator with the queried tag first, then the operators found through aliases, sorted by
+    /// tag. Operators without an authorization at `as_of` are omitted.
     #[n(1)]
     pub operators: Vec<FoundOperator>,
 }
@@ -69,7 +71,8 @@ pub struct FoundOperator {
     /// The operator's lookup tag.
     #[n(0)]
     pub operator: Hash,
-    /// The alias declarations that resolved to this operator; empty if the queried tag is the operator's own.
+    /// The alias declarations that resolved to this operator; empty if the queried tag is the
+    /// operator's own.
     #[n(1)]
     pub via: Vec<Via>,
     /// The operator's authorizations, sorted by member and number.
@@ -88,7 +91,8 @@ pub struct Via {
     pub mode: AliasMode,
 }
 
-/// Query `number`: finds an authorization by its number. The result is an optional [`StandingAuthorization`].
+/// Query `number`: finds an authorization by its number. The result is an optional
+/// [`StandingAuthorization`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NumberQuery {
     /// The member that granted the authorization.
@@ -120,8 +124,9 @@ pub struct HistoryQuery {
     pub from: u64,
 }
 
-/// Query `list`: authorizations in key order, after a cursor. The result is [`ListPage`]. Pages requested with the same
-/// `as_of` are consistent with each other, even if changes are recorded in between.
+/// Query `list`: authorizations in key order, after a cursor. The result is [`ListPage`]. Pages
+/// requested with the same `as_of` are consistent with each other, even if changes are recorded in
+/// between.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ListQuery {
     /// The conditions that listed authorizations must meet.
@@ -138,7 +143,8 @@ pub struct ListQuery {
     pub limit: u32,
 }
 
-/// The filter of a [`ListQuery`]. An authorization is listed if it meets every condition that is present.
+/// The filter of a [`ListQuery`]. An authorization is listed if it meets every condition that is
+/// present.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
 pub struct ListFilter {
     /// Only authorizations that this member granted.
@@ -153,7 +159,8 @@ pub struct ListFilter {
     /// Only authorizations that cover this role.
     #[n(3)]
     pub role: Option<SupplyChainRole>,
-    /// Only authorizations that the arrangement with this id recognizes ([`super::MraTerms::covers`]).
+    /// Only authorizations that the arrangement with this id recognizes
+    /// ([`super::MraTerms::covers`]).
     #[n(4)]
     pub mra: Option<String>,
     /// Only authorizations whose last day of validity is on or before this day.
@@ -161,8 +168,8 @@ pub struct ListFilter {
     pub ends_by: Option<Date>,
 }
 
-/// A page of authorizations. A query examines a bounded number of keys, so a page may have fewer items than requested,
-/// or none, even if more follow.
+/// A page of authorizations. A query examines a bounded number of keys, so a page may have fewer
+/// items than requested, or none, even if more follow.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ListPage {
     /// The effective and recorded times to which the result applies.
@@ -176,8 +183,8 @@ pub struct ListPage {
     pub next: Vec<u8>,
 }
 
-/// Query `aliases`: the alias declarations of one operator, including retired ones, sorted by member and alias. The
-/// result is a CBOR array of [`super::Alias`]es.
+/// Query `aliases`: the alias declarations of one operator, including retired ones, sorted by
+/// member and alias. The result is a CBOR array of [`super::Alias`]es.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct AliasesQuery {
     /// The operator's lookup tag.
@@ -185,7 +192,8 @@ pub struct AliasesQuery {
     pub operator: Hash,
 }
 
-/// Query `pending`: a member's actions that await four-eyes approval. The result is [`PendingPage`].
+/// Query `pending`: a member's actions that await four-eyes approval. The result is
+/// [`PendingPage`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PendingQuery {
     /// The member.

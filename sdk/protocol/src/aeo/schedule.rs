@@ -1,8 +1,8 @@
 //! Scheduled and concurrent changes of an authorization.
 //!
-//! A transition overrides all earlier transitions of its kind (status or terms) from its effective time on, also those
-//! that take effect later. The functions here find what a new transition would override. The *version* of an
-//! authorization is the number of its transitions.
+//! A transition overrides all earlier transitions of its kind (status or terms) from its effective
+//! time on, also those that take effect later. The functions here find what a new transition would
+//! override. The *version* of an authorization is the number of its transitions.
 
 use alloc::{format, string::String, vec::Vec};
 
@@ -14,14 +14,16 @@ use super::{
 };
 use crate::names::named;
 
-/// Lowest result of the query `revision` at which the contract accepts [`Guarded`]. Earlier modules lack that query.
+/// Lowest result of the query `revision` at which the contract accepts [`Guarded`]. Earlier modules
+/// lack that query.
 pub const GUARDED_REVISION: u32 = 2;
 
-/// Lowest result of the query `revision` at which the contract renews authorizations, corrects first days, and accepts
-/// changes to an authorization that has expired or ended.
+/// Lowest result of the query `revision` at which the contract renews authorizations, corrects
+/// first days, and accepts changes to an authorization that has expired or ended.
 pub const RENEWING_REVISION: u32 = 3;
 
-/// Maximum distance between ledger time and a change's effective time: one year. More is treated as a typing error.
+/// Maximum distance between ledger time and a change's effective time: one year. More is treated as
+/// a typing error.
 pub const MAX_EFFECTIVE_DISTANCE_MS: u64 = 366 * super::DAY_MS;
 
 named! {
@@ -70,31 +72,37 @@ impl Term {
     }
 }
 
-/// The alternative argument format of `amend` and of the status changes: the usual arguments, and a [`Guard`].
+/// The alternative argument format of `amend` and of the status changes: the usual arguments, and a
+/// [`Guard`].
 pub type Guarded<T> = (T, Guard);
 
-/// Options that relate a change to the authorization's other changes. The optional fields need [`RENEWING_REVISION`].
+/// Options that relate a change to the authorization's other changes. The optional fields need
+/// [`RENEWING_REVISION`].
 #[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
 #[non_exhaustive]
 pub struct Guard {
-    /// The version that the author saw. The change is refused if the authorization has another version, except that a
-    /// status change may name the first of several versions that the last amendment recorded.
+    /// The version that the author saw. The change is refused if the authorization has another
+    /// version, except that a status change may name the first of several versions that the last
+    /// amendment recorded.
     #[n(0)]
     pub follows: Option<u32>,
     /// The terms in which an amendment may override amendments that take effect later.
     #[n(1)]
     pub overwrite: Vec<Term>,
-    /// Whether the change cancels the one that is scheduled for the same time. The contract then records the change
-    /// with the effective time of the status or terms that continue, so that their start time stays correct.
+    /// Whether the change cancels the one that is scheduled for the same time. The contract then
+    /// records the change with the effective time of the status or terms that continue, so that
+    /// their start time stays correct.
     #[n(2)]
     pub cancels: bool,
-    /// The first day of a new period that an amendment grants under the same number. Earlier days keep their terms.
+    /// The first day of a new period that an amendment grants under the same number. Earlier days
+    /// keep their terms.
     #[n(3)]
     pub renews_from: Option<Date>,
     /// The corrected first day of the last period, with which an amendment replaces a mistyped one.
     #[n(4)]
     pub corrected_from: Option<Date>,
-    /// Whether the proposal of a revocation also suspends the authorization, from the revocation's effective time.
+    /// Whether the proposal of a revocation also suspends the authorization, from the revocation's
+    /// effective time.
     #[n(5)]
     pub suspends: Option<bool>,
 }
@@ -113,7 +121,8 @@ impl Guard {
         }
     }
 
-    /// Checks that amending `before` to `amended` loses nothing of `later`, which takes effect at `later_ms`.
+    /// Checks that amending `before` to `amended` loses nothing of `later`, which takes effect at
+    /// `later_ms`.
     ///
     /// # Errors
     /// Returns the message for the code `later-amendment` if a term would be lost.
@@ -140,8 +149,8 @@ impl Guard {
     }
 }
 
-/// Returns the earliest day on which a transition takes effect: the first day of the first period, or the earlier of its
-/// mistyped and its corrected first day.
+/// Returns the earliest day on which a transition takes effect: the first day of the first period,
+/// or the earlier of its mistyped and its corrected first day.
 pub fn first_day(moments: &[Moment]) -> Date {
     Date::of_ms(moments.iter().map(|it| it.effective_ms).min().unwrap_or(0))
 }
@@ -152,12 +161,14 @@ pub fn deciding_at(moments: &[Moment], effective_ms: u64) -> Deciding {
         .unwrap_or(Deciding { status: 0, terms: 0 })
 }
 
-/// Returns the indexes of the amendments that take effect after a time and are not overridden, in order.
+/// Returns the indexes of the amendments that take effect after a time and are not overridden, in
+/// order.
 pub fn amendments_after(moments: &[Moment], time_ms: u64) -> Vec<usize> {
     after(moments, time_ms, false)
 }
 
-/// Returns the indexes of the changes of status that take effect after a time and are not overridden, in order.
+/// Returns the indexes of the changes of status that take effect after a time and are not
+/// overridden, in order.
 pub fn statuses_after(moments: &[Moment], time_ms: u64) -> Vec<usize> {
     after(moments, time_ms, true)
 }

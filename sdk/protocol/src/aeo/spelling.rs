@@ -19,10 +19,12 @@ pub(crate) fn plain(character: char) -> Option<char> {
 ///
 /// Returns `None` unless the result has 1 to [`MAX_NUMBER_BYTES`] letters, digits and hyphens.
 pub fn normalize_number(text: &str) -> Option<String> {
-    // A CSV export puts an apostrophe before a leading hyphen, which a spreadsheet takes for a formula.
+    // A CSV export puts an apostrophe before a leading hyphen, which a spreadsheet takes for a
+    // formula.
     let text = text.strip_prefix('\'').filter(|rest| rest.starts_with('-')).unwrap_or(text);
     let mut number = String::new();
-    // Whether the current run of separators has more than ASCII hyphens, and thus becomes one hyphen.
+    // Whether the current run of separators has more than ASCII hyphens, and thus becomes one
+    // hyphen.
     let mut merging = false;
     for written in text.trim_matches(|it: char| plain(it).is_none_or(char::is_whitespace)).chars() {
         match plain(written) {
@@ -109,8 +111,8 @@ fn lacks_check_digit(scheme: Scheme, text: &str) -> bool {
     match scheme {
         Scheme::ClRut | Scheme::GtNit | Scheme::PyRuc => open_end || (thousands && digits <= 8),
         Scheme::CoNit => {
-            // A company's number has nine digits and begins with 8 or 9. A person's shorter number is
-            // written with a hyphen before the check digit, or with a zero in front.
+            // A company's number has nine digits and begins with 8 or 9. A person's shorter number
+            // is written with a hyphen before the check digit, or with a zero in front.
             let company = first.starts_with(['8', '9']);
             open_end
                 || (company && digits == 9 && !text.contains('-'))

@@ -1,9 +1,11 @@
-//! Bitemporal status: the status of an authorization at an effective time, as it was known at a recorded time.
+//! Bitemporal status: the status of an authorization at an effective time, as it was known at a
+//! recorded time.
 //!
-//! Status and terms are evaluated separately. Each comes from the *last recorded* transition of its kind among those
-//! that were recorded by the recorded time and effective by the effective time. So a later transition overrides earlier
-//! ones from its effective time on, a scheduled transition changes nothing before it takes effect, and the result for a
-//! past recorded time can always be reproduced.
+//! Status and terms are evaluated separately. Each comes from the *last recorded* transition of its
+//! kind among those that were recorded by the recorded time and effective by the effective time. So
+//! a later transition overrides earlier ones from its effective time on, a scheduled transition
+//! changes nothing before it takes effect, and the result for a past recorded time can always be
+//! reproduced.
 
 use alloc::vec::Vec;
 
@@ -43,15 +45,17 @@ pub struct Recorded {
     pub transition: Transition,
 }
 
-/// The part of a transition that determines an authorization's status. The authorization's *time line* concatenates its
-/// moments, 17 bytes each, so a long history can be searched at a fraction of the cost of reading its transitions.
+/// The part of a transition that determines an authorization's status. The authorization's *time
+/// line* concatenates its moments, 17 bytes each, so a long history can be searched at a fraction
+/// of the cost of reading its transitions.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Moment {
     /// Ledger time of recording, Unix time in milliseconds. Encoding: u64, big-endian.
     pub recorded_ms: u64,
     /// Effective time, Unix time in milliseconds. Encoding: u64, big-endian.
     pub effective_ms: u64,
-    /// The new status; `None` for an amendment. Encoding: one byte, the status's index in CBOR, or FF for `None`.
+    /// The new status; `None` for an amendment. Encoding: one byte, the status's index in CBOR, or
+    /// FF for `None`.
     pub status: Option<AeoStatus>,
 }
 
@@ -109,8 +113,8 @@ pub struct Deciding {
 }
 
 impl Deciding {
-    /// Finds the transitions that apply at `as_of`. `moments` is the whole history, oldest first. Returns `None` if
-    /// nothing was recorded by then.
+    /// Finds the transitions that apply at `as_of`. `moments` is the whole history, oldest first.
+    /// Returns `None` if nothing was recorded by then.
     pub fn of(moments: &[Moment], as_of: AsOf) -> Option<Deciding> {
         // The grant counts before it takes effect: it is known to be coming.
         let mut deciding = Deciding { status: 0, terms: 0 };
@@ -128,8 +132,8 @@ impl Deciding {
         Some(deciding)
     }
 
-    /// Returns `terms` with the status that applies. `terms` is the authorization as recorded with the transition at
-    /// index `self.terms`.
+    /// Returns `terms` with the status that applies. `terms` is the authorization as recorded with
+    /// the transition at index `self.terms`.
     pub fn authorization(self, moments: &[Moment], terms: Authorization) -> Option<Authorization> {
         let status = moments.get(self.status)?;
         // The status of the grant begins with the first day, which a correction may have moved.
@@ -143,14 +147,15 @@ impl Deciding {
     }
 }
 
-/// Returns an authorization's status at `as_of` from its history, oldest first; `None` if nothing was recorded by then.
+/// Returns an authorization's status at `as_of` from its history, oldest first; `None` if nothing
+/// was recorded by then.
 pub fn standing(history: &[Recorded], as_of: AsOf) -> Option<StandingAuthorization> {
     let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
     standing_in(&moments, |index| &history[index].transition.authorization, as_of)
 }
 
-/// Returns the result of [`standing`] for a history that is stored in parts. `version` returns the authorization that was
-/// recorded with a moment.
+/// Returns the result of [`standing`] for a history that is stored in parts. `version` returns the
+/// authorization that was recorded with a moment.
 #[doc(hidden)]
 pub fn standing_in<'a>(
     moments: &[Moment],
@@ -160,8 +165,8 @@ pub fn standing_in<'a>(
     let deciding = Deciding::of(moments, as_of)?;
     let authorization = deciding.authorization(moments, version(deciding.terms).clone())?;
     let mut stood = authorization.stand(as_of.effective_ms);
-    // Terms that took effect after their last day did not expire on that day. The expiry began with these terms, or with
-    // earlier terms that had expired too.
+    // Terms that took effect after their last day did not expire on that day. The expiry began with
+    // these terms, or with earlier terms that had expired too.
     let mut terms = deciding.terms;
     while stood.standing == Standing::Expired
         && terms > 0
@@ -179,17 +184,19 @@ pub fn standing_in<'a>(
 }
 
 impl Authorization {
-    /// Whether this last recorded state applies at `as_of`: it was recorded by then, and its status and terms had taken
-    /// effect. If so, the earlier history is needed only for the start of an expiry: see [`Authorization::stand`].
+    /// Whether this last recorded state applies at `as_of`: it was recorded by then, and its status
+    /// and terms had taken effect. If so, the earlier history is needed only for the start of an
+    /// expiry: see [`Authorization::stand`].
     pub fn is_settled(&self, as_of: AsOf) -> bool {
         self.recorded_ms <= as_of.recorded_ms
             && self.effective_ms.max(self.terms_ms) <= as_of.effective_ms
     }
 
-    /// Returns the status at `at_ms`, assuming that this recorded status and validity period apply at that time.
+    /// Returns the status at `at_ms`, assuming that this recorded status and validity period apply
+    /// at that time.
     ///
-    /// An expiry counts from the end of the last day. If the terms took effect only then or later, [`standing`] finds the
-    /// true start of the expiry in the history.
+    /// An expiry counts from the end of the last day. If the terms took effect only then or later,
+    /// [`standing`] finds the true start of the expiry in the history.
     pub fn stand(self, at_ms: u64) -> StandingAuthorization {
         let Authorization { effective_ms, terms_ms, .. } = self;
         let starts_ms = self.valid_from.start_ms();
@@ -200,7 +207,8 @@ impl Authorization {
             (AeoStatus::Annulled, _) => (Standing::Annulled, effective_ms),
             (_, Some(ends_ms)) if at_ms >= ends_ms => (Standing::Expired, ends_ms),
             (AeoStatus::Suspended, _) => (Standing::Suspended, effective_ms),
-            // This status has no start of its own. It counts from its recording, but never from after the time asked about.
+            // This status has no start of its own. It counts from its recording, but never from
+            // after the time asked about.
             (AeoStatus::Valid, _) if at_ms < starts_ms => {
                 (Standing::NotYetValid, self.recorded_ms.min(at_ms))
             }

@@ -1,4 +1,5 @@
-//! One result for an operator with several authorizations, under all arrangements (docs/assurance/FORMATS.md).
+//! One result for an operator with several authorizations, under all arrangements
+//! (docs/assurance/FORMATS.md).
 
 use alloc::vec::Vec;
 
@@ -9,7 +10,8 @@ use super::{
 };
 use crate::{hash::Hash, identity::MemberId, proof::Removals};
 
-/// A query for whether a party owes benefits to an operator. An absent type or role matches any value.
+/// A query for whether a party owes benefits to an operator. An absent type or role matches any
+/// value.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Inquiry {
@@ -31,7 +33,8 @@ pub struct Verdict {
     pub authorization: StandingAuthorization,
     /// Whether the party itself granted the authorization.
     pub is_own: bool,
-    /// The result under each arrangement between the party and the issuer, closest to eligibility first.
+    /// The result under each arrangement between the party and the issuer, closest to eligibility
+    /// first.
     pub arrangements: Vec<Eligibility>,
 }
 
@@ -41,7 +44,8 @@ impl Verdict {
         self.closest().is_some_and(BenefitAnswer::is_due)
     }
 
-    /// Returns the name of a [`BenefitReason`], `withheld`, `own-authorization` or `no-arrangement`.
+    /// Returns the name of a [`BenefitReason`], `withheld`, `own-authorization` or
+    /// `no-arrangement`.
     pub fn reason(&self) -> &'static str {
         match self.closest() {
             Some(answer) => answer.reason_name(),
@@ -61,11 +65,12 @@ impl Inquiry {
         Inquiry { party, as_of, aeo_type: None, role: None }
     }
 
-    /// Decides among the authorizations of one operator; `None` if there are none. `mras` is sorted by id.
+    /// Decides among the authorizations of one operator; `None` if there are none. `mras` is sorted
+    /// by id.
     ///
-    /// Authorizations that an arrangement in force covers rank first, ordered by reason. Ties are broken by valid
-    /// status, then reason, then the latest first day, then the greatest issuer and number. A withholding of any of the
-    /// authorizations' operators applies to all.
+    /// Authorizations that an arrangement in force covers rank first, ordered by reason. Ties are
+    /// broken by valid status, then reason, then the latest first day, then the greatest issuer and
+    /// number. A withholding of any of the authorizations' operators applies to all.
     pub fn verdict(
         &self,
         authorizations: &[StandingAuthorization],

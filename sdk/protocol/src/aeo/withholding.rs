@@ -1,16 +1,19 @@
-//! Withholding: a party stops one partner operator's benefits at its own border. The authorization's status stays the
-//! issuer's.
+//! Withholding: a party stops one partner operator's benefits at its own border. The
+//! authorization's status stays the issuer's.
 //!
-//! A party's decisions on an operator are a record log among the operator's histories. Every proof of a benefit lists those
-//! histories completely, so its holder cannot omit a withholding. A verifier before release 0.5 cannot decode the log, and
-//! therefore never derives eligibility from such a listing.
+//! A party's decisions on an operator are a record log among the operator's histories. Every proof
+//! of a benefit lists those histories completely, so its holder cannot omit a withholding. A
+//! verifier before release 0.5 cannot decode the log, and therefore never derives eligibility from
+//! such a listing.
 //!
-//! A withholding also governs other operators that an alias joins with the withheld one. Their histories get a [`JOINED`]
-//! mark, which earlier verifiers cannot decode either, and which makes later ones require every listing of the question.
+//! A withholding also governs other operators that an alias joins with the withheld one. Their
+//! histories get a [`JOINED`] mark, which earlier verifiers cannot decode either, and which makes
+//! later ones require every listing of the question.
 //!
-//! The party's node records an *extension* for each operator that it knows to be linked with a withheld one. An extension is an
-//! ordinary entry whose reference names its *source*, the operator on which the supervisor decided. Lifting the source lifts
-//! its extensions. Lifting an extension by itself is a *release*.
+//! The party's node records an *extension* for each operator that it knows to be linked with a
+//! withheld one. An extension is an ordinary entry whose reference names its *source*, the operator
+//! on which the supervisor decided. Lifting the source lifts its extensions. Lifting an extension
+//! by itself is a *release*.
 
 mod decisions;
 
@@ -30,28 +33,35 @@ use crate::{
     state::RecordLogEntry,
 };
 
-/// Last component of the key ([`HISTORY`], tag, party, `withheld`). No authorization number has lower-case letters.
+/// Last component of the key ([`HISTORY`], tag, party, `withheld`). No authorization number has
+/// lower-case letters.
 pub const WITHHELD: &[u8] = b"withheld";
 
-/// Last component of the key ([`HISTORY`], tag, `-`, `joined`): a record log with one entry, a withheld operator's tag.
+/// Last component of the key ([`HISTORY`], tag, `-`, `joined`): a record log with one entry, a
+/// withheld operator's tag.
 pub const JOINED: &[u8] = b"joined";
 
 /// Key of the record log of all parties' decisions, which nodes follow.
 pub const WITHHOLDINGS: &[u8] = b"w";
 
-/// Lowest result of the query `revision` at which the contract has the methods `withhold` and `lift`.
+/// Lowest result of the query `revision` at which the contract has the methods `withhold` and
+/// `lift`.
 pub const WITHHOLDING_REVISION: u32 = 4;
 
-/// Lowest result of the query `revision` at which the contract has the method `extend`, and no limit on the decisions.
+/// Lowest result of the query `revision` at which the contract has the method `extend`, and no
+/// limit on the decisions.
 pub const EXTENDING_REVISION: u32 = 5;
 
-/// Extensions of one withholding that the ledger records. Its lifting must have room for an event about each.
+/// Extensions of one withholding that the ledger records. Its lifting must have room for an event
+/// about each.
 pub const MAX_EXTENSIONS: usize = 60;
 
-/// The class of an entry that publishes no grounds. Released verifiers require a class that they know.
+/// The class of an entry that publishes no grounds. Released verifiers require a class that they
+/// know.
 pub const PLACEHOLDER_CLASS: ReasonClass = ReasonClass::Examination;
 
-/// The start of an automatic entry's reference. The source's tag follows, in an alphabet that every reference may have.
+/// The start of an automatic entry's reference. The source's tag follows, in an alphabet that every
+/// reference may have.
 const AUTOMATIC: &str = "not-published/from/";
 
 /// Arguments of the method `extend`.
@@ -63,7 +73,8 @@ pub struct ExtendWithholding {
     /// The lookup tag of an operator that a supervisor of the caller's member withholds.
     #[n(1)]
     pub source: Hash,
-    /// An arrangement that the caller's member has accepted, and to which an issuer of the linked operator is a party.
+    /// An arrangement that the caller's member has accepted, and to which an issuer of the linked
+    /// operator is a party.
     #[n(2)]
     pub mra: String,
     /// The number of the member's decisions on the linked operator that the node saw.
@@ -77,28 +88,32 @@ pub struct ChangeWithholding {
     /// The operator's lookup tag.
     #[n(0)]
     pub operator: Hash,
-    /// For `withhold`: an arrangement that the caller's member has accepted, and to which an issuer of the operator is a
-    /// party. The withholding applies under all arrangements.
+    /// For `withhold`: an arrangement that the caller's member has accepted, and to which an issuer
+    /// of the operator is a party. The withholding applies under all arrangements.
     #[n(1)]
     pub mra: Option<String>,
-    /// Effective time, Unix time in milliseconds: at most 366 days ago, and not in the future. `None` for ledger time.
+    /// Effective time, Unix time in milliseconds: at most 366 days ago, and not in the future.
+    /// `None` for ledger time.
     #[n(2)]
     pub effective_ms: Option<u64>,
     /// The reason for the decision.
     #[n(3)]
     pub class: ReasonClass,
-    /// The member's own reference for its decision, `[A-Za-z0-9./-]{0,64}`. Must not contain personal data.
+    /// The member's own reference for its decision, `[A-Za-z0-9./-]{0,64}`. Must not contain
+    /// personal data.
     #[n(4)]
     pub reference: String,
     /// The member's control result on which the decision rests.
     #[n(5)]
     pub result: Option<RecordId>,
-    /// The number of the member's decisions on the operator that the author saw. The call is refused if there are others.
+    /// The number of the member's decisions on the operator that the author saw. The call is
+    /// refused if there are others.
     #[n(6)]
     pub follows: Option<u32>,
 }
 
-/// A party's decision to withhold or to lift. Also the payload of the events `aeo.withheld` and `aeo.lifted`.
+/// A party's decision to withhold or to lift. Also the payload of the events `aeo.withheld` and
+/// `aeo.lifted`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Withholding {
     /// The operator's lookup tag.
@@ -154,7 +169,8 @@ pub struct RecordedWithholding {
     pub recorded_ms: u64,
     /// The decision.
     pub decision: Withholding,
-    /// Whether the entry is only [implied](Withholdings::imply). Its recorded time is then that of the decision or of the link.
+    /// Whether the entry is only [implied](Withholdings::imply). Its recorded time is then that of
+    /// the decision or of the link.
     pub is_implied: bool,
 }
 

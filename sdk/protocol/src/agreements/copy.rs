@@ -13,7 +13,8 @@ named! {
     /// The state of a member's copy of one version of a record. The owner's document is a copy too.
     #[non_exhaustive]
     pub enum CopyState {
-        /// The newest document of a record that the member owns, or that an agreement in force covers.
+        /// The newest document of a record that the member owns, or that an agreement in force
+        /// covers.
         Current = 0, "current";
         /// The newest document of a partner's record that no agreement in force covers.
         Uncovered = 1, "uncovered";

@@ -8,8 +8,8 @@ use crate::{
     records::RecordId,
 };
 
-/// Arguments of the method `destroyed`: a node of the caller's member has erased all its versions of a record, and the
-/// secrets of their commitments.
+/// Arguments of the method `destroyed`: a node of the caller's member has erased all its versions
+/// of a record, and the secrets of their commitments.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Destroyed {
     /// The erased record.
@@ -20,8 +20,8 @@ pub struct Destroyed {
     pub node: NodeId,
 }
 
-/// A member's declaration that one of its nodes has erased its copy of a record. Also the payload of the event
-/// `agreements.destroyed`.
+/// A member's declaration that one of its nodes has erased its copy of a record. Also the payload
+/// of the event `agreements.destroyed`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Destruction {
     /// The erased record.
@@ -38,8 +38,8 @@ pub struct Destruction {
     pub node: NodeId,
 }
 
-/// A reference to a record of any member. Also the arguments of the query `destructions`, whose result is an array of
-/// all [`Destruction`]s of the record, sorted by holder and node.
+/// A reference to a record of any member. Also the arguments of the query `destructions`, whose
+/// result is an array of all [`Destruction`]s of the record, sorted by holder and node.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 pub struct RecordRef {
     /// The member that owns the record.

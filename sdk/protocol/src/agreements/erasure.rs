@@ -12,8 +12,8 @@ use crate::{
     records::RecordId,
 };
 
-/// Method `erase-replaced`: every holder erases the replaced versions of a record of the caller's member. Also the stored
-/// order, and the payload of the event `agreements.erasure-ordered`.
+/// Method `erase-replaced`: every holder erases the replaced versions of a record of the caller's
+/// member. Also the stored order, and the payload of the event `agreements.erasure-ordered`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub struct EraseReplaced {
@@ -43,8 +43,9 @@ impl EraseReplaced {
     }
 }
 
-/// Method `destroyed-replaced`: a node of the caller's member holds no replaced version of a record numbered below
-/// `before`. Also the stored declaration, and the payload of the event `agreements.replaced-destroyed`.
+/// Method `destroyed-replaced`: a node of the caller's member holds no replaced version of a record
+/// numbered below `before`. Also the stored declaration, and the payload of the event
+/// `agreements.replaced-destroyed`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub struct ReplacedDestroyed {
@@ -69,16 +70,16 @@ impl ReplacedDestroyed {
     }
 }
 
-/// Method `erase-copies`: all nodes of the caller's member erase their copies of another member's records. Also the stored
-/// order, and the payload of the event `agreements.copies-erased`.
+/// Method `erase-copies`: all nodes of the caller's member erase their copies of another member's
+/// records. Also the stored order, and the payload of the event `agreements.copies-erased`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub struct EraseCopies {
     /// The member that owns the records.
     #[n(0)]
     pub owner: MemberId,
-    /// One record, which the member never receives again. Without one, the order concerns all of the owner's records,
-    /// until the two members conclude a later agreement for their type.
+    /// One record, which the member never receives again. Without one, the order concerns all of
+    /// the owner's records, until the two members conclude a later agreement for their type.
     #[n(1)]
     pub record: Option<(RecordType, RecordId)>,
     /// Ledger time of the order, Unix time in milliseconds; 0 in a call.
@@ -97,14 +98,16 @@ impl EraseCopies {
         EraseCopies { owner, record, ordered_ms: 0 }
     }
 
-    /// Encodes a record, or `*` for all records, as the last component of the state key of an erasure order.
+    /// Encodes a record, or `*` for all records, as the last component of the state key of an
+    /// erasure order.
     pub fn component(record: Option<(RecordType, RecordId)>) -> Vec<u8> {
         record.map_or(b"*".into(), |(record_type, id)| [&[record_type as u8][..], &id.0].concat())
     }
 }
 
-/// Returns the record that an `agreements` event concerns, and whether the event orders its erasure (`true`) or
-/// declares it (`false`). Returns `None` for any other event, and for an order that concerns all records of an owner.
+/// Returns the record that an `agreements` event concerns, and whether the event orders its erasure
+/// (`true`) or declares it (`false`). Returns `None` for any other event, and for an order that
+/// concerns all records of an owner.
 ///
 /// # Errors
 /// If the payload does not have the encoding of its topic.

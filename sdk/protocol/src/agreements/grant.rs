@@ -12,8 +12,8 @@ use crate::{
 };
 
 named! {
-    /// The reason why a member may not receive a record. If there are several agreements, the one closest to granting
-    /// access decides: the obstacle that comes last in this order is reported.
+    /// The reason why a member may not receive a record. If there are several agreements, the one
+    /// closest to granting access decides: the obstacle that comes last in this order is reported.
     #[derive(PartialOrd, Ord)]
     pub enum Obstacle {
         /// The two members have no agreement with each other.
@@ -44,7 +44,8 @@ pub struct Asked<'a> {
     pub receiver: &'a str,
     /// The record's type.
     pub record_type: RecordType,
-    /// The public facts that are checked against an agreement's scope; `None` for any record of the type.
+    /// The public facts that are checked against an agreement's scope; `None` for any record of the
+    /// type.
     pub facts: Option<ScopeFacts<'a>>,
 }
 
@@ -72,8 +73,8 @@ pub struct Grant<'a> {
     pub share: &'a Share,
 }
 
-/// Returns the agreement under which a record is shared at `at_ms`. If several apply, returns the first of those that
-/// withhold the fewest fields.
+/// Returns the agreement under which a record is shared at `at_ms`. If several apply, returns the
+/// first of those that withhold the fewest fields.
 ///
 /// # Errors
 /// The [`Obstacle`], if the record is not shared.
@@ -125,8 +126,9 @@ pub fn covering<'a>(agreements: &'a [Agreement], asked: &Asked<'_>, at_ms: u64) 
     current.filter_map(grant).collect()
 }
 
-/// Returns the end of a copy's retention period: the latest end among the agreements that cover or covered the record, or
-/// `None` if one of them has no end. A replaced agreement counts only if no other one does.
+/// Returns the end of a copy's retention period: the latest end among the agreements that cover or
+/// covered the record, or `None` if one of them has no end. A replaced agreement counts only if no
+/// other one does.
 pub fn retention_end(agreements: &[Agreement], asked: &Asked<'_>, at_ms: u64) -> Option<u64> {
     let recorded_ms = asked.facts?.recorded_ms;
     let has_covered = |it: &&Agreement| {
@@ -143,7 +145,8 @@ pub fn retention_end(agreements: &[Agreement], asked: &Asked<'_>, at_ms: u64) ->
     Some(recorded_ms + longest.unwrap_or_else(|| periods(true).flatten().min())?)
 }
 
-/// Checks that an agreement is in force between every two of its parties, and that none of `agreements` has replaced it.
+/// Checks that an agreement is in force between every two of its parties, and that none of
+/// `agreements` has replaced it.
 ///
 /// # Errors
 /// The [`Obstacle`]. [`Obstacle::Ended`] takes precedence, because it is permanent.
@@ -163,7 +166,8 @@ pub fn binds_all(
     obstacles.min_by_key(|it| (*it != Obstacle::Ended, *it)).map_or(Ok(()), Err)
 }
 
-/// Whether another agreement has replaced `old`. This is permanent: suspending the new one does not restore `old`.
+/// Whether another agreement has replaced `old`. This is permanent: suspending the new one does not
+/// restore `old`.
 fn is_replaced(agreements: &[Agreement], old: &Agreement, asked: &Asked<'_>, at_ms: u64) -> bool {
     is_replaced_between(agreements, old, [asked.owner, asked.receiver], at_ms)
 }
@@ -187,8 +191,9 @@ impl Agreement {
         self.parties.iter().find(|party| party.member == member)
     }
 
-    /// Returns this agreement adjusted so that each removed member has left at its removal. The contract cannot read
-    /// the registry, so nodes apply this function to every agreement that they read.
+    /// Returns this agreement adjusted so that each removed member has left at its removal. The
+    /// contract cannot read the registry, so nodes apply this function to every agreement that they
+    /// read.
     #[must_use]
     pub fn after_removals(mut self, former: &[FormerMember]) -> Agreement {
         for party in &mut self.parties {
@@ -216,7 +221,8 @@ impl Agreement {
         }
     }
 
-    /// Whether the agreement ended between the two members before the record was filed, and so never covered it.
+    /// Whether the agreement ended between the two members before the record was filed, and so
+    /// never covered it.
     fn ended_before(&self, asked: &Asked<'_>) -> bool {
         let left = [asked.owner, asked.receiver].map(|member| self.party(member)?.left_ms);
         let mut ends =
@@ -224,7 +230,8 @@ impl Agreement {
         asked.facts.is_some_and(|facts| ends.any(|it| it <= facts.recorded_ms))
     }
 
-    /// Returns the agreement's start time between two members; `None` if one has not signed, or left before the start.
+    /// Returns the agreement's start time between two members; `None` if one has not signed, or
+    /// left before the start.
     fn began_ms(&self, one: &str, other: &str) -> Option<u64> {
         let pair = [self.party(one)?, self.party(other)?];
         let signed = pair[0].signed_ms?.max(pair[1].signed_ms?);

@@ -1,9 +1,10 @@
-//! Calls, state and events of the `agreements` contract, which records the terms on which members share records, the
-//! orders and declarations of erasure, and the root hashes of access reports.
+//! Calls, state and events of the `agreements` contract, which records the terms on which members
+//! share records, the orders and declarations of erasure, and the root hashes of access reports.
 //!
-//! The terms of an [`Agreement`] never change: different terms need a new agreement, which may replace the old one. An
-//! agreement is in force between two parties once both have signed it, and until one of them suspends or leaves it.
-//! [`granted`] decides from all agreements between two members which records one may receive from the other.
+//! The terms of an [`Agreement`] never change: different terms need a new agreement, which may
+//! replace the old one. An agreement is in force between two parties once both have signed it, and
+//! until one of them suspends or leaves it. [`granted`] decides from all agreements between two
+//! members which records one may receive from the other.
 //!
 //! # State
 //! | key | value |
@@ -61,8 +62,8 @@ pub const READING: &[u8] = b"r";
 /// Maximum length of an agreement's id (`[a-z0-9-]`), in bytes.
 pub const MAX_ID_BYTES: usize = 32;
 
-/// An agreement and the state of each party. Also the payload of the events `agreements.proposed`, `.initialled`,
-/// `.signed`, `.suspended`, `.resumed` and `.left`.
+/// An agreement and the state of each party. Also the payload of the events `agreements.proposed`,
+/// `.initialled`, `.signed`, `.suspended`, `.resumed` and `.left`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Agreement {
     /// Id of the agreement.
@@ -91,7 +92,8 @@ pub struct Party {
     /// Time at which the member left the agreement. Leaving is permanent.
     #[n(3)]
     pub left_ms: Option<u64>,
-    /// Time at which the first of [two persons](Terms::two_persons) initialled; reset to `None` when the second signs.
+    /// Time at which the first of [two persons](Terms::two_persons) initialled; reset to `None`
+    /// when the second signs.
     #[n(4)]
     pub initialled_ms: Option<u64>,
 }
@@ -117,7 +119,8 @@ pub struct Propose {
     pub terms: Terms,
 }
 
-/// Arguments of the methods `sign`, `suspend`, `resume` and `leave`, which apply immediately to the caller's member.
+/// Arguments of the methods `sign`, `suspend`, `resume` and `leave`, which apply immediately to the
+/// caller's member.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Change {
     /// The agreement's id.

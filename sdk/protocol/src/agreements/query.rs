@@ -6,8 +6,9 @@ use minicbor::{Decode, Encode};
 
 use super::Agreement;
 
-/// Arguments of two queries. `agreement` returns the [`Agreement`] with this id, or null. `history` returns its record
-/// log: an array of at most 100 [`crate::state::RecordLogEntry`]s, starting at index `from`.
+/// Arguments of two queries. `agreement` returns the [`Agreement`] with this id, or null. `history`
+/// returns its record log: an array of at most 100 [`crate::state::RecordLogEntry`]s, starting at
+/// index `from`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct AgreementQuery {
     /// Id of the agreement.

@@ -1,12 +1,14 @@
-//! Access reports, with which a node that holds copies reports to each owner which of its records were read.
+//! Access reports, with which a node that holds copies reports to each owner which of its records
+//! were read.
 //!
-//! Ledger time is divided into periods. After each period, a node creates a [`ReadingList`] for every other member. The
-//! list holds the reads of that member's records at the node, and may be empty. The lists are the values of a state
-//! tree keyed by owner. The node notarizes the root ([`Reading`]), then sends each owner its list with a proof
-//! ([`ToldList`]).
+//! Ledger time is divided into periods. After each period, a node creates a [`ReadingList`] for
+//! every other member. The list holds the reads of that member's records at the node, and may be
+//! empty. The lists are the values of a state tree keyed by owner. The node notarizes the root
+//! ([`Reading`]), then sends each owner its list with a proof ([`ToldList`]).
 //!
-//! The tree has one key for each owner, so a root commits to exactly one list per owner. Every other member always has
-//! a list, and lists are salted, so neither the root nor another owner's proof reveals whether anything was read.
+//! The tree has one key for each owner, so a root commits to exactly one list per owner. Every
+//! other member always has a list, and lists are salted, so neither the root nor another owner's
+//! proof reveals whether anything was read.
 
 use alloc::{collections::BTreeMap, vec::Vec};
 
@@ -23,17 +25,20 @@ use crate::{
     state::{Entry, StateKey, StateProof, Trie},
 };
 
-/// Default length of a period: one hour. A channel can override it ([`crate::registry::parameter::READING_PERIOD_MS`]).
+/// Default length of a period: one hour. A channel can override it
+/// ([`crate::registry::parameter::READING_PERIOD_MS`]).
 pub const PERIOD_MS: u64 = 60 * 60 * 1000;
 
-/// Arguments of the method `reading`: a node of the caller's member notarizes its access reports for a period. The
-/// period must have ended, and its end must be later than the time of the node's previous notarization.
+/// Arguments of the method `reading`: a node of the caller's member notarizes its access reports
+/// for a period. The period must have ended, and its end must be later than the time of the node's
+/// previous notarization.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Reading {
     /// The reporting node, as stated by its member.
     #[n(0)]
     pub node: NodeId,
-    /// End of the period: ledger time, Unix time in milliseconds, a multiple of the period's length.
+    /// End of the period: ledger time, Unix time in milliseconds, a multiple of the period's
+    /// length.
     #[n(1)]
     pub until_ms: u64,
     /// Root of the tree of lists.
@@ -41,7 +46,8 @@ pub struct Reading {
     pub root: Hash,
 }
 
-/// An access report: the reads of one owner's records at a node that no earlier report of that node includes.
+/// An access report: the reads of one owner's records at a node that no earlier report of that node
+/// includes.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ReadingList {
     /// Random salt, which prevents others from finding the list's content by guessing.
@@ -64,10 +70,12 @@ pub struct Reads {
     /// The part of the record that was read.
     #[n(2)]
     pub content: Content,
-    /// The readers' roles in their member: sorted, unique. Empty for [training reads](Reads::training).
+    /// The readers' roles in their member: sorted, unique. Empty for [training
+    /// reads](Reads::training).
     #[n(3)]
     pub roles: Vec<Role>,
-    /// The purposes that the covering agreement allowed at that time; empty if none covered the record any longer.
+    /// The purposes that the covering agreement allowed at that time; empty if none covered the
+    /// record any longer.
     #[n(4)]
     pub purposes: Vec<Purpose>,
     /// Number of reads.
@@ -78,8 +86,8 @@ pub struct Reads {
 impl Reads {
     /// Returns one read of a control result for training a risk model.
     ///
-    /// Software reads the record, not a person, so the read has no roles. Marking training reads in this way keeps an
-    /// encoding that nodes of every release can decode.
+    /// Software reads the record, not a person, so the read has no roles. Marking training reads in
+    /// this way keeps an encoding that nodes of every release can decode.
     pub fn training(id: RecordId) -> Reads {
         Reads {
             record_type: RecordType::ControlResult,
@@ -120,7 +128,8 @@ pub struct ToldList {
 }
 
 impl ToldList {
-    /// Verifies the proof for `owner` against `root` and decodes the list. Returns `None` if either step fails.
+    /// Verifies the proof for `owner` against `root` and decodes the list. Returns `None` if either
+    /// step fails.
     pub fn open(&self, owner: &str, root: &Hash) -> Option<ReadingList> {
         let notarized = self.proof.verify_key(root, &place(owner)?).ok()??;
         if notarized != Entry::plain(&self.list) {

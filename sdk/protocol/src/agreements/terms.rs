@@ -28,7 +28,8 @@ named! {
 }
 
 named! {
-    /// The onward transfer that a receiver may make outside its node. Nodes themselves never forward records.
+    /// The onward transfer that a receiver may make outside its node. Nodes themselves never
+    /// forward records.
     pub enum Onward {
         /// Transfer to recipients to whom the owner has consented, case by case.
         WithConsent = 0, "with-consent";
@@ -40,7 +41,8 @@ named! {
 /// The terms of an agreement. They never change.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Terms {
-    /// The records that each party shares with the others: sorted by type, one entry each. Empty only if `text` is set.
+    /// The records that each party shares with the others: sorted by type, one entry each. Empty
+    /// only if `text` is set.
     #[n(0)]
     pub shares: Vec<Share>,
     /// The purposes for which the records may be used: sorted, unique, not empty.
@@ -55,16 +57,19 @@ pub struct Terms {
     /// SHA-256 of the legal text.
     #[n(4)]
     pub text: Option<Hash>,
-    /// Retention period of a copy, in days since the record was recorded; if `None`, as long as the owner allows.
+    /// Retention period of a copy, in days since the record was recorded; if `None`, as long as the
+    /// owner allows.
     #[n(5)]
     pub keep_days: Option<u32>,
-    /// Id of an earlier agreement, which stops applying between two parties once this one is in force between them.
+    /// Id of an earlier agreement, which stops applying between two parties once this one is in
+    /// force between them.
     #[n(6)]
     pub replaces: Option<String>,
     /// The permitted onward transfer; `None` forbids it.
     #[n(7)]
     pub onward: Option<Onward>,
-    /// Four-eyes approval: in each party, one person initials the agreement and another signs it. True or absent.
+    /// Four-eyes approval: in each party, one person initials the agreement and another signs it.
+    /// True or absent.
     #[n(8)]
     pub two_persons: Option<bool>,
 }
@@ -82,8 +87,8 @@ pub struct Share {
     /// The type of the shared records.
     #[n(0)]
     pub record_type: RecordType,
-    /// The withheld fields, as JSON pointers: sorted, unique. A pointer also covers everything nested in its field, and
-    /// `*` matches every entry of a list.
+    /// The withheld fields, as JSON pointers: sorted, unique. A pointer also covers everything
+    /// nested in its field, and `*` matches every entry of a list.
     #[n(1)]
     pub withheld: Vec<String>,
     /// Only control results for goods of these HS chapters: sorted, unique; all if empty.
@@ -92,17 +97,20 @@ pub struct Share {
     /// Only records with an irregularity of one of these categories: sorted, unique; all if empty.
     #[n(3)]
     pub categories: Vec<Category>,
-    /// Only details of operators with an authorization of one of these types: sorted, unique; all if empty.
+    /// Only details of operators with an authorization of one of these types: sorted, unique; all
+    /// if empty.
     #[n(4)]
     pub aeo_types: Vec<AeoType>,
-    /// Only details of operators with an authorization for one of these roles: sorted, unique; all if empty.
+    /// Only details of operators with an authorization for one of these roles: sorted, unique; all
+    /// if empty.
     #[n(5)]
     pub aeo_roles: Vec<SupplyChainRole>,
 }
 
 impl Share {
-    /// The entry of `withheld` with which the parties choose to share the photos of control results. It matches no field,
-    /// so every contract module stores it, and a signer with an earlier release can read what it means.
+    /// The entry of `withheld` with which the parties choose to share the photos of control
+    /// results. It matches no field, so every contract module stores it, and a signer with an
+    /// earlier release can read what it means.
     #[doc(hidden)]
     pub const WITH_PHOTOS: &str = "/(photos are shared)";
 
@@ -110,7 +118,8 @@ impl Share {
     #[doc(hidden)]
     pub const PHOTOS: &str = "/photos";
 
-    /// Removes [`Share::WITH_PHOTOS`] from the withheld fields, and returns whether the share had it.
+    /// Removes [`Share::WITH_PHOTOS`] from the withheld fields, and returns whether the share had
+    /// it.
     #[doc(hidden)]
     pub fn take_photos(&mut self) -> bool {
         let before = self.withheld.len();

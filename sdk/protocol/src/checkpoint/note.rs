@@ -5,10 +5,12 @@ use core::fmt;
 
 use base64ct::{Base64, Encoding};
 
-/// Maximum number of signature lines in a note: many times the number of a network's nodes and witnesses.
+/// Maximum number of signature lines in a note: many times the number of a network's nodes and
+/// witnesses.
 pub const MAX_NOTE_SIGNATURES: usize = 256;
 
-/// Maximum size of a note in bytes: enough for the maximum number of Ed25519 lines and some larger post-quantum ones.
+/// Maximum size of a note in bytes: enough for the maximum number of Ed25519 lines and some larger
+/// post-quantum ones.
 pub const MAX_NOTE_BYTES: usize = 128 * 1024;
 
 /// Begins every signature line: em dash and space.
@@ -41,7 +43,8 @@ pub enum NoteError {
     /// More than [`MAX_NOTE_BYTES`] or [`MAX_NOTE_SIGNATURES`].
     #[error("the note is too large")]
     TooLarge,
-    /// The input is not a text followed by an empty line and signature lines, or it contains control characters.
+    /// The input is not a text followed by an empty line and signature lines, or it contains
+    /// control characters.
     #[error("not a signed note")]
     Malformed,
     /// The text is not origin, size and root of a Precinto log.

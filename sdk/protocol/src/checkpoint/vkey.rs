@@ -13,7 +13,8 @@ use crate::hash::sha256;
 pub enum KeyKind {
     /// The log's own Ed25519 signature over a note's text.
     Log = 0x01,
-    /// A node's or a witness's Ed25519 cosignature over the text and a time (C2SP tlog-cosignature).
+    /// A node's or a witness's Ed25519 cosignature over the text and a time (C2SP
+    /// tlog-cosignature).
     Cosigner = 0x04,
 }
 
@@ -35,7 +36,8 @@ pub struct VerifierKey {
 pub struct ParseKeyError;
 
 impl VerifierKey {
-    /// Returns the key's id in signature lines: the first four bytes of SHA-256(name, newline, kind, key).
+    /// Returns the key's id in signature lines: the first four bytes of SHA-256(name, newline,
+    /// kind, key).
     pub fn id(&self) -> [u8; 4] {
         let hash = sha256(&[self.name.as_bytes(), b"\n", &[self.kind as u8], &self.key]);
         let [a, b, c, d, ..] = hash.0;

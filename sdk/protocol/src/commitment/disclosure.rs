@@ -32,8 +32,8 @@ pub struct Disclosure {
     /// The disclosed fields, ascending by index and by pointer.
     #[n(3)]
     pub fields: Vec<DisclosedField>,
-    /// The sibling hashes that are needed, in addition to the fields, to compute the root. They are ordered by level
-    /// from the leaves up, and from left to right within a level.
+    /// The sibling hashes that are needed, in addition to the fields, to compute the root. They are
+    /// ordered by level from the leaves up, and from left to right within a level.
     #[n(4)]
     pub hashes: Vec<Hash>,
 }
@@ -81,7 +81,8 @@ impl Record {
     /// Creates a disclosure of the fields that are at or below any of `pointers`.
     ///
     /// # Errors
-    /// [`Unfit::Missing`] for each pointer that matches no field, and [`Unfit::Empty`] if `pointers` is empty.
+    /// [`Unfit::Missing`] for each pointer that matches no field, and [`Unfit::Empty`] if
+    /// `pointers` is empty.
     pub fn disclose(&self, secret: &Secret, pointers: &[&str]) -> Result<Disclosure, RecordError> {
         let missing = |pointer: &&&str| !self.fields.iter().any(|field| field.is_within(pointer));
         let problem = |pointer: &&str| Problem::at(pointer, Unfit::Missing);
@@ -91,7 +92,8 @@ impl Record {
         Ok(self.show(secret, |field| pointers.iter().any(|at| field.is_within(at))))
     }
 
-    /// Creates a disclosure of the fields that `choose` accepts. A disclosure without any field fails verification.
+    /// Creates a disclosure of the fields that `choose` accepts. A disclosure without any field
+    /// fails verification.
     pub fn show(&self, secret: &Secret, choose: impl Fn(&Field) -> bool) -> Disclosure {
         let salts = secret.salts();
         let chosen = |(_, field): &(usize, &Field)| choose(field);
@@ -112,7 +114,8 @@ impl Record {
     }
 }
 
-/// Returns the sibling hashes that the root needs in addition to the leaves `known`, whose indices must ascend.
+/// Returns the sibling hashes that the root needs in addition to the leaves `known`, whose indices
+/// must ascend.
 fn beside(mut level: Vec<Hash>, mut known: Vec<usize>) -> Vec<Hash> {
     let mut hashes = Vec::new();
     while level.len() > 1 {
@@ -176,7 +179,8 @@ impl Disclosure {
         Ok(commitment(self.record_type, &self.schema, leaves, &root))
     }
 
-    /// Returns a disclosure of the chosen fields alone; `None` if there is none, or this disclosure is malformed.
+    /// Returns a disclosure of the chosen fields alone; `None` if there is none, or this disclosure
+    /// is malformed.
     pub fn narrowed(&self, choose: impl Fn(&Field) -> bool) -> Option<Disclosure> {
         let fields: Vec<_> = self.fields.iter().filter(|it| choose(&it.field)).cloned().collect();
         let mut known: Vec<u32> = fields.iter().map(|it| it.index).collect();
@@ -201,7 +205,8 @@ impl Disclosure {
         self.climb(|_, _, _| {})
     }
 
-    /// Computes the root, and passes each computed node to `see`: its children's level, its index, and its children.
+    /// Computes the root, and passes each computed node to `see`: its children's level, its index,
+    /// and its children.
     fn climb(&self, mut see: impl FnMut(u32, u32, [Hash; 2])) -> Option<Hash> {
         let mut buffer = Vec::new();
         let leaf = |shown: &DisclosedField| {

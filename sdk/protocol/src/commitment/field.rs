@@ -7,25 +7,27 @@ use minicbor::{Decode, Decoder, Encode, Encoder, data::Type, decode, encode};
 use super::{Problem, Unfit};
 use crate::hash::{Hash, tagged};
 
-/// Maximum number of fields in a record: enough for a declaration of 999 items with 60 fields each. It is a power of
-/// two, like the number of leaves.
+/// Maximum number of fields in a record: enough for a declaration of 999 items with 60 fields each.
+/// It is a power of two, like the number of leaves.
 pub const MAX_FIELDS: usize = 65_536;
 
 /// Maximum length of a JSON pointer in bytes: several times the longest pointer in any schema.
 pub const MAX_POINTER_BYTES: usize = 512;
 
-/// Maximum nesting depth of objects and lists: shallow enough for a recursive parser in any language.
+/// Maximum nesting depth of objects and lists: shallow enough for a recursive parser in any
+/// language.
 pub const MAX_DEPTH: usize = 32;
 
-/// Maximum length of a string value in bytes: enough for a full inspection report. Images are stored as separate files.
+/// Maximum length of a string value in bytes: enough for a full inspection report. Images are
+/// stored as separate files.
 pub const MAX_TEXT_BYTES: usize = 65_535;
 
-/// Maximum size in bytes of a document's JSON text, and of all pointers and strings of a record together. Nodes
-/// transfer a record in one piece.
+/// Maximum size in bytes of a document's JSON text, and of all pointers and strings of a record
+/// together. Nodes transfer a record in one piece.
 pub const MAX_RECORD_BYTES: usize = 4 * 1024 * 1024;
 
-/// The largest allowed integer, 2^53 - 1; its negative is the smallest. JSON parsers read this range exactly (RFC 8259
-/// section 6).
+/// The largest allowed integer, 2^53 - 1; its negative is the smallest. JSON parsers read this
+/// range exactly (RFC 8259 section 6).
 pub const MAX_INTEGER: i64 = (1 << 53) - 1;
 
 /// The value of a field. CBOR: a text string, boolean, null, integer, empty array or empty map.
@@ -37,8 +39,8 @@ pub enum Value {
     Bool(bool),
     /// Null, which differs from an absent field.
     Null,
-    /// An integer of magnitude up to [`MAX_INTEGER`]. Other numbers are written as strings, so that each has one
-    /// encoding.
+    /// An integer of magnitude up to [`MAX_INTEGER`]. Other numbers are written as strings, so that
+    /// each has one encoding.
     Integer(i64),
     /// An empty list. A non-empty list is represented by the fields of its elements.
     EmptyList,
@@ -49,7 +51,8 @@ pub enum Value {
 /// A leaf value of a document, with its JSON pointer. CBOR `[pointer, value]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Field {
-    /// JSON pointer (RFC 6901), such as `/goods/0/origin`; empty if the whole document is a single value.
+    /// JSON pointer (RFC 6901), such as `/goods/0/origin`; empty if the whole document is a single
+    /// value.
     #[n(0)]
     pub pointer: String,
     /// The value at the pointer.
@@ -91,8 +94,8 @@ impl Field {
     }
 }
 
-/// Returns the reason why a pointer is invalid. A valid pointer is empty or a sequence of names that each follow a
-/// slash, with `~` only in `~0` and `~1`.
+/// Returns the reason why a pointer is invalid. A valid pointer is empty or a sequence of names
+/// that each follow a slash, with `~` only in `~0` and `~1`.
 pub(super) fn unfit_pointer(pointer: &str) -> Option<Unfit> {
     if pointer.len() > MAX_POINTER_BYTES {
         return Some(Unfit::LongPointer);
@@ -112,7 +115,8 @@ pub(super) fn unfit_pointer(pointer: &str) -> Option<Unfit> {
     (depth > MAX_DEPTH).then_some(Unfit::Deep)
 }
 
-/// Checks that `fields`, ascending by pointer, can form one record, and appends each validation error to `problems`.
+/// Checks that `fields`, ascending by pointer, can form one record, and appends each validation
+/// error to `problems`.
 pub(super) fn check<'a>(
     fields: impl ExactSizeIterator<Item = &'a Field> + Clone,
     problems: &mut Vec<Problem>,
@@ -124,8 +128,8 @@ pub(super) fn check<'a>(
         _ => Some(Unfit::ManyFields),
     };
     problems.extend(whole.map(|unfit| Problem::at("", unfit)));
-    // Fields that this one's pointer begins with. If it is within any of them, it is within the last: each
-    // of them begins with those before.
+    // Fields that this one's pointer begins with. If it is within any of them, it is within the
+    // last: each of them begins with those before.
     let mut begun: Vec<&str> = Vec::new();
     for field in fields {
         while begun.pop_if(|last| !field.pointer.starts_with(*last)).is_some() {}

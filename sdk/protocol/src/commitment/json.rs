@@ -1,9 +1,10 @@
 //! Records from JSON documents.
 //!
-//! Documents are parsed from their text, because a generic JSON value loses details that matter here: `1.0` looks like
-//! 1, and one of two duplicate names disappears. serde_json finds the bounds of each value and decodes strings; the
-//! written form of a number decides whether it is an integer. The parser is in this crate so that the owners and the
-//! receivers of records apply the same rules.
+//! Documents are parsed from their text, because a generic JSON value loses details that matter
+//! here: `1.0` looks like 1, and one of two duplicate names disappears. serde_json finds the bounds
+//! of each value and decodes strings; the written form of a number decides whether it is an
+//! integer. The parser is in this crate so that the owners and the receivers of records apply the
+//! same rules.
 
 use alloc::{borrow::Cow, collections::BTreeSet, format, string::String, vec::Vec};
 use core::fmt;
@@ -24,7 +25,8 @@ impl Record {
     /// Reads a record from a JSON document (RFC 8259).
     ///
     /// # Errors
-    /// [`RecordError`] with the validation errors; if the text is not JSON, with the position of the syntax error.
+    /// [`RecordError`] with the validation errors; if the text is not JSON, with the position of
+    /// the syntax error.
     pub fn read(record_type: RecordType, schema: Hash, text: &str) -> Result<Record, RecordError> {
         let mut reader = Reader::default();
         if text.len() > MAX_RECORD_BYTES {
@@ -57,7 +59,8 @@ impl Reader {
         }
     }
 
-    /// Returns the leaf value in `text`. For a non-empty object or list, reads its children and returns `None`.
+    /// Returns the leaf value in `text`. For a non-empty object or list, reads its children and
+    /// returns `None`.
     fn parts(&mut self, text: &str) -> Result<Option<Value>, Unfit> {
         Ok(Some(match text.as_bytes() {
             [b'{', ..] => {
@@ -107,7 +110,8 @@ impl Reader {
         }
     }
 
-    /// Calls `read` for the child `name`, unless the limit on fields or validation errors is reached.
+    /// Calls `read` for the child `name`, unless the limit on fields or validation errors is
+    /// reached.
     fn within(&mut self, name: &str, read: impl FnOnce(&mut Reader)) {
         if self.fields.len() > MAX_FIELDS || self.problems.len() >= MAX_PROBLEMS {
             return;
@@ -137,7 +141,8 @@ impl From<serde_json::Error> for Unfit {
     }
 }
 
-/// Decodes a quoted string. The JSON was parsed before, so the only possible error is an unpaired surrogate.
+/// Decodes a quoted string. The JSON was parsed before, so the only possible error is an unpaired
+/// surrogate.
 fn decoded(text: &str) -> Result<Cow<'_, str>, Unfit> {
     match text.trim_matches('"') {
         plain if !text.contains('\\') => Ok(Cow::Borrowed(plain)),

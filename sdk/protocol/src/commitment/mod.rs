@@ -1,33 +1,38 @@
 //! Commitments of records, and disclosures of some of their fields.
 //!
 //! # Mental model
-//! A record is a JSON document that stays with its owner. The ledger stores only its commitment: 32 bytes that reveal
-//! nothing about the content. The document is flattened into [`Field`]s, each a JSON pointer (RFC 6901) with its value.
-//! Each field gets a salt, derived from its pointer and the owner's [`Secret`], and becomes a leaf of a Merkle tree.
+//! A record is a JSON document that stays with its owner. The ledger stores only its commitment: 32
+//! bytes that reveal nothing about the content. The document is flattened into [`Field`]s, each a
+//! JSON pointer (RFC 6901) with its value. Each field gets a salt, derived from its pointer and the
+//! owner's [`Secret`], and becomes a leaf of a Merkle tree.
 //! ```text
 //! secret --HMAC--> salts ─┐
 //! document --> fields ────┴─> leaves --> root ─┬─> commitment
 //!                         record type, schema ─┘
 //! ```
-//! * To prove a whole record, reveal the document and the secret: [`Record::commit`] must return the same commitment.
-//! * To prove chosen fields, use a [`Disclosure`]: the fields, their salts, and the hashes that lead to the root.
-//! * To erase a record, destroy the document and the secret. Nobody can then recover the content from the commitment,
-//!   or test a guess against it.
+//! * To prove a whole record, reveal the document and the secret: [`Record::commit`] must return
+//!   the same commitment.
+//! * To prove chosen fields, use a [`Disclosure`]: the fields, their salts, and the hashes that
+//!   lead to the root.
+//! * To erase a record, destroy the document and the secret. Nobody can then recover the content
+//!   from the commitment, or test a guess against it.
 //!
 //! # What a disclosure reveals in addition to its fields
-//! A disclosure reveals the number of fields, rounded up to a power of two: without the secret, the padding leaves are
-//! indistinguishable from fields. It also reveals the index of each disclosed field. Fields are sorted by pointer, so
-//! the index is the number of preceding fields, from which a reader who knows the schema may infer which optional
-//! fields are present or how long a list is. It reveals nothing else: without its salt, not even a field with two
-//! possible values can be guessed from its hash.
+//! A disclosure reveals the number of fields, rounded up to a power of two: without the secret, the
+//! padding leaves are indistinguishable from fields. It also reveals the index of each disclosed
+//! field. Fields are sorted by pointer, so the index is the number of preceding fields, from which
+//! a reader who knows the schema may infer which optional fields are present or how long a list is.
+//! It reveals nothing else: without its salt, not even a field with two possible values can be
+//! guessed from its hash.
 //!
 //! # Invariants
-//! * A commitment binds exactly one set of fields, one record type and one schema. A list and an object with the names
-//!   0, 1, ... have the same fields; the schema distinguishes them.
-//! * A secret is used for only one version of a record on one channel. Two commitments under the same secret would
-//!   reveal which fields they have in common.
+//! * A commitment binds exactly one set of fields, one record type and one schema. A list and an
+//!   object with the names 0, 1, ... have the same fields; the schema distinguishes them.
+//! * A secret is used for only one version of a record on one channel. Two commitments under the
+//!   same secret would reveal which fields they have in common.
 //!
-//! The commitment scheme works on fields only. [`Record::read`] (feature `json`) derives them from a document's text.
+//! The commitment scheme works on fields only. [`Record::read`] (feature `json`) derives them from
+//! a document's text.
 
 mod disclosure;
 mod field;
@@ -82,8 +87,8 @@ pub struct Record {
 }
 
 impl Record {
-    /// Creates a record from fields in any order. `schema` is the hash of the record's JSON Schema; this function does
-    /// not validate the fields against it.
+    /// Creates a record from fields in any order. `schema` is the hash of the record's JSON Schema;
+    /// this function does not validate the fields against it.
     ///
     /// # Errors
     /// [`RecordError`] with the validation errors.

@@ -4,7 +4,8 @@ use alloc::{string::String, vec::Vec};
 
 use super::{MAX_DEPTH, MAX_FIELDS, MAX_POINTER_BYTES, MAX_RECORD_BYTES, MAX_TEXT_BYTES};
 
-/// Maximum number of validation errors reported for one record: as many as a person can correct at a time.
+/// Maximum number of validation errors reported for one record: as many as a person can correct at
+/// a time.
 pub const MAX_PROBLEMS: usize = 100;
 
 /// The kind of validation error that prevents a commitment to a document.
@@ -72,7 +73,8 @@ impl Unfit {
     }
 }
 
-/// A validation error with its location. It displays the pointer in quotes, with control characters escaped.
+/// A validation error with its location. It displays the pointer in quotes, with control characters
+/// escaped.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{pointer:?}: {unfit}")]
 pub struct Problem {
@@ -82,7 +84,8 @@ pub struct Problem {
     pub unfit: Unfit,
 }
 
-/// The validation errors that prevent a commitment to a record: at least one, at most [`MAX_PROBLEMS`].
+/// The validation errors that prevent a commitment to a record: at least one, at most
+/// [`MAX_PROBLEMS`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{}", .0.iter().map(|problem| alloc::format!("{problem}")).collect::<Vec<_>>().join("\n"))]
 pub struct RecordError(pub Vec<Problem>);

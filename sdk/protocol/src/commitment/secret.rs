@@ -8,8 +8,9 @@ use zeroize::Zeroizing;
 
 use crate::hash::Hash;
 
-/// The secret of one version of a record on one channel: 32 random bytes. Its holder can test any guess of the record's
-/// content; without it, the commitment reveals nothing. Never printed; zeroed when dropped.
+/// The secret of one version of a record on one channel: 32 random bytes. Its holder can test any
+/// guess of the record's content; without it, the commitment reveals nothing. Never printed; zeroed
+/// when dropped.
 #[derive(Clone)]
 pub struct Secret(Zeroizing<[u8; 32]>);
 

@@ -1,7 +1,8 @@
 //! Movements of goods under an ATA carnet.
 //!
-//! At any time each piece is in one location: at home, on its way, or in a member's country. A movement takes pieces
-//! from one location to another, and can take only pieces that are there. All consistency rules follow from this.
+//! At any time each piece is in one location: at home, on its way, or in a member's country. A
+//! movement takes pieces from one location to another, and can take only pieces that are there. All
+//! consistency rules follow from this.
 //!
 //! ```text
 //!          export                 import
@@ -16,8 +17,8 @@ use minicbor::{Decode, Encode};
 
 use crate::{aeo::Date, hash::Hash, identity::MemberId, names::named};
 
-/// The location of goods that are on their way between two countries. No member has this id. Every other location is
-/// the id of the member in whose country the goods are.
+/// The location of goods that are on their way between two countries. No member has this id. Every
+/// other location is the id of the member in whose country the goods are.
 pub const ON_ITS_WAY: &str = "";
 
 named! {
@@ -54,8 +55,9 @@ pub struct Move {
     /// The kind of crossing.
     #[n(1)]
     pub movement: Movement,
-    /// The day on the voucher. It must be within the carnet's validity, except that a re-export or re-import may be
-    /// later. The movement may be recorded after this day, even after the carnet has expired.
+    /// The day on the voucher. It must be within the carnet's validity, except that a re-export or
+    /// re-import may be later. The movement may be recorded after this day, even after the carnet
+    /// has expired.
     #[n(2)]
     pub day: Date,
     /// The goods that crossed: sorted by item, each item once, not empty.
@@ -63,8 +65,8 @@ pub struct Move {
     pub goods: Vec<ItemQuantity>,
 }
 
-/// An entry of a carnet's record log of movements. The host adds height, time, transaction and member.
-/// Also the payload of the event `documents.moved`.
+/// An entry of a carnet's record log of movements. The host adds height, time, transaction and
+/// member. Also the payload of the event `documents.moved`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Moved {
     /// The member whose border was crossed.
@@ -78,7 +80,8 @@ pub struct Moved {
 /// The goods of a carnet in one location.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Stock {
-    /// The first day on which any goods arrived there, including by a movement that was later cancelled.
+    /// The first day on which any goods arrived there, including by a movement that was later
+    /// cancelled.
     #[n(0)]
     pub since: Date,
     /// Number of pieces of each item, starting with item 1.

@@ -25,7 +25,8 @@ named! {
 }
 
 named! {
-    /// The recorded status of a document. Expiry is derived from the validity period ([`DocumentStanding`]).
+    /// The recorded status of a document. Expiry is derived from the validity period
+    /// ([`DocumentStanding`]).
     pub enum DocumentStatus {
         /// In force during its validity period.
         Valid = 0, "valid";
@@ -114,7 +115,8 @@ pub struct Document {
 }
 
 impl Document {
-    /// Returns the status at `time_ms` (Unix time in milliseconds), assuming no further changes. Days are in UTC.
+    /// Returns the status at `time_ms` (Unix time in milliseconds), assuming no further changes.
+    /// Days are in UTC.
     pub fn standing(&self, time_ms: u64) -> DocumentStanding {
         match self.status {
             DocumentStatus::Revoked => DocumentStanding::Revoked,
@@ -147,8 +149,8 @@ named! {
     }
 }
 
-/// An entry of a document's record log. The host adds height, time, transaction and member. Also the
-/// payload of the events `documents.issued`, `documents.revoked`, `documents.replaced`,
+/// An entry of a document's record log. The host adds height, time, transaction and member. Also
+/// the payload of the events `documents.issued`, `documents.revoked`, `documents.replaced`,
 /// `documents.transferred` and `documents.surrendered`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct DocumentChange {
@@ -178,7 +180,8 @@ pub struct Issue {
     /// The first holder, if the document is transferable: a bill of lading or another title.
     #[n(4)]
     pub holder: Option<FirstHolder>,
-    /// The general list of an ATA carnet: the number of pieces of each item, from item 1. Empty for other kinds.
+    /// The general list of an ATA carnet: the number of pieces of each item, from item 1. Empty for
+    /// other kinds.
     #[n(5)]
     pub items: Vec<u32>,
 }
@@ -194,9 +197,9 @@ pub struct Revoke {
     pub reason: RevokeReason,
 }
 
-/// Arguments of the method `replace`: the issuer replaces a document that it may still change, to set new terms or
-/// because the old one was lost. A title must be surrendered first. The goods of an ATA carnet stay in their locations,
-/// under the new carnet.
+/// Arguments of the method `replace`: the issuer replaces a document that it may still change, to
+/// set new terms or because the old one was lost. A title must be surrendered first. The goods of
+/// an ATA carnet stay in their locations, under the new carnet.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Replace {
     /// Digest of the document to replace.

@@ -1,9 +1,10 @@
-//! Calls, records and events of the `documents` contract, which registers documents that are presented at a border.
+//! Calls, records and events of the `documents` contract, which registers documents that are
+//! presented at a border.
 //!
-//! A document is identified by the SHA-256 of its file. Anyone who has the file can query the document, and nobody else
-//! can learn its content from the ledger. (A file that could be guessed must include a random value.) The ledger shows
-//! whether and since when the document exists, whether the file is unchanged, who issued it, whether it is still valid,
-//! and who holds it.
+//! A document is identified by the SHA-256 of its file. Anyone who has the file can query the
+//! document, and nobody else can learn its content from the ledger. (A file that could be guessed
+//! must include a random value.) The ledger shows whether and since when the document exists,
+//! whether the file is unchanged, who issued it, whether it is still valid, and who holds it.
 //!
 //! # State
 //! | key | value |
@@ -50,6 +51,6 @@ pub const HELD: &[u8] = b"k";
 pub const STOCK: &[u8] = b"s";
 /// First component of the keys of the record logs of [`carnet::Moved`].
 pub const MOVEMENTS: &[u8] = b"m";
-/// Last component of the keys of the record logs of [`MovementNote`]s. These keys are below those of the
-/// movements, so a proof of the movements cannot omit a cancellation.
+/// Last component of the keys of the record logs of [`MovementNote`]s. These keys are below those
+/// of the movements, so a proof of the movements cannot omit a cancellation.
 pub const NOTES: &[u8] = b"n";

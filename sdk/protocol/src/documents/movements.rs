@@ -1,7 +1,7 @@
 //! Vouchers, late returns and cancellations of a carnet's movements.
 //!
-//! A movement's number is its position in the carnet's log of [`Moved`], from 1. That log never changes;
-//! a second log holds notes about its entries.
+//! A movement's number is its position in the carnet's log of [`Moved`], from 1. That log never
+//! changes; a second log holds notes about its entries.
 
 use alloc::vec::Vec;
 

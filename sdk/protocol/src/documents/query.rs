@@ -13,23 +13,25 @@ use crate::{
     state::RecordLogEntry,
 };
 
-/// Query `document`: looks up a file by its digest. The result is an optional [`DocumentAnswer`], absent if the
-/// document was not issued by `as_of_ms`. That time is both the effective and the recorded time. To specify them
-/// separately, pass the history to [`standing`].
+/// Query `document`: looks up a file by its digest. The result is an optional [`DocumentAnswer`],
+/// absent if the document was not issued by `as_of_ms`. That time is both the effective and the
+/// recorded time. To specify them separately, pass the history to [`standing`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct DocumentQuery {
     /// SHA-256 of the file, computed by the caller.
     #[n(0)]
     pub digest: Hash,
-    /// The time to query, Unix time in milliseconds. If absent or in the future, the current ledger time is used.
+    /// The time to query, Unix time in milliseconds. If absent or in the future, the current ledger
+    /// time is used.
     #[n(1)]
     pub as_of_ms: Option<u64>,
 }
 
-/// The result of a [`DocumentQuery`], which establishes four facts. *Existence*: the transaction `issue` issued the
-/// document at `issued_ms`, as its receipt proves. *Integrity*: the file has the queried digest. *Origin*: the
-/// `issuer`, and whether the document is still valid (`standing`). *Ownership*: the holder's key, and since when it
-/// holds the title (`title`). The holder proves ownership by signing a message with that key.
+/// The result of a [`DocumentQuery`], which establishes four facts. *Existence*: the transaction
+/// `issue` issued the document at `issued_ms`, as its receipt proves. *Integrity*: the file has the
+/// queried digest. *Origin*: the `issuer`, and whether the document is still valid (`standing`).
+/// *Ownership*: the holder's key, and since when it holds the title (`title`). The holder proves
+/// ownership by signing a message with that key.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct DocumentAnswer {
     /// The time to which the result applies.
@@ -43,11 +45,12 @@ pub struct DocumentAnswer {
     pub document: Document,
 }
 
-/// Returns a document and its status at a time, from its whole history; `None` if it was not recorded by
-/// `as_of.recorded_ms`.
+/// Returns a document and its status at a time, from its whole history; `None` if it was not
+/// recorded by `as_of.recorded_ms`.
 ///
-/// The days of validity apply even before the document was recorded. Every later change applies from the
-/// time at which it was recorded, except that a document revoked for error or fraud was never valid.
+/// The days of validity apply even before the document was recorded. Every later change applies
+/// from the time at which it was recorded, except that a document revoked for error or fraud was
+/// never valid.
 ///
 /// # Errors
 /// If an entry is not a [`DocumentChange`].
@@ -67,9 +70,10 @@ pub fn standing(
     Ok(Some(DocumentAnswer { as_of_ms, standing: document.standing(as_of_ms), document }))
 }
 
-/// Arguments of the queries `history` ([`DocumentChange`]s, which include every holder), `movements` ([`super::Moved`]
-/// of an ATA carnet) and `movement-notes` ([`super::MovementNote`]). The result is a CBOR array of at most 100
-/// [`RecordLogEntry`]s, oldest first. Continue with a higher `from`.
+/// Arguments of the queries `history` ([`DocumentChange`]s, which include every holder),
+/// `movements` ([`super::Moved`] of an ATA carnet) and `movement-notes` ([`super::MovementNote`]).
+/// The result is a CBOR array of at most 100 [`RecordLogEntry`]s, oldest first. Continue with a
+/// higher `from`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct HistoryQuery {
     /// Digest of the document.
@@ -127,7 +131,8 @@ pub struct CarnetQuery {
     pub carnet: Hash,
 }
 
-/// The goods of a carnet in every location that has ever held any. Empty if there is no such carnet.
+/// The goods of a carnet in every location that has ever held any. Empty if there is no such
+/// carnet.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct CarnetAnswer {
     /// The goods, sorted by location.

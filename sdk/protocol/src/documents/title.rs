@@ -1,15 +1,16 @@
 //! Titles: documents whose ownership can be transferred.
 //!
-//! A title has one holder at any time: the Ed25519 key of a trader. The trader needs no identity on the ledger, because
-//! any member's node can submit their signature. Both sides sign a transfer, so a title can be neither stolen nor sent
-//! to a key that nobody has. Each transfer has a number, which prevents the replay of its signatures.
+//! A title has one holder at any time: the Ed25519 key of a trader. The trader needs no identity on
+//! the ledger, because any member's node can submit their signature. Both sides sign a transfer, so
+//! a title can be neither stolen nor sent to a key that nobody has. Each transfer has a number,
+//! which prevents the replay of its signatures.
 
 use minicbor::{Decode, Encode};
 
 use crate::hash::{Hash, tagged};
 
-/// The placeholder key of the issuer, who holds a title before the first holder and after the last. Nobody can sign
-/// with this key (it is a point of small order).
+/// The placeholder key of the issuer, who holds a title before the first holder and after the last.
+/// Nobody can sign with this key (it is a point of small order).
 pub const ISSUER: [u8; 32] = [0; 32];
 
 /// The ownership of a transferable document.
@@ -77,7 +78,8 @@ pub struct FirstHolder {
     pub acceptance: [u8; 64],
 }
 
-/// Arguments of the method `transfer`: the current holder transfers the title. Any member may submit the call.
+/// Arguments of the method `transfer`: the current holder transfers the title. Any member may
+/// submit the call.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Transfer {
     /// Digest of the document.
@@ -97,8 +99,8 @@ pub struct Transfer {
     pub acceptance: [u8; 64],
 }
 
-/// Arguments of the method `surrender`: the holder permanently returns the title to the issuer. Any member may submit
-/// the call.
+/// Arguments of the method `surrender`: the holder permanently returns the title to the issuer. Any
+/// member may submit the call.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Surrender {
     /// Digest of the document.

@@ -86,14 +86,16 @@ pub enum Action {
         /// The proposal.
         #[n(0)]
         proposal: ProposalId,
-        /// The quorums of that proposal, which its cancellation needs too. The contract fills them in.
+        /// The quorums of that proposal, which its cancellation needs too. The contract fills them
+        /// in.
         #[n(1)]
         quorums: Vec<Quorum>,
     },
 }
 
 impl Action {
-    /// Returns the quorums that the action must reach. An action that could bypass another quorum must reach that one too.
+    /// Returns the quorums that the action must reach. An action that could bypass another quorum
+    /// must reach that one too.
     pub fn quorums(&self) -> Vec<Quorum> {
         match self {
             Action::AddMember(_) | Action::RemoveMember(_) => [Quorum::Members].into(),
@@ -127,7 +129,8 @@ impl Action {
 }
 
 impl Configuration {
-    /// Returns the configuration after `actions`, which take effect together at ledger time `time_ms`.
+    /// Returns the configuration after `actions`, which take effect together at ledger time
+    /// `time_ms`.
     ///
     /// # Errors
     /// [`code::INVALID_CHANGE`], [`code::WOULD_LOSE_QUORUM`] and [`code::PROTOCOL_TOO_OLD`].
@@ -273,8 +276,8 @@ impl Configuration {
         Ok(())
     }
 
-    /// Refuses a change that the Raft group or the signers could not complete. A retired node stops immediately, so the
-    /// others must be a majority of the old group and of the old signer set.
+    /// Refuses a change that the Raft group or the signers could not complete. A retired node stops
+    /// immediately, so the others must be a majority of the old group and of the old signer set.
     fn check_quorum(&self, after: &Configuration) -> Result<(), Objection> {
         let refuse = |message: String| Err(Objection::new(code::WOULD_LOSE_QUORUM, message));
         if self.nodes == after.nodes {

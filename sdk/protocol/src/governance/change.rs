@@ -49,7 +49,8 @@ pub struct Change {
 }
 
 impl Configuration {
-    /// Returns the values that differ in `after`. Addresses and root keys are left out: members change those without a vote.
+    /// Returns the values that differ in `after`. Addresses and root keys are left out: members
+    /// change those without a vote.
     pub fn changes(&self, after: &Configuration) -> Vec<Change> {
         let mut values: BTreeMap<(Subject, String), [Option<String>; 2]> = BTreeMap::new();
         for (side, (this, other)) in [(self, after), (after, self)].into_iter().enumerate() {

@@ -41,8 +41,8 @@ impl Objection {
 }
 
 named! {
-    /// A decision with its own quorum. The name is that of the parameter that holds the quorum as a percentage of the
-    /// members; without the parameter, the quorum is two thirds.
+    /// A decision with its own quorum. The name is that of the parameter that holds the quorum as a
+    /// percentage of the members; without the parameter, the quorum is two thirds.
     pub enum Quorum {
         /// Adding or removing a member.
         Members = 0, "quorum-members";
@@ -118,8 +118,9 @@ impl Configuration {
         }
     }
 
-    /// Reads the configuration from a state. `scan` returns the last key component and the value of every plain key
-    /// under a prefix. An entry that does not decode counts as absent, as it does in execution.
+    /// Reads the configuration from a state. `scan` returns the last key component and the value of
+    /// every plain key under a prefix. An entry that does not decode counts as absent, as it does
+    /// in execution.
     ///
     /// # Errors
     /// The errors of `scan`.
@@ -150,8 +151,8 @@ impl Configuration {
         })
     }
 
-    /// Returns the state writes that turn this configuration into `after`; `None` removes a key. The Raft group, the
-    /// signer set and the epoch are left to execution.
+    /// Returns the state writes that turn this configuration into `after`; `None` removes a key.
+    /// The Raft group, the signer set and the epoch are left to execution.
     pub fn writes(&self, after: &Configuration) -> Vec<(StateKey, Option<Vec<u8>>)> {
         let mut before = self.entries();
         let mut writes = Vec::new();
@@ -210,8 +211,8 @@ impl Configuration {
         self.members.iter().filter(operates)
     }
 
-    /// Returns the members that can seal the next signer set without a root key: each has an active node that is a signer,
-    /// and is `available`.
+    /// Returns the members that can seal the next signer set without a root key: each has an active
+    /// node that is a signer, and is `available`.
     pub fn sealing_members(&self, available: impl Fn(NodeId) -> bool) -> BTreeSet<&MemberId> {
         let signs = |node: &&Node| self.signers.signer(node.id).is_some() && available(node.id);
         self.active_nodes().filter(signs).map(|node| &node.member).collect()
@@ -236,8 +237,9 @@ impl Configuration {
         needed.max(members / 2 + 1)
     }
 
-    /// Whether the Raft group has taken over every registration, retirement and demotion. A promotion does not count: it
-    /// waits for its node to catch up, and must not let one member block the others.
+    /// Whether the Raft group has taken over every registration, retirement and demotion. A
+    /// promotion does not count: it waits for its node to catch up, and must not let one member
+    /// block the others.
     pub fn is_settled(&self) -> bool {
         self.nodes.iter().all(|node| {
             let demoted =

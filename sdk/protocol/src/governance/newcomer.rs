@@ -22,7 +22,8 @@ pub struct NewNode {
     /// Voter or learner. A voter starts to vote when it has caught up.
     #[n(1)]
     pub role: NodeRole,
-    /// The node's id, keys, addresses and proofs of possession. `replaces` and `valid_until_ms` have no effect here.
+    /// The node's id, keys, addresses and proofs of possession. `replaces` and `valid_until_ms`
+    /// have no effect here.
     #[n(2)]
     pub request: ReplaceNode,
 }

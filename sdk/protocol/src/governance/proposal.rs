@@ -14,8 +14,8 @@ use crate::{
     proof::CheckSignature,
 };
 
-/// Number of a proposal within its channel, from 1. The methods `withdraw` and `advance` take it as their argument, and
-/// `propose` returns it.
+/// Number of a proposal within its channel, from 1. The methods `withdraw` and `advance` take it as
+/// their argument, and `propose` returns it.
 pub type ProposalId = u64;
 
 /// Maximum number of actions of a proposal.
@@ -42,7 +42,8 @@ pub struct Propose {
     /// The reason, for the other members.
     #[n(1)]
     pub reason: String,
-    /// Ledger time at which the proposal expires unless it has taken effect, Unix time in milliseconds.
+    /// Ledger time at which the proposal expires unless it has taken effect, Unix time in
+    /// milliseconds.
     #[n(2)]
     pub expires_ms: u64,
     /// Earliest ledger time at which the proposal takes effect; 0 for no limit.
@@ -173,7 +174,8 @@ pub struct Proposal {
     /// Ledger time at which the status became final, Unix time in milliseconds.
     #[n(10)]
     pub closed_ms: Option<u64>,
-    /// The reason why an accepted proposal failed or expired, or the proposal that cancelled this one.
+    /// The reason why an accepted proposal failed or expired, or the proposal that cancelled this
+    /// one.
     #[n(11)]
     pub failure: Option<String>,
 }
@@ -254,7 +256,8 @@ impl Propose {
 }
 
 impl Proposal {
-    /// Checks `terms` against the configuration at ledger time `time_ms`, and returns the open proposal.
+    /// Checks `terms` against the configuration at ledger time `time_ms`, and returns the open
+    /// proposal.
     ///
     /// # Errors
     /// [`code::NO_POSSESSION`], and those of [`Configuration::after`].
@@ -341,8 +344,8 @@ impl Proposal {
         })
     }
 
-    /// Returns the members that must vote yes because the proposal registers a node in their name. A node signs for its
-    /// member and receives its member's records.
+    /// Returns the members that must vote yes because the proposal registers a node in their name.
+    /// A node signs for its member and receives its member's records.
     pub fn required(&self) -> BTreeSet<&MemberId> {
         let nodes = self.terms.actions.iter().filter_map(|action| match action {
             Action::AddNode(node) => Some(&node.member),
@@ -385,7 +388,8 @@ impl Proposal {
         self.modules().next().is_some() || self.protocol().is_some()
     }
 
-    /// Returns the active nodes that have not reported a successful installation; none if the proposal needs no reports.
+    /// Returns the active nodes that have not reported a successful installation; none if the
+    /// proposal needs no reports.
     pub fn lagging(&self, configuration: &Configuration) -> Vec<NodeId> {
         let installed =
             |id: &NodeId| self.installs.iter().any(|it| it.node == *id && it.problem.is_none());
@@ -394,8 +398,8 @@ impl Proposal {
         nodes.map(|node| node.id).filter(|id| self.needs_installs() && !installed(id)).collect()
     }
 
-    /// Returns how many members have installed the proposal on all their nodes, and how many must. Every member must
-    /// support a protocol version.
+    /// Returns how many members have installed the proposal on all their nodes, and how many must.
+    /// Every member must support a protocol version.
     pub fn installed_members(&self, configuration: &Configuration) -> (usize, usize) {
         let lagging = self.lagging(configuration);
         let lags = |id: &str| {
@@ -410,7 +414,8 @@ impl Proposal {
         (members().filter(|member| !lags(&member.id)).count(), needed)
     }
 
-    /// Returns the first condition that keeps an accepted proposal from taking effect at this time and height.
+    /// Returns the first condition that keeps an accepted proposal from taking effect at this time
+    /// and height.
     pub fn waiting(
         &self,
         configuration: &Configuration,
@@ -432,7 +437,8 @@ impl Proposal {
     /// Returns the configuration that the proposal would produce now.
     ///
     /// # Errors
-    /// [`code::PROPOSAL_CONFLICT`] if the proposal is no longer valid, or would have another effect than was voted on.
+    /// [`code::PROPOSAL_CONFLICT`] if the proposal is no longer valid, or would have another effect
+    /// than was voted on.
     pub fn effect(
         &self,
         configuration: &Configuration,
@@ -463,7 +469,8 @@ impl Proposal {
         }
     }
 
-    /// Takes every step that is due at this time and height. Returns the new configuration if the proposal takes effect.
+    /// Takes every step that is due at this time and height. Returns the new configuration if the
+    /// proposal takes effect.
     pub fn advance(
         &mut self,
         configuration: &Configuration,

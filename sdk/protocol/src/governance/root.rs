@@ -1,10 +1,10 @@
 //! Documents that members sign offline with their root keys.
 //!
-//! A recovery has two steps. First, the administrator of each surviving node appends the
-//! [recovery block](RootStatement::recovery_block), which contains no signatures, so that all survivors compute the same
-//! block. Then the new Raft group orders the [`SignedStatement`]; until then, execution refuses every other call. The
-//! statement's seal is an ordinary one: root keys belong to the signer set, so verifiers follow a recovery like any other
-//! change of signers.
+//! A recovery has two steps. First, the administrator of each surviving node appends the [recovery
+//! block](RootStatement::recovery_block), which contains no signatures, so that all survivors
+//! compute the same block. Then the new Raft group orders the [`SignedStatement`]; until then,
+//! execution refuses every other call. The statement's seal is an ordinary one: root keys belong to
+//! the signer set, so verifiers follow a recovery like any other change of signers.
 
 use alloc::{collections::BTreeSet, format, string::String, vec, vec::Vec};
 
@@ -24,7 +24,8 @@ use crate::{
     registry::{Member, NodeRole},
 };
 
-/// The method of the governance contract that takes a [`SignedStatement`]. Execution handles it without the module.
+/// The method of the governance contract that takes a [`SignedStatement`]. Execution handles it
+/// without the module.
 pub const ROOT_STATEMENT: &str = "root-statement";
 /// Maximum time from the execution of a [`RootCall`] or a repair to its expiry, in milliseconds.
 pub const MAX_ROOT_CALL_MS: u64 = 31 * DAY_MS;
@@ -44,13 +45,15 @@ pub struct RootStatement {
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub enum RootAction {
-    /// Activates protocol version 2 and this version of the governance contract. All members must sign.
+    /// Activates protocol version 2 and this version of the governance contract. All members must
+    /// sign.
     #[n(0)]
     Enable(#[n(0)] Installation),
     /// Starts the next epoch with a new Raft group.
     #[n(1)]
     Recover(#[n(0)] Recovery),
-    /// Replaces the governance module. It needs the highest of all quorums, and activates protocol version 3.
+    /// Replaces the governance module. It needs the highest of all quorums, and activates protocol
+    /// version 3.
     #[n(2)]
     Repair {
         /// The new module.
@@ -63,8 +66,9 @@ pub enum RootAction {
         #[n(2)]
         expires_ms: u64,
     },
-    /// Replaces a lost root key. It needs the quorum of a recovery, and activates protocol version 3. The member signs with
-    /// the new key, and its own admin submits the statement, so that the others cannot take the member over.
+    /// Replaces a lost root key. It needs the quorum of a recovery, and activates protocol
+    /// version 3. The member signs with the new key, and its own admin submits the statement, so
+    /// that the others cannot take the member over.
     #[n(3)]
     ReplaceRoot {
         /// The member.
@@ -127,8 +131,8 @@ pub struct Recovery {
     /// Raft index of the recovery block: beyond the log of every survivor.
     #[n(1)]
     pub index: u64,
-    /// The nodes that continue, in their new roles. All other nodes are retired. A successor that is named here starts
-    /// with the ledger of an archive.
+    /// The nodes that continue, in their new roles. All other nodes are retired. A successor that
+    /// is named here starts with the ledger of an archive.
     #[n(2)]
     pub survivors: Membership,
     /// Nodes that replace lost ones. The member of each must sign.
@@ -159,7 +163,8 @@ pub struct SignedStatement {
     /// Sorted by member.
     #[n(1)]
     pub signatures: Vec<RootSignature>,
-    /// For a recovery: the seal of the new signer set. Its head is the recovery block, cosigned by root keys.
+    /// For a recovery: the seal of the new signer set. Its head is the recovery block, cosigned by
+    /// root keys.
     #[n(2)]
     pub seal: Option<Seal>,
 }
@@ -185,8 +190,8 @@ impl RootStatement {
         tagged("precinto/root-statement", &[&cbor::encode(self)])
     }
 
-    /// Returns the first block of the new epoch, if this is a recovery. `previous` and `previous_ms` are the content hash and
-    /// the time of the block at the cut.
+    /// Returns the first block of the new epoch, if this is a recovery. `previous` and
+    /// `previous_ms` are the content hash and the time of the block at the cut.
     pub fn recovery_block(&self, previous: Hash, previous_ms: u64) -> Option<Block> {
         let RootAction::Recover(recovery) = &self.action else { return None };
         let epoch = u32::try_from(self.checkpoint.epoch).ok()?.checked_add(1)?;
@@ -200,7 +205,8 @@ impl RootStatement {
     /// Returns the configuration after the statement, which takes effect at ledger time `time_ms`.
     ///
     /// # Errors
-    /// The statement does not fit the configuration, or a successor's proofs of possession are invalid.
+    /// The statement does not fit the configuration, or a successor's proofs of possession are
+    /// invalid.
     pub fn effect(
         &self,
         configuration: &Configuration,
@@ -273,8 +279,8 @@ impl RootStatement {
     }
 }
 
-/// Checks the expiry of a repair, and returns the configuration with the protocol version that a repair needs. A broken
-/// governance module could not activate that version.
+/// Checks the expiry of a repair, and returns the configuration with the protocol version that a
+/// repair needs. A broken governance module could not activate that version.
 fn repairable(
     before: &Configuration,
     time_ms: u64,
@@ -336,7 +342,8 @@ impl SignedStatement {
         self.signatures.iter().map(|it| it.member.clone()).collect()
     }
 
-    /// Checks that enough members signed, and that the seal of a recovery is valid for the signer set in force.
+    /// Checks that enough members signed, and that the seal of a recovery is valid for the signer
+    /// set in force.
     ///
     /// # Errors
     /// [`code::BAD_ROOT_SIGNATURE`] and [`code::BAD_ROOT_STATEMENT`].

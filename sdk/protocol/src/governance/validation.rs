@@ -16,7 +16,8 @@ use crate::{
 pub const MAX_ADDRESSES: usize = 8;
 /// Maximum length of an address in bytes: a domain name, a colon and a port.
 pub const MAX_ADDRESS_BYTES: usize = 260;
-/// Maximum distance of a new node's id above the highest id. Without a bound, one member could take the last id.
+/// Maximum distance of a new node's id above the highest id. Without a bound, one member could take
+/// the last id.
 pub const MAX_ID_STEP: u64 = 1000;
 /// Maximum number of members, and of active nodes. A proposal holds an entry for each.
 const MAX_PARTIES: usize = 64;
@@ -26,7 +27,8 @@ const NODE_METHODS: [&str; 5] = ["advance", "installed", "report", "seal", START
 /// Methods without which members could never decide again.
 pub(super) const VITAL_METHODS: [&str; 5] = ["advance", "installed", "propose", "seal", "vote"];
 
-/// Returns why peers cannot dial `address`, which must be `host:port` with a DNS name or an IP address.
+/// Returns why peers cannot dial `address`, which must be `host:port` with a DNS name or an IP
+/// address.
 pub fn address_problem(address: &str) -> Option<&'static str> {
     let Some((host, port)) = address.rsplit_once(':') else { return Some("expected host:port") };
     if !port.bytes().all(|b| b.is_ascii_digit()) || !port.parse::<u16>().is_ok_and(|it| it != 0) {
@@ -85,8 +87,8 @@ impl Configuration {
         problems
     }
 
-    /// Refuses `after` if it has problems that this configuration does not have. An earlier release accepted geneses with
-    /// problems; those must not block every change.
+    /// Refuses `after` if it has problems that this configuration does not have. An earlier release
+    /// accepted geneses with problems; those must not block every change.
     ///
     /// # Errors
     /// [`super::code::INVALID_CHANGE`].
@@ -103,7 +105,8 @@ impl Configuration {
     fn range(&self, name: &str) -> Option<(u64, u64)> {
         Some(match name {
             parameter::ATTEST_MEMBERS => (1, self.members.len() as u64),
-            // Below this, the governance contract could not undo the change. Above it, one call takes a second.
+            // Below this, the governance contract could not undo the change. Above it, one call
+            // takes a second.
             parameter::CALL_FUEL => (10_000_000, 2_000_000_000),
             // Nodes sign calls that expire after five minutes, and clocks may differ.
             parameter::MAX_EXPIRY_MS => (360_000, 86_400_000),

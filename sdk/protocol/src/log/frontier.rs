@@ -7,13 +7,15 @@ use minicbor::{Decode, Decoder, Encode, decode};
 use super::{empty_root, node_hash};
 use crate::hash::Hash;
 
-/// Maximum number of leaves in a log. Sizes stay below 2^63, as signed 64-bit readers of C2SP checkpoints expect.
+/// Maximum number of leaves in a log. Sizes stay below 2^63, as signed 64-bit readers of C2SP
+/// checkpoints expect.
 pub const MAX_TREE_SIZE: u64 = (1 << 63) - 1;
 
-/// The roots of the complete subtrees that make up a log: enough to append leaves and to compute the root.
+/// The roots of the complete subtrees that make up a log: enough to append leaves and to compute
+/// the root.
 ///
-/// Encoded as the CBOR array `[size, [hash, ...]]`. The hashes are those of the complete subtrees, from the largest
-/// (leftmost) to the smallest: one for each set bit of the size.
+/// Encoded as the CBOR array `[size, [hash, ...]]`. The hashes are those of the complete subtrees,
+/// from the largest (leftmost) to the smallest: one for each set bit of the size.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Encode)]
 pub struct Frontier {
     #[n(0)]
@@ -28,8 +30,9 @@ impl Frontier {
         Frontier::default()
     }
 
-    /// Creates the frontier of a log of `size` leaves from the hashes of its complete subtrees, largest first. Returns
-    /// `None` unless `size` is below 2^63 and there is one hash for each of its set bits.
+    /// Creates the frontier of a log of `size` leaves from the hashes of its complete subtrees,
+    /// largest first. Returns `None` unless `size` is below 2^63 and there is one hash for each of
+    /// its set bits.
     pub fn of(size: u64, subtrees: Vec<Hash>) -> Option<Frontier> {
         let fits = size <= MAX_TREE_SIZE && subtrees.len() == size.count_ones() as usize;
         fits.then_some(Frontier { size, subtrees })

@@ -27,7 +27,8 @@ pub enum LogProofError {
     WrongRoot,
 }
 
-/// Returns the inclusion proof of leaf `index` in the log of `size` leaves, ordered from the leaf upwards.
+/// Returns the inclusion proof of leaf `index` in the log of `size` leaves, ordered from the leaf
+/// upwards.
 ///
 /// `node(level, index)` looks up complete nodes, as [`Frontier::append_with`](super::Frontier)
 /// reported them.
@@ -59,8 +60,8 @@ pub fn inclusion_proof(
     Ok(path)
 }
 
-/// Returns the hashes of the complete subtrees of the log of `size` leaves, largest (leftmost) first. [`root_of`]
-/// computes the root from them.
+/// Returns the hashes of the complete subtrees of the log of `size` leaves, largest (leftmost)
+/// first. [`root_of`] computes the root from them.
 ///
 /// # Errors
 /// [`LogProofError::MissingNode`].
@@ -71,8 +72,8 @@ pub fn subtrees(
     range_subtrees(0, size, &mut node)
 }
 
-/// Returns the proof that the log of `old` leaves is a prefix of the log of `new` leaves. The proof is empty if `old`
-/// is 0 or equals `new`.
+/// Returns the proof that the log of `old` leaves is a prefix of the log of `new` leaves. The proof
+/// is empty if `old` is 0 or equals `new`.
 ///
 /// # Errors
 /// [`LogProofError::OutOfRange`] and [`LogProofError::MissingNode`].
@@ -148,9 +149,10 @@ pub fn verify_inclusion(
     expect_root(root_from_inclusion(leaf, index, size, proof)?, root)
 }
 
-/// Returns a consistency proof in which the first hash is always present. If `old` is a power of two, RFC 9162 omits
-/// the old log's root because the verifier has it. [`roots_from_consistency`] takes the complete form, because evidence
-/// of a fork must state which old root the new log contains.
+/// Returns a consistency proof in which the first hash is always present. If `old` is a power of
+/// two, RFC 9162 omits the old log's root because the verifier has it. [`roots_from_consistency`]
+/// takes the complete form, because evidence of a fork must state which old root the new log
+/// contains.
 pub fn consistency_path(old: u64, old_root: &Hash, proof: &[Hash]) -> Vec<Hash> {
     let seed = old.is_power_of_two().then_some(*old_root);
     seed.into_iter().chain(proof.iter().copied()).collect()
@@ -158,8 +160,8 @@ pub fn consistency_path(old: u64, old_root: &Hash, proof: &[Hash]) -> Vec<Hash> 
 
 /// Computes the roots at the sizes `old` and `new` (`0 < old < new`) from a [`consistency_path`].
 ///
-/// A path that leads to a signed new root also determines the old root that this log contains. If the same signer
-/// signed a different root for the old size, that signer forked the log.
+/// A path that leads to a signed new root also determines the old root that this log contains. If
+/// the same signer signed a different root for the old size, that signer forked the log.
 ///
 /// # Errors
 /// [`LogProofError::OutOfRange`] and [`LogProofError::WrongLength`].

@@ -1,9 +1,10 @@
 //! Matching of signers to the terms of one alternative of a policy.
 //!
-//! A term has one *seat* for each signature that it needs. If its members must differ, each member has one *place* in
-//! the term. Signers are seated one at a time; a seated signer may move to another term to free a seat, but is never
-//! unseated. This is the augmenting-path step of maximum matching (Ford and Fulkerson): it finds a seat whenever one
-//! exists, in time linear in signers times places, and prefers earlier signers.
+//! A term has one *seat* for each signature that it needs. If its members must differ, each member
+//! has one *place* in the term. Signers are seated one at a time; a seated signer may move to
+//! another term to free a seat, but is never unseated. This is the augmenting-path step of maximum
+//! matching (Ford and Fulkerson): it finds a seat whenever one exists, in time linear in signers
+//! times places, and prefers earlier signers.
 
 use alloc::{collections::BTreeSet, vec, vec::Vec};
 

@@ -1,4 +1,5 @@
-//! Receipts and signed notes. They do not name their signer set, so the verifier searches the chain for it.
+//! Receipts and signed notes. They do not name their signer set, so the verifier searches the chain
+//! for it.
 
 use alloc::{collections::BTreeSet, vec::Vec};
 
@@ -71,8 +72,8 @@ impl Verifier {
         self.attested(&chain, &signatures)
     }
 
-    /// Verifies that enough members of one signer set cosigned the checkpoint of a note, and returns it.
-    /// [`Checkpoint::cosigned`] verifies the lines of witnesses.
+    /// Verifies that enough members of one signer set cosigned the checkpoint of a note, and
+    /// returns it. [`Checkpoint::cosigned`] verifies the lines of witnesses.
     ///
     /// # Errors
     /// See [`ChainError`].
@@ -98,8 +99,8 @@ impl Verifier {
         Ok((checkpoint, self.attested(&chain, &signatures)?))
     }
 
-    /// Finds the newest set that accepts the signatures. The error is that of the newest set in which enough
-    /// members signed, or else of the newest set.
+    /// Finds the newest set that accepts the signatures. The error is that of the newest set in
+    /// which enough members signed, or else of the newest set.
     fn attested(
         &self,
         chain: &Chain<'_>,

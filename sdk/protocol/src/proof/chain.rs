@@ -1,4 +1,5 @@
-//! The chain of signer sets, built from the seals of a trust file and of the verified file (docs/assurance/FORMATS.md).
+//! The chain of signer sets, built from the seals of a trust file and of the verified file
+//! (docs/assurance/FORMATS.md).
 
 use alloc::{collections::BTreeMap, string::String, vec::Vec};
 
@@ -80,7 +81,8 @@ impl Verifier {
         Verifier { trust, seals: Vec::new(), linked: Vec::new() }
     }
 
-    /// Returns the fingerprint of the trust file that has these contract ids. It excludes the pin and its links.
+    /// Returns the fingerprint of the trust file that has these contract ids. It excludes the pin
+    /// and its links.
     pub fn fingerprint(&self, contracts: &BTreeMap<String, u32>) -> Hash {
         let Trust { channel, signers, members, .. } = &self.trust;
         let content = (channel, signers.digest(), members, &self.seals, Vec::from_iter(contracts));
@@ -101,7 +103,8 @@ impl Verifier {
         Ok(self.chain(&[], &crate::keys::verify_signature)?.sets)
     }
 
-    /// Verifies a whole or a short proof. See [`Verifier::replacement`] for whether its signers are still in force.
+    /// Verifies a whole or a short proof. See [`Verifier::replacement`] for whether its signers are
+    /// still in force.
     ///
     /// # Errors
     /// See [`ChainError`].
@@ -165,7 +168,8 @@ impl Verifier {
         let mut signers = &self.trust.signers;
         let mut sets = Vec::from([signers]);
         for seal in &seals {
-            // A higher requirement concerns only the seals before the set that signed: see `Chain::usable`.
+            // A higher requirement concerns only the seals before the set that signed: see
+            // `Chain::usable`.
             let needed = self.trust.needed(signers).min(signers.majority());
             signers = seal.verify(&self.trust.channel, signers, needed, check)?;
             sets.push(signers);
@@ -190,7 +194,8 @@ impl Chain<'_> {
         Ok(self.sets.iter().position(|it| it.version == needed).ok_or(ProofError::WrongSigners)?)
     }
 
-    /// Returns the set at `index`, if the required number of members signed every seal that leads to it.
+    /// Returns the set at `index`, if the required number of members signed every seal that leads
+    /// to it.
     pub(super) fn usable(&self, index: usize) -> Result<&SignerSet, ProofError> {
         for (seal, signers) in self.seals[..index].iter().zip(&self.sets) {
             let found = seal.head.cosignatures.len();

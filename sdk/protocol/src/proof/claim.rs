@@ -77,7 +77,8 @@ pub struct Listing {
     pub found: Found,
 }
 
-/// The result of a listing, with its proof. CBOR `[0, [state proof]]` or `[1, [[record, ...], [step, ...]]]`.
+/// The result of a listing, with its proof. CBOR `[0, [state proof]]` or
+/// `[1, [[record, ...], [step, ...]]]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Found {
     /// No record has the prefix.
@@ -106,7 +107,8 @@ pub struct Record {
     pub value: RecordValue,
 }
 
-/// The value under a state key: a plain value or a record log. CBOR `[0, [bytes]]` or `[1, [[entry, ...]]]`.
+/// The value under a state key: a plain value or a record log. CBOR `[0, [bytes]]` or
+/// `[1, [[entry, ...]]]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum RecordValue {
     /// A plain value.
@@ -191,7 +193,8 @@ impl TransactionClaim {
 }
 
 impl Listing {
-    /// Creates the listing of all keys of `trie` under `prefix`. `read` loads the value of each key.
+    /// Creates the listing of all keys of `trie` under `prefix`. `read` loads the value of each
+    /// key.
     ///
     /// # Errors
     /// Those of `read`.

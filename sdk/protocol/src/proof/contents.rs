@@ -1,7 +1,7 @@
 //! The members and times on which the results of a bundle depend.
 //!
-//! Values are recognized by their encoding, without contract ids. A value of another contract that happens to decode
-//! can only add a member or a time, which never makes a result wrong.
+//! Values are recognized by their encoding, without contract ids. A value of another contract that
+//! happens to decode can only add a member or a time, which never makes a result wrong.
 
 use alloc::{collections::BTreeSet, vec::Vec};
 
@@ -23,13 +23,15 @@ impl ProofBundle {
         })
     }
 
-    /// Returns the issuers of the listed authorizations and documents, and the parties of the listed arrangements.
+    /// Returns the issuers of the listed authorizations and documents, and the parties of the
+    /// listed arrangements.
     pub fn named_members(&self) -> BTreeSet<MemberId> {
         self.values().filter_map(members).flatten().collect()
     }
 
-    /// Whether a result may differ between two ledger times: a listed change was recorded or took effect between
-    /// them, or a new day began. The bundle knows no changes that were recorded after its head.
+    /// Whether a result may differ between two ledger times: a listed change was recorded or took
+    /// effect between them, or a new day began. The bundle knows no changes that were recorded
+    /// after its head.
     pub fn may_differ(&self, earlier_ms: u64, later_ms: u64) -> bool {
         let is_new_day = Date::of_ms(earlier_ms) < Date::of_ms(later_ms);
         let is_between = |time_ms| earlier_ms < time_ms && time_ms <= later_ms;

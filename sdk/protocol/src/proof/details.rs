@@ -1,7 +1,9 @@
-//! The names and identifiers that a proof discloses from issuers' `aeo` records (docs/assurance/FORMATS.md).
+//! The names and identifiers that a proof discloses from issuers' `aeo` records
+//! (docs/assurance/FORMATS.md).
 //!
-//! A lookup tag is a keyed hash, so nobody without the key can link an identifier to it. The issuer's notarized record
-//! gives that link instead: it names the authorization in public, and lists the identifier in a field that can be disclosed.
+//! A lookup tag is a keyed hash, so nobody without the key can link an identifier to it. The
+//! issuer's notarized record gives that link instead: it names the authorization in public, and
+//! lists the identifier in a field that can be disclosed.
 
 use alloc::{collections::BTreeMap, format, string::String, vec::Vec};
 
@@ -49,8 +51,9 @@ pub(super) fn is_details(listing: &Listing) -> bool {
     newest(listing).is_some()
 }
 
-/// Returns the versions that a bundle lists and that are not withdrawn, by commitment, each with its contract. Any member can notarize
-/// the commitment of another member's record, so a commitment may have several.
+/// Returns the versions that a bundle lists and that are not withdrawn, by commitment, each with
+/// its contract. Any member can notarize the commitment of another member's record, so a commitment
+/// may have several.
 fn versions(bundle: &ProofBundle) -> BTreeMap<Hash, Vec<(u32, Version<DetailFacts>)>> {
     let mut all = BTreeMap::<_, Vec<_>>::new();
     for listing in bundle.listings() {
@@ -62,11 +65,12 @@ fn versions(bundle: &ProofBundle) -> BTreeMap<Hash, Vec<(u32, Version<DetailFact
 }
 
 impl Details {
-    /// Checks disclosures against a verified bundle, in which `aeo-details` has the id `contract`. Without that id, the
-    /// result contains no holders.
+    /// Checks disclosures against a verified bundle, in which `aeo-details` has the id `contract`.
+    /// Without that id, the result contains no holders.
     ///
     /// # Errors
-    /// [`ProofError::Disclosure`] if a disclosure does not belong to a record's newest version in the bundle.
+    /// [`ProofError::Disclosure`] if a disclosure does not belong to a record's newest version in
+    /// the bundle.
     pub fn read(
         bundle: &ProofBundle,
         disclosures: &[Disclosure],
@@ -89,7 +93,8 @@ impl Details {
         Ok(Details(holders))
     }
 
-    /// Retains the disclosures that [`Details::read`] accepts: a record may change between its disclosure and its proof.
+    /// Retains the disclosures that [`Details::read`] accepts: a record may change between its
+    /// disclosure and its proof.
     pub fn retain_listed(disclosures: &mut Vec<Disclosure>, bundle: &ProofBundle) {
         let listed = versions(bundle);
         disclosures.retain(|it| it.commitment().is_ok_and(|it| listed.contains_key(&it)));

@@ -1,4 +1,5 @@
-//! The envelope of `.precinto` files: a format label, the content, and a hash that detects corruption.
+//! The envelope of `.precinto` files: a format label, the content, and a hash that detects
+//! corruption.
 
 use alloc::{string::String, vec::Vec};
 

@@ -1,4 +1,5 @@
-//! Removed members and withheld benefits: what overrides an issuer's own record, for nodes and verifiers (docs/assurance/FORMATS.md).
+//! Removed members and withheld benefits: what overrides an issuer's own record, for nodes and
+//! verifiers (docs/assurance/FORMATS.md).
 
 use alloc::{collections::BTreeSet, string::String, sync::Arc, vec::Vec};
 
@@ -15,13 +16,16 @@ use crate::{
     registry::{RegistryKey, SignerSet},
 };
 
-/// Status of an authorization or a document that has not ended, but whose issuer was removed from the network.
+/// Status of an authorization or a document that has not ended, but whose issuer was removed from
+/// the network.
 pub const ISSUER_LEFT: &str = "issuer-left";
 
-/// Status of an authorization or a document in a proof that does not show whether its issuer is still a member.
+/// Status of an authorization or a document in a proof that does not show whether its issuer is
+/// still a member.
 pub const ISSUER_UNPROVEN: &str = "issuer-unproven";
 
-/// The removals of members, and the parties' withholdings of operators' benefits, that a node or a proof knows about.
+/// The removals of members, and the parties' withholdings of operators' benefits, that a node or a
+/// proof knows about.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Removals {
@@ -32,8 +36,8 @@ pub struct Removals {
 }
 
 impl Removals {
-    /// Creates the removals from the complete list of former members, without withholdings. To decide on the benefits in a
-    /// proof, use [`Removals::proven`].
+    /// Creates the removals from the complete list of former members, without withholdings. To
+    /// decide on the benefits in a proof, use [`Removals::proven`].
     pub fn new(former: Vec<FormerMember>) -> Removals {
         Removals { former, ..Removals::default() }
     }

@@ -15,7 +15,8 @@ use crate::{
     registry::SignerSet,
 };
 
-/// A node's signature over a checkpoint that is stored separately. CBOR `[node, time_s, signature]`.
+/// A node's signature over a checkpoint that is stored separately. CBOR
+/// `[node, time_s, signature]`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Cosignature {
     /// The node that signed.
@@ -36,8 +37,8 @@ impl From<&SignedCheckpoint> for Cosignature {
     }
 }
 
-/// A cosigned checkpoint at the end of a block: the log's size, the block leaf, which is the last leaf, and its
-/// inclusion path. CBOR `[size, [cosignature, ...], block leaf, [hash, ...]]`.
+/// A cosigned checkpoint at the end of a block: the log's size, the block leaf, which is the last
+/// leaf, and its inclusion path. CBOR `[size, [cosignature, ...], block leaf, [hash, ...]]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Head {
     /// Number of leaves in the log.
@@ -70,8 +71,8 @@ impl Head {
         })
     }
 
-    /// Checks that at least `needed` members of `signers` signed the checkpoint, and returns the checkpoint. `signers`
-    /// must be the set in force at the head's block.
+    /// Checks that at least `needed` members of `signers` signed the checkpoint, and returns the
+    /// checkpoint. `signers` must be the set in force at the head's block.
     ///
     /// # Errors
     /// [`ProofError`].
@@ -99,8 +100,8 @@ impl Head {
     }
 }
 
-/// Returns the number of members of `signers` that signed the checkpoint. The cosignatures must be valid, from
-/// different members, and ascending by node.
+/// Returns the number of members of `signers` that signed the checkpoint. The cosignatures must be
+/// valid, from different members, and ascending by node.
 pub(crate) fn count_members(
     checkpoint: &Checkpoint,
     cosignatures: &[Cosignature],

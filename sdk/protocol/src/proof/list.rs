@@ -1,4 +1,5 @@
-//! The proof of a checked list: its rows, and bundles with the ledger's records on them (docs/assurance/FORMATS.md).
+//! The proof of a checked list: its rows, and bundles with the ledger's records on them
+//! (docs/assurance/FORMATS.md).
 //!
 //! A row states no result. The verifier derives each result from the bundle of the row's part.
 
@@ -56,14 +57,16 @@ pub struct ListProof {
     pub parts: Vec<ListPart>,
 }
 
-/// Rows with their proof. CBOR `[[row, ...], bundle, [disclosure, ...]]`; the last element is absent without details.
+/// Rows with their proof. CBOR `[[row, ...], bundle, [disclosure, ...]]`; the last element is
+/// absent without details.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub struct ListPart {
     /// The rows.
     #[n(0)]
     pub rows: Vec<ListRow>,
-    /// Lists all arrangements and, for each subject of a row, its aliases, its histories and those of the aliases' operators.
+    /// Lists all arrangements and, for each subject of a row, its aliases, its histories and those
+    /// of the aliases' operators.
     #[n(1)]
     pub bundle: ProofBundle,
     /// Fields of the issuers' `aeo` records, whose newest versions the bundle lists.
@@ -72,7 +75,8 @@ pub struct ListPart {
 }
 
 /// An entry of the list, and the node's interpretation of it. No member's signature covers a row.
-/// CBOR `[entry, match, [subject, ...], [member, number]]`; the last element is absent unless the entry is a number.
+/// CBOR `[entry, match, [subject, ...], [member, number]]`; the last element is absent unless the
+/// entry is a number.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
 #[non_exhaustive]
 pub struct ListRow {
@@ -82,7 +86,8 @@ pub struct ListRow {
     /// The value of `match` in the check's response.
     #[n(1)]
     pub matched: String,
-    /// The lookup tags; empty if the entry names no single operator or identifier, and then nothing is proven of it.
+    /// The lookup tags; empty if the entry names no single operator or identifier, and then nothing
+    /// is proven of it.
     #[n(2)]
     pub subjects: Vec<ListSubject>,
     /// The issuer and the number of the only authorization that counts.
@@ -90,7 +95,8 @@ pub struct ListRow {
     pub only: Option<(MemberId, String)>,
 }
 
-/// A lookup tag. CBOR `[tag, [scheme, value]]`; the last element is absent unless the entry is an identifier.
+/// A lookup tag. CBOR `[tag, [scheme, value]]`; the last element is absent unless the entry is an
+/// identifier.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub struct ListSubject {
@@ -155,7 +161,8 @@ impl ListProof {
     /// Reads a `.precinto` file, without verifying it.
     ///
     /// # Errors
-    /// [`ProofError::UnknownFormat`] for a file of another kind, or the reason why the file is damaged.
+    /// [`ProofError::UnknownFormat`] for a file of another kind, or the reason why the file is
+    /// damaged.
     pub fn decode(bytes: &[u8]) -> Result<ListProof, ProofError> {
         match FORMAT.decode_up_to(bytes, MAX_LIST_BYTES) {
             Err(ProofError::UnknownFormat) => DETAILED.decode_up_to(bytes, MAX_LIST_BYTES),

@@ -1,4 +1,5 @@
-//! Proof bundles: self-contained files that a verifier checks offline, without trusting any single node.
+//! Proof bundles: self-contained files that a verifier checks offline, without trusting any single
+//! node.
 //!
 //! # Mental model
 //! ```text
@@ -6,21 +7,23 @@
 //!                                                          | signs
 //!        [`Claim`]s --> log and state tree --> last block --> [`Head`] (a checkpoint)
 //! ```
-//! The [`Head`] is a checkpoint at the end of a block, with that block's leaf and the members' cosignatures. Its log
-//! contains every transaction, and its last leaf holds the root of the state tree, which contains every record. A
-//! [`Claim`] proves either that a transaction was executed ([`TransactionClaim`]), or the *complete*, possibly empty,
-//! list of records under a prefix of state keys ([`Listing`]). Only the [`SignerSet`] in force may sign the head;
-//! [`Seal`]s link it to the signer set of the genesis. A [`Disclosure`] adds fields of a private record whose
+//! The [`Head`] is a checkpoint at the end of a block, with that block's leaf and the members'
+//! cosignatures. Its log contains every transaction, and its last leaf holds the root of the state
+//! tree, which contains every record. A [`Claim`] proves either that a transaction was executed
+//! ([`TransactionClaim`]), or the *complete*, possibly empty, list of records under a prefix of
+//! state keys ([`Listing`]). Only the [`SignerSet`] in force may sign the head; [`Seal`]s link it
+//! to the signer set of the genesis. A [`Disclosure`] adds fields of a private record whose
 //! commitment is listed. A [`Verifier`] that knows the seals also accepts bundles without them.
 //!
 //! # Invariants
-//! * Nothing is stated twice: roots and checkpoints are computed from the bundle's contents, never read from the file.
-//!   Every byte therefore matters, and any change is refused.
+//! * Nothing is stated twice: roots and checkpoints are computed from the bundle's contents, never
+//!   read from the file. Every byte therefore matters, and any change is refused.
 //! * The whole bundle is refused if any part is invalid, duplicated or unnecessary.
-//! * A bundle proves the state at the head's block, not the current state. This module has no clock: the caller decides
-//!   whether a proof is recent enough.
+//! * A bundle proves the state at the head's block, not the current state. This module has no
+//!   clock: the caller decides whether a proof is recent enough.
 //!
-//! The caller supplies the function that verifies signatures, so that contracts can use their host's.
+//! The caller supplies the function that verifies signatures, so that contracts can use their
+//! host's.
 
 #[cfg(feature = "signatures")]
 mod attested;
@@ -63,19 +66,22 @@ use crate::{
     state::StateProofError,
 };
 
-/// Maximum size of a bundle's `.precinto` file in bytes: enough for an operator with hundreds of authorizations.
+/// Maximum size of a bundle's `.precinto` file in bytes: enough for an operator with hundreds of
+/// authorizations.
 pub const MAX_BUNDLE_BYTES: usize = 4 * 1024 * 1024;
 
 const FORMAT: FileFormat = FileFormat { label: "precinto/proof/1", tag: "precinto/proof" };
 
-/// The format of a bundle with a history that corrects a first day; the body is unchanged. A verifier before release
-/// 0.4 cannot decode that history and would report the operator as unknown, so it must refuse the whole file.
+/// The format of a bundle with a history that corrects a first day; the body is unchanged. A
+/// verifier before release 0.4 cannot decode that history and would report the operator as unknown,
+/// so it must refuse the whole file.
 const CORRECTED: FileFormat = FileFormat { label: "precinto/proof/2", tag: "precinto/proof/2" };
 
 /// The same for a bundle that lists a withholding, and a verifier before release 0.5.
 const WITHHOLDING: FileFormat = FileFormat { label: "precinto/proof/3", tag: "precinto/proof/3" };
 
-/// A function that returns whether a public key signed a message, under strict Ed25519: `(key, message, signature)`.
+/// A function that returns whether a public key signed a message, under strict Ed25519:
+/// `(key, message, signature)`.
 pub type CheckSignature<'a> = &'a dyn Fn(&[u8; 32], &[u8], &[u8; 64]) -> bool;
 
 /// The trust anchor against which a verifier checks bundles.
@@ -85,15 +91,16 @@ pub struct Trust {
     pub channel: Hash,
     /// The signer set of the genesis.
     pub signers: SignerSet,
-    /// Number of members that must have signed the head and every seal; `None` requires more than half of them.
+    /// Number of members that must have signed the head and every seal; `None` requires more than
+    /// half of them.
     pub members: Option<usize>,
-    /// A known state of the channel. A proof must follow from its signer set, and must not have an older log or a
-    /// conflicting log of the same size.
+    /// A known state of the channel. A proof must follow from its signer set, and must not have an
+    /// older log or a conflicting log of the same size.
     pub pin: Option<Pin>,
 }
 
-/// A state of the channel that a verifier knows from a bundle that it verified earlier. A pin prevents retired keys
-/// from being used to present an older or a different history.
+/// A state of the channel that a verifier knows from a bundle that it verified earlier. A pin
+/// prevents retired keys from being used to present an older or a different history.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Pin {
     /// Version of the signer set that was in force.
@@ -123,18 +130,20 @@ impl Trust {
 /// The hash detects corruption; it does not protect against forgery.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ProofBundle {
-    /// The unbroken chain of seals from the genesis signer set to the set that signed the head; empty in a short proof.
+    /// The unbroken chain of seals from the genesis signer set to the set that signed the head;
+    /// empty in a short proof.
     #[n(0)]
     pub seals: Vec<Seal>,
     /// The signed checkpoint against which the claims are proven.
     #[n(1)]
     pub head: Head,
-    /// The claims in ascending order: transactions by log index, then listings by prefix. A bundle without claims
-    /// proves only the state of the log.
+    /// The claims in ascending order: transactions by log index, then listings by prefix. A bundle
+    /// without claims proves only the state of the log.
     #[n(2)]
     pub claims: Vec<Claim>,
-    /// Fields of a notarized record, one of whose versions is in a listing. The record's owner or a recipient of the
-    /// fields adds them, because the node that generates a proof does not know them.
+    /// Fields of a notarized record, one of whose versions is in a listing. The record's owner or a
+    /// recipient of the fields adds them, because the node that generates a proof does not know
+    /// them.
     #[n(3)]
     pub disclosure: Option<Disclosure>,
 }
@@ -198,8 +207,9 @@ pub enum ProofError {
         /// Number of members that the verifier requires.
         needed: usize,
     },
-    /// Fewer members signed a change of the signer set than the verifier requires. The requirement applies to seals
-    /// too, because the signers of a seal could replace the other members with any keys.
+    /// Fewer members signed a change of the signer set than the verifier requires. The requirement
+    /// applies to seals too, because the signers of a seal could replace the other members with any
+    /// keys.
     #[error(
         "{found} members signed the change to signer set {version}, but {needed} are required: the required \
          number of signatures also applies to every change of the signer set"
@@ -268,7 +278,8 @@ impl ProofBundle {
         self.listings().flat_map(Listing::records).any(corrects)
     }
 
-    /// Reads a file. Nothing is verified yet. [`question::ProofFile`] also returns the file's question.
+    /// Reads a file. Nothing is verified yet. [`question::ProofFile`] also returns the file's
+    /// question.
     ///
     /// # Errors
     /// [`ProofError::TooLarge`], [`ProofError::UnknownFormat`], [`ProofError::Encoding`] and
@@ -281,8 +292,8 @@ impl ProofBundle {
         FileFormat::decode_any(&[FORMAT, CORRECTED, WITHHOLDING], bytes)
     }
 
-    /// Verifies the whole bundle, with strict Ed25519 for signatures. On success, every claim was true at the head's
-    /// block.
+    /// Verifies the whole bundle, with strict Ed25519 for signatures. On success, every claim was
+    /// true at the head's block.
     ///
     /// # Errors
     /// Every [`ProofError`] but those of [`ProofBundle::decode`].
@@ -322,7 +333,8 @@ impl ProofBundle {
         self.disclosed().map(drop)
     }
 
-    /// Returns the record version to which the disclosed fields belong; `None` if the bundle has no disclosure.
+    /// Returns the record version to which the disclosed fields belong; `None` if the bundle has no
+    /// disclosure.
     ///
     /// # Errors
     /// [`ProofError::Disclosure`], which cannot occur for a verified bundle.
@@ -349,8 +361,8 @@ impl Pin {
         self.version == signers.version && self.signers == signers.digest()
     }
 
-    /// Whether a log is shorter than the pinned one, or has the same size and a different root. A longer log cannot be
-    /// checked without its leaves.
+    /// Whether a log is shorter than the pinned one, or has the same size and a different root. A
+    /// longer log cannot be checked without its leaves.
     fn refuses(&self, checkpoint: &Checkpoint) -> bool {
         let is_other = self.root.is_some_and(|root| root != checkpoint.root);
         checkpoint.size < self.size || (checkpoint.size == self.size && is_other)

@@ -1,6 +1,7 @@
 //! Proof files that store their query, the *question*, with the bundle (docs/assurance/FORMATS.md).
 //!
-//! The file states no answer, and no member signs the question. A verifier derives the answer from the bundle.
+//! The file states no answer, and no member signs the question. A verifier derives the answer from
+//! the bundle.
 
 #[cfg(feature = "signatures")]
 mod answer;
@@ -22,8 +23,8 @@ use crate::{
 
 const FORMAT: FileFormat = FileFormat { label: "precinto/answer/1", tag: "precinto/answer" };
 
-/// The format of a file whose bundle lists a withholding; the body is unchanged. Release 0.4 would report the operator as
-/// unknown, so it must refuse the whole file.
+/// The format of a file whose bundle lists a withholding; the body is unchanged. Release 0.4 would
+/// report the operator as unknown, so it must refuse the whole file.
 const WITHHOLDING: FileFormat = FileFormat { label: "precinto/answer/2", tag: "precinto/answer/2" };
 
 /// An operator as an officer named it. CBOR `[tag, [scheme, value]]`.
@@ -122,11 +123,13 @@ pub struct Question {
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct ProofFile {
-    /// The question; `None` in a file of an earlier release, and in the proof of a record, an arrangement or a transaction.
+    /// The question; `None` in a file of an earlier release, and in the proof of a record, an
+    /// arrangement or a transaction.
     pub question: Option<Question>,
     /// The bundle.
     pub bundle: ProofBundle,
-    /// Fields of the issuers' `aeo` records, whose newest versions the bundle lists. Only a file with a question has any.
+    /// Fields of the issuers' `aeo` records, whose newest versions the bundle lists. Only a file
+    /// with a question has any.
     pub details: Vec<Disclosure>,
 }
 
@@ -137,7 +140,8 @@ impl From<ProofBundle> for ProofFile {
 }
 
 impl ProofFile {
-    /// Creates a file with a question. A recorded time after the proof becomes the time of the proof.
+    /// Creates a file with a question. A recorded time after the proof becomes the time of the
+    /// proof.
     pub fn new(
         subject: Subject,
         mut as_of: AsOf,
@@ -160,7 +164,8 @@ impl ProofFile {
     /// Reads a file with or without a question. Nothing is verified yet.
     ///
     /// # Errors
-    /// As [`ProofBundle::decode`]; [`ProofError::Mismatch`] for a time that the proof cannot answer.
+    /// As [`ProofBundle::decode`]; [`ProofError::Mismatch`] for a time that the proof cannot
+    /// answer.
     pub fn decode(bytes: &[u8]) -> Result<ProofFile, ProofError> {
         let read = FileFormat::decode_any(&[FORMAT, WITHHOLDING], bytes);
         let (question, bundle, details): (Question, ProofBundle, _) = match read {

@@ -10,9 +10,9 @@ use crate::{
     state::{Entry, StateProof},
 };
 
-/// Proof that members of one signer set signed a state that names the next set. It is the argument of the governance
-/// contract's method `seal`, which puts the next set in force, and it stays on the ledger permanently.
-/// CBOR `[head, signer set, state proof]`.
+/// Proof that members of one signer set signed a state that names the next set. It is the argument
+/// of the governance contract's method `seal`, which puts the next set in force, and it stays on
+/// the ledger permanently. CBOR `[head, signer set, state proof]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Seal {
     /// A head that the old set signed.
@@ -27,7 +27,8 @@ pub struct Seal {
 }
 
 impl Seal {
-    /// Checks that at least `needed` members of `signers` sealed the set that follows them, and returns that set.
+    /// Checks that at least `needed` members of `signers` sealed the set that follows them, and
+    /// returns that set.
     ///
     /// # Errors
     /// [`ProofError`].

@@ -14,8 +14,8 @@ use crate::{
 };
 
 named! {
-    /// A kind of consignment identifier. The names differ from those of [`crate::aeo::Scheme`], so that the lookup tags
-    /// of consignments and operators never collide.
+    /// A kind of consignment identifier. The names differ from those of [`crate::aeo::Scheme`], so
+    /// that the lookup tags of consignments and operators never collide.
     #[derive(PartialOrd, Ord)]
     pub enum ConsignmentScheme {
         /// Unique consignment reference (WCO), assigned by a trader.
@@ -42,7 +42,8 @@ impl ConsignmentScheme {
         }
     }
 
-    /// Returns the normal form of an identifier: upper case, without spaces, hyphens, dots and slashes.
+    /// Returns the normal form of an identifier: upper case, without spaces, hyphens, dots and
+    /// slashes.
     ///
     /// # Errors
     /// If the format or the check digit is wrong.
@@ -97,8 +98,8 @@ impl ConsignmentScheme {
     }
 }
 
-/// Returns the ISO 6346 check digit, which movement reference numbers also use. Letter values start at 10 and skip
-/// multiples of 11, and each position has twice the weight of the previous one.
+/// Returns the ISO 6346 check digit, which movement reference numbers also use. Letter values start
+/// at 10 and skip multiples of 11, and each position has twice the weight of the previous one.
 fn freight_digit(body: &[u8]) -> u8 {
     let value = |byte: u8| match byte {
         b'A'..=b'Z' => {

@@ -11,8 +11,8 @@ use crate::names::named;
 pub const CONTRACT: &str = "control-results";
 
 named! {
-    /// The outcome of a control, reduced to the classes that are useful for learning. The EU's control result codes are
-    /// more detailed; each variant lists its codes in parentheses.
+    /// The outcome of a control, reduced to the classes that are useful for learning. The EU's
+    /// control result codes are more detailed; each variant lists its codes in parentheses.
     pub enum Finding {
         /// The goods were examined and were as declared (A1).
         Conforming = 0, "conforming";
@@ -20,8 +20,8 @@ named! {
         Minor = 1, "minor";
         /// Not as declared, or not allowed (A5, B1, B3).
         Discrepancy = 2, "discrepancy";
-        /// Released without examination of the goods (A2, A3, C1). Nothing is known, so it must not count as
-        /// conforming.
+        /// Released without examination of the goods (A2, A3, C1). Nothing is known, so it must not
+        /// count as conforming.
         NotVerified = 3, "not-verified";
     }
 }
@@ -35,11 +35,12 @@ pub struct ControlFacts {
     /// The outcome of the control.
     #[n(1)]
     pub finding: Finding,
-    /// HS chapter of the goods: 1 to 97, except 77, which the Harmonized System reserves; 0 for none or several.
+    /// HS chapter of the goods: 1 to 97, except 77, which the Harmonized System reserves; 0 for
+    /// none or several.
     #[n(2)]
     pub chapter: u8,
-    /// The categories of the irregularities: sorted, unique. At least one for a minor finding or a discrepancy; empty
-    /// otherwise.
+    /// The categories of the irregularities: sorted, unique. At least one for a minor finding or a
+    /// discrepancy; empty otherwise.
     #[n(3)]
     pub categories: Vec<Category>,
 }

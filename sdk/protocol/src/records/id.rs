@@ -4,11 +4,11 @@ use core::{fmt, str::FromStr};
 
 use minicbor::{Decode, Encode};
 
-/// Id of a record, unique within its contract and member: 16 bytes that the owner chooses. It is encoded as a byte
-/// string in CBOR, and as lower-case hex in text.
+/// Id of a record, unique within its contract and member: 16 bytes that the owner chooses. It is
+/// encoded as a byte string in CBOR, and as lower-case hex in text.
 ///
-/// Nodes derive the id from the administration's own reference with a keyed hash. The id therefore reveals nothing to
-/// others, and importing a file twice does not notarize its records twice.
+/// Nodes derive the id from the administration's own reference with a keyed hash. The id therefore
+/// reveals nothing to others, and importing a file twice does not notarize its records twice.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 #[cbor(transparent)]
 pub struct RecordId(#[cbor(n(0), with = "minicbor::bytes")] pub [u8; 16]);

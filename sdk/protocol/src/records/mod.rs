@@ -1,11 +1,13 @@
-//! Calls, versions and events of the contracts of notarized records: `control-results` (findings of controls),
-//! `reference-data` (images for training), `aeo-details` (identities of operators), `document-details` (contents of
-//! documents) and `table-details` (descriptions of reference tables).
+//! Calls, versions and events of the contracts of notarized records: `control-results` (findings of
+//! controls), `reference-data` (images for training), `aeo-details` (identities of operators),
+//! `document-details` (contents of documents) and `table-details` (descriptions of reference
+//! tables).
 //!
-//! The record itself, a JSON document, stays with its owner. The ledger stores its salted commitment, the hash of its
-//! schema, lookup tags ([`ConsignmentScheme::lookup_tag`]) and a few public *facts*, chosen so that they identify
-//! nobody: [`ControlFacts`], [`ReferenceFacts`], [`DetailFacts`], [`DocumentFacts`], [`TableFacts`]. The other types
-//! are shared by all kinds of record, and are generic over the facts.
+//! The record itself, a JSON document, stays with its owner. The ledger stores its salted
+//! commitment, the hash of its schema, lookup tags ([`ConsignmentScheme::lookup_tag`]) and a few
+//! public *facts*, chosen so that they identify nobody: [`ControlFacts`], [`ReferenceFacts`],
+//! [`DetailFacts`], [`DocumentFacts`], [`TableFacts`]. The other types are shared by all kinds of
+//! record, and are generic over the facts.
 //!
 //! # State
 //! | key | value |
@@ -51,13 +53,14 @@ pub const HISTORY: &[u8] = b"h";
 /// First component of the index of records by lookup tag.
 pub const TAG: &[u8] = b"t";
 
-/// Maximum number of lookup tags of one version (containers, declaration, parcel, or an operator's identifiers). Each
-/// tag adds a key to the state.
+/// Maximum number of lookup tags of one version (containers, declaration, parcel, or an operator's
+/// identifiers). Each tag adds a key to the state.
 pub const MAX_TAGS: usize = 8;
 
 named! {
-    /// A category of irregularity that administrations agree to share: false declarations (based on SISAM's kinds of
-    /// errors), and illicit border crossings (based on the WCO's Customs Enforcement Network).
+    /// A category of irregularity that administrations agree to share: false declarations (based on
+    /// SISAM's kinds of errors), and illicit border crossings (based on the WCO's Customs
+    /// Enforcement Network).
     #[derive(PartialOrd, Ord)]
     pub enum Category {
         /// The declared value.

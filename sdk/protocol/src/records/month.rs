@@ -12,8 +12,8 @@ use crate::aeo::Date;
 pub struct Month(#[n(0)] pub u32);
 
 impl Month {
-    /// The earliest accepted month, January 1990. Earlier months are treated as typing errors, because no useful
-    /// electronic results exist from that time.
+    /// The earliest accepted month, January 1990. Earlier months are treated as typing errors,
+    /// because no useful electronic results exist from that time.
     pub const FIRST: Month = Month(1990 * 12);
 
     /// Returns the month that contains `day`.

@@ -33,14 +33,15 @@ pub struct HistoryQuery {
     pub from: u64,
 }
 
-/// Query `tagged`: the records whose newest version has a lookup tag, including withdrawn ones, sorted by member and
-/// id. The result is [`RecordPage`].
+/// Query `tagged`: the records whose newest version has a lookup tag, including withdrawn ones,
+/// sorted by member and id. The result is [`RecordPage`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct TaggedQuery {
     /// The lookup tag.
     #[n(0)]
     pub tag: Hash,
-    /// Only this member's records. Other members' records with the same tag then do not slow the query.
+    /// Only this member's records. Other members' records with the same tag then do not slow the
+    /// query.
     #[n(1)]
     pub member: Option<MemberId>,
     /// Cursor from the previous page; empty for the first page.
@@ -51,7 +52,8 @@ pub struct TaggedQuery {
     pub limit: u32,
 }
 
-/// Query `list`: records sorted by member and id, including withdrawn ones. The result is [`RecordPage`].
+/// Query `list`: records sorted by member and id, including withdrawn ones. The result is
+/// [`RecordPage`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ListQuery {
     /// Only this member's records.

@@ -41,7 +41,8 @@ named! {
         Proposed = 1, "proposed";
         /// Reviewed by a second person of the owner.
         Reviewed = 2, "reviewed";
-        /// Agreed by annotators of at least two members. Only the method `agree` records this level.
+        /// Agreed by annotators of at least two members. Only the method `agree` records this
+        /// level.
         Agreed = 3, "agreed";
     }
 }
@@ -72,7 +73,8 @@ pub struct ReferenceFacts {
     /// Number of images or spectra, at least 1.
     #[n(2)]
     pub images: u16,
-    /// The categories of irregular goods that the data shows: sorted, unique; empty if it shows none.
+    /// The categories of irregular goods that the data shows: sorted, unique; empty if it shows
+    /// none.
     #[n(3)]
     pub categories: Vec<Category>,
     /// The review level of the annotations.

@@ -7,8 +7,8 @@ use crate::tables::TableKind;
 /// Name of the contract.
 pub const CONTRACT: &str = "table-details";
 
-/// The public facts of a reference table's description. A table that is meant for all members is itself published
-/// separately ([`crate::tables`]).
+/// The public facts of a reference table's description. A table that is meant for all members is
+/// itself published separately ([`crate::tables`]).
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct TableFacts {
     /// The kind of table.

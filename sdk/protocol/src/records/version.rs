@@ -1,4 +1,5 @@
-//! Versions of a record, and the calls that create them. `F` is the type of the record's public facts.
+//! Versions of a record, and the calls that create them. `F` is the type of the record's public
+//! facts.
 
 use alloc::vec::Vec;
 
@@ -10,7 +11,8 @@ use crate::{hash::Hash, identity::MemberId, names::named};
 named! {
     /// The reason why a record was withdrawn.
     pub enum WithdrawalReason {
-        /// The record was filed in error: it concerns another consignment, or was never meant to be filed.
+        /// The record was filed in error: it concerns another consignment, or was never meant to be
+        /// filed.
         Mistake = 0, "mistake";
         /// The same content is recorded under another id.
         Duplicate = 1, "duplicate";
@@ -21,8 +23,8 @@ named! {
     }
 }
 
-/// A version of a record, as stored in the state and in the record log. Also the payload of the events
-/// `<contract>.notarized`, `.corrected`, `.agreed` and `.withdrawn`.
+/// A version of a record, as stored in the state and in the record log. Also the payload of the
+/// events `<contract>.notarized`, `.corrected`, `.agreed` and `.withdrawn`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Version<F> {
     /// The member that owns the record.
@@ -52,11 +54,12 @@ pub struct Version<F> {
     /// Ledger time of recording, Unix time in milliseconds.
     #[n(8)]
     pub recorded_ms: u64,
-    /// The reason, if the record is withdrawn. Withdrawal is permanent, and keeps the commitment, tags and facts.
+    /// The reason, if the record is withdrawn. Withdrawal is permanent, and keeps the commitment,
+    /// tags and facts.
     #[n(9)]
     pub withdrawn: Option<WithdrawalReason>,
-    /// Pseudonym of the owner's second person who approved this version, as stated by the owner's node; absent if
-    /// four-eyes approval was not required.
+    /// Pseudonym of the owner's second person who approved this version, as stated by the owner's
+    /// node; absent if four-eyes approval was not required.
     #[cbor(n(10), with = "minicbor::bytes")]
     pub approved_by: Option<[u8; 16]>,
 }
@@ -93,7 +96,8 @@ impl<F> Version<F> {
     }
 }
 
-/// A placeholder that skips facts of any kind during decoding. Use it to read the other fields of a [`Version`].
+/// A placeholder that skips facts of any kind during decoding. Use it to read the other fields of a
+/// [`Version`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct AnyFacts;
 
@@ -103,7 +107,8 @@ impl<'b, C> Decode<'b, C> for AnyFacts {
     }
 }
 
-/// Arguments of the method `notarize`, which creates the first version of a record of the author's member.
+/// Arguments of the method `notarize`, which creates the first version of a record of the author's
+/// member.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Notarize<F> {
     /// An id that the member has not used in this contract.
@@ -121,8 +126,8 @@ pub struct Notarize<F> {
     /// The public facts of the record.
     #[n(4)]
     pub facts: F,
-    /// Pseudonym of the member's second person who approved the version. Allowed only if a node signs for an officer,
-    /// who is the first person.
+    /// Pseudonym of the member's second person who approved the version. Allowed only if a node
+    /// signs for an officer, who is the first person.
     #[cbor(n(5), with = "minicbor::bytes")]
     pub approved_by: Option<[u8; 16]>,
 }
@@ -130,7 +135,8 @@ pub struct Notarize<F> {
 /// Arguments of the method `correct`, which adds a complete new version of a record.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Correct<F> {
-    /// Number of the newest version, which this one supersedes. It ensures that the author has seen that version.
+    /// Number of the newest version, which this one supersedes. It ensures that the author has seen
+    /// that version.
     #[n(0)]
     pub supersedes: u32,
     /// The new version.
@@ -138,8 +144,8 @@ pub struct Correct<F> {
     pub version: Notarize<F>,
 }
 
-/// Arguments of the method `agree` (`reference-data` only): the author's member agrees with the annotations of another
-/// member's record. This creates a new version with the same commitment.
+/// Arguments of the method `agree` (`reference-data` only): the author's member agrees with the
+/// annotations of another member's record. This creates a new version with the same commitment.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Agree {
     /// The member that owns the record.
@@ -148,12 +154,14 @@ pub struct Agree {
     /// The record's id.
     #[n(1)]
     pub id: RecordId,
-    /// Commitment of the newest version. It ensures that the author agrees with the content that they saw.
+    /// Commitment of the newest version. It ensures that the author agrees with the content that
+    /// they saw.
     #[n(2)]
     pub commitment: Hash,
 }
 
-/// Arguments of the method `withdraw`, which permanently invalidates a record. The record stays visible.
+/// Arguments of the method `withdraw`, which permanently invalidates a record. The record stays
+/// visible.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Withdraw {
     /// The record's id.

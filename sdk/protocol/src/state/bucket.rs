@@ -14,13 +14,13 @@
 //! | | one record for each leaf, in key order |
 //! | 32 each | stored hashes, in the order of their nodes |
 //!
-//! A record is: kind (1 bit) and length of the head (7 bits), offset of a dictionary fragment (1 byte),
-//! whether the digest is stored (1 bit) and length of the fragment (7 bits), digest, head, tail. The
-//! digest of the empty value, which every entry of an index has, is not stored.
+//! A record is: kind (1 bit) and length of the head (7 bits), offset of a dictionary fragment (1
+//! byte), whether the digest is stored (1 bit) and length of the fragment (7 bits), digest, head,
+//! tail. The digest of the empty value, which every entry of an index has, is not stored.
 //!
-//! A record's key is prefix, head, fragment, tail. The head
-//! ends with the first component that varies, often a hash. The components after it (a member,
-//! the start of a number) tend to repeat, and the fragment covers them.
+//! A record's key is prefix, head, fragment, tail. The head ends with the first component that
+//! varies, often a hash. The components after it (a member, the start of a number) tend to repeat,
+//! and the fragment covers them.
 //!
 //! A subtree's branches, records and hashes are each contiguous, so a new bucket copies those of
 //! its unchanged subtrees.

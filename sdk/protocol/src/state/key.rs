@@ -122,8 +122,9 @@ impl StateKey {
         key.0.starts_with(&self.0)
     }
 
-    /// Returns the smallest byte string above every key with this prefix: the exclusive end of a range scan. Returns
-    /// `None` if there is none, which happens only for the prefix of the whole contract 2^32 - 1.
+    /// Returns the smallest byte string above every key with this prefix: the exclusive end of a
+    /// range scan. Returns `None` if there is none, which happens only for the prefix of the whole
+    /// contract 2^32 - 1.
     pub fn prefix_end(&self) -> Option<Vec<u8>> {
         let mut end = self.0.clone();
         while let Some(byte) = end.pop() {

@@ -47,7 +47,8 @@ pub struct StatePath {
     pub steps: Vec<Step>,
 }
 
-/// Proof of a key's entry, of a key's absence, or of the number of keys with a prefix. CBOR `[0, []]` or `[1, [path]]`.
+/// Proof of a key's entry, of a key's absence, or of the number of keys with a prefix. CBOR
+/// `[0, []]` or `[1, [path]]`.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub enum StateProof {
     /// The tree has no keys.
@@ -98,7 +99,8 @@ pub enum StateProofError {
 }
 
 impl StateProof {
-    /// Verifies the proof against `root`, and returns the entry of `key`; `None` means proven absence.
+    /// Verifies the proof against `root`, and returns the entry of `key`; `None` means proven
+    /// absence.
     ///
     /// # Errors
     /// [`StateProofError`] if the proof is not valid for this key and root.
@@ -146,7 +148,8 @@ impl StateProof {
 }
 
 impl PrefixProof {
-    /// Verifies the proof against `root`, and returns all entries whose keys begin with `prefix`, in key order.
+    /// Verifies the proof against `root`, and returns all entries whose keys begin with `prefix`,
+    /// in key order.
     ///
     /// # Errors
     /// [`StateProofError`] if the proof is not valid for this prefix and root.

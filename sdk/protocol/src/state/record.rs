@@ -11,8 +11,9 @@ use crate::{
     log::{Frontier, leaf_hash},
 };
 
-/// One entry of a record log. CBOR `[height, index, time_ms, transaction, member, payload]`. The contract supplies the
-/// payload, and the host adds the rest. These bytes are the entry's leaf in the log's RFC 6962 tree.
+/// One entry of a record log. CBOR `[height, index, time_ms, transaction, member, payload]`. The
+/// contract supplies the payload, and the host adds the rest. These bytes are the entry's leaf in
+/// the log's RFC 6962 tree.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct RecordLogEntry {
     /// Height of the block.
@@ -42,8 +43,8 @@ impl RecordLogEntry {
     }
 }
 
-/// Returns the digest of a record log in the state tree: tagged("precinto/record-log", entry count as u64 big-endian,
-/// RFC 6962 root over the entries).
+/// Returns the digest of a record log in the state tree: tagged("precinto/record-log", entry count
+/// as u64 big-endian, RFC 6962 root over the entries).
 pub fn record_log_digest(log: &Frontier) -> Hash {
     tagged("precinto/record-log", &[&log.size().to_be_bytes(), log.root().as_bytes()])
 }

@@ -13,13 +13,13 @@ use super::{
 };
 use crate::hash::Hash;
 
-/// A version of the state tree. Cloning costs one reference count; versions share what they have
-/// in common. Its hashes are always up to date.
+/// A version of the state tree. Cloning costs one reference count; versions share what they have in
+/// common. Its hashes are always up to date.
 ///
 /// The lowest levels are packed into buckets of some tens of leaves. In a large tree, a key takes
-/// about 65 bytes, or 33 if its value is empty, plus the bytes that it does not share with its neighbours. The depth is at most
-/// the bits of a key (1,024), because bit indices rise on the way down; above the buckets nothing
-/// recurses but the compiler's own drop code.
+/// about 65 bytes, or 33 if its value is empty, plus the bytes that it does not share with its
+/// neighbours. The depth is at most the bits of a key (1,024), because bit indices rise on the way
+/// down; above the buckets nothing recurses but the compiler's own drop code.
 #[derive(Clone, Default)]
 pub struct Trie {
     pub(super) root: Option<Node>,
@@ -57,7 +57,8 @@ impl Trie {
         self.subtree(prefix).map_or(0, Subtree::count)
     }
 
-    /// Returns a hash over all entries whose keys begin with `prefix`, for detecting changes; `None` if there are none.
+    /// Returns a hash over all entries whose keys begin with `prefix`, for detecting changes;
+    /// `None` if there are none.
     pub fn prefix_hash(&self, prefix: &StateKey) -> Option<Hash> {
         self.subtree(prefix).map(Subtree::hash)
     }
@@ -82,8 +83,9 @@ impl Trie {
         leaves(pending.unwrap_or_default()).map(unpack)
     }
 
-    /// Proves the entry or the absence of `key` ([`StateProof::verify_key`]), and also the number of keys with the
-    /// prefix `key` ([`StateProof::verify_count`]). Both use the look-up path of `key`, padded with zero bits.
+    /// Proves the entry or the absence of `key` ([`StateProof::verify_key`]), and also the number
+    /// of keys with the prefix `key` ([`StateProof::verify_count`]). Both use the look-up path of
+    /// `key`, padded with zero bits.
     pub fn prove(&self, key: &StateKey) -> StateProof {
         let Some(root) = self.top() else {
             return StateProof::Empty;
@@ -93,7 +95,8 @@ impl Trie {
         StateProof::Path(StatePath { leaf: shown(root.closest(key)), steps })
     }
 
-    /// Proves the complete list of entries whose keys begin with `prefix` ([`PrefixProof::verify`]).
+    /// Proves the complete list of entries whose keys begin with `prefix`
+    /// ([`PrefixProof::verify`]).
     pub fn prove_prefix(&self, prefix: &StateKey) -> PrefixProof {
         let (Some(root), Some(subtree)) = (self.top(), self.subtree(prefix)) else {
             return PrefixProof::Nothing(self.prove(prefix));

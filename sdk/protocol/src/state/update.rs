@@ -28,8 +28,8 @@ impl Trie {
         self.apply(changes.iter().map(|(key, entry)| (key.borrow(), *entry)).collect(), self.len());
     }
 
-    /// Builds a tree from entries with strictly ascending keys. Use it to load a whole state: it is faster than
-    /// [`Trie::update`].
+    /// Builds a tree from entries with strictly ascending keys. Use it to load a whole state: it is
+    /// faster than [`Trie::update`].
     ///
     /// # Errors
     /// [`NotAscending`].
@@ -39,8 +39,9 @@ impl Trie {
         Trie::part(0, entries)
     }
 
-    /// Builds one of the parts for [`Trie::join`], as [`Trie::from_sorted`] does. `preceding` is the number of keys in the
-    /// parts before it, which decides only how compactly the part is stored.
+    /// Builds one of the parts for [`Trie::join`], as [`Trie::from_sorted`] does. `preceding` is
+    /// the number of keys in the parts before it, which decides only how compactly the part is
+    /// stored.
     ///
     /// # Errors
     /// [`NotAscending`].
@@ -62,7 +63,8 @@ impl Trie {
         Ok(Trie { root: builder.finish() })
     }
 
-    /// Returns the tree of all keys of `parts`, which may be cut anywhere. Only the branches along the cuts are hashed again.
+    /// Returns the tree of all keys of `parts`, which may be cut anywhere. Only the branches along
+    /// the cuts are hashed again.
     ///
     /// # Errors
     /// [`NotAscending`], unless each part's keys are greater than those of the parts before it.
@@ -79,7 +81,8 @@ impl Trie {
         let mut builder = Builder::default();
         builder.keys = parts.iter().map(Trie::len).sum();
         for (top, cuts) in tops.into_iter().zip(cuts.windows(2)) {
-            // Subtrees to add, each with the bits that separate it from its left and right neighbours.
+            // Subtrees to add, each with the bits that separate it from its left and right
+            // neighbours.
             let mut pending = vec![(top, cuts[0], cuts[1])];
             while let Some((subtree, left, right)) = pending.pop() {
                 let bit = subtree.bit();

@@ -1,13 +1,14 @@
-//! Calls, records and events of the `reference-tables` contract, which records the version of a table that is in force
-//! on each day.
+//! Calls, records and events of the `reference-tables` contract, which records the version of a
+//! table that is in force on each day.
 //!
-//! A table either belongs to one member (its tariff, offices or exchange rates) or is common to all (editions of the
-//! Harmonized System, countries, the schemas of records). The file itself is not on the ledger. A version holds the
-//! file's digest, so anyone who has the file can determine its version.
+//! A table either belongs to one member (its tariff, offices or exchange rates) or is common to all
+//! (editions of the Harmonized System, countries, the schemas of records). The file itself is not
+//! on the ledger. A version holds the file's digest, so anyone who has the file can determine its
+//! version.
 //!
 //! # State
-//! The owner of a common table is the empty string ([`COMMON`]). In a version's key, the day and the number are
-//! big-endian complements, so that the version in force comes first.
+//! The owner of a common table is the empty string ([`COMMON`]). In a version's key, the day and
+//! the number are big-endian complements, so that the version in force comes first.
 //!
 //! | key | value |
 //! |---|---|
@@ -43,7 +44,8 @@ pub const DIGEST: &[u8] = b"d";
 /// The owner of a common table. No member has this id.
 pub const COMMON: &str = "";
 
-/// Maximum length of a table's name (`[a-z0-9-]`) in bytes, so that state keys stay within their size limit.
+/// Maximum length of a table's name (`[a-z0-9-]`) in bytes, so that state keys stay within their
+/// size limit.
 pub const MAX_TABLE_NAME_BYTES: usize = 32;
 
 named! {
@@ -89,16 +91,19 @@ pub struct Table {
 /// The content of a publication: a file, and the day on which it takes effect.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Edition {
-    /// The maintainer's name for the edition, such as `2022` or `HS2022 rev. 1`: 1 to 32 printable ASCII characters.
+    /// The maintainer's name for the edition, such as `2022` or `HS2022 rev. 1`: 1 to 32 printable
+    /// ASCII characters.
     #[n(0)]
     pub label: String,
-    /// First day on which the edition is in force. It stays in force until a later edition takes effect.
+    /// First day on which the edition is in force. It stays in force until a later edition takes
+    /// effect.
     #[n(1)]
     pub effective: Date,
     /// SHA-256 of the canonical file.
     #[n(2)]
     pub digest: Hash,
-    /// Number of rows, used to detect a truncated file; 0 for a file without rows, such as a schema.
+    /// Number of rows, used to detect a truncated file; 0 for a file without rows, such as a
+    /// schema.
     #[n(3)]
     pub rows: u32,
     /// Human-readable origin and licence of the file: at most 200 bytes.
@@ -109,7 +114,8 @@ pub struct Edition {
 /// The withdrawal of a version that was published by mistake.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Withdrawal {
-    /// Ledger time of the withdrawal, Unix time in milliseconds. Earlier queries treated the version as valid.
+    /// Ledger time of the withdrawal, Unix time in milliseconds. Earlier queries treated the
+    /// version as valid.
     #[n(0)]
     pub recorded_ms: u64,
     /// Human-readable reason: at most 200 bytes.
@@ -117,8 +123,8 @@ pub struct Withdrawal {
     pub reason: String,
 }
 
-/// A published version of a table. It never changes, except that it may be withdrawn. Also the payload of the events
-/// `reference-tables.published` and `reference-tables.withdrawn`.
+/// A published version of a table. It never changes, except that it may be withdrawn. Also the
+/// payload of the events `reference-tables.published` and `reference-tables.withdrawn`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct TableVersion {
     /// The member that publishes the table, or [`COMMON`].
@@ -149,9 +155,9 @@ impl TableVersion {
     }
 }
 
-/// Arguments of the methods `publish` (a table of the caller's member) and `publish-common` (a common table). The first
-/// publication creates the table. If several versions have the same effective day, the last one published applies. The
-/// result is the version's number.
+/// Arguments of the methods `publish` (a table of the caller's member) and `publish-common` (a
+/// common table). The first publication creates the table. If several versions have the same
+/// effective day, the last one published applies. The result is the version's number.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Publish {
     /// The table's name: `[a-z0-9-]{1,32}`.
@@ -165,8 +171,8 @@ pub struct Publish {
     pub edition: Edition,
 }
 
-/// Arguments of the methods `withdraw` and `withdraw-common`, which withdraw a version that was published by mistake.
-/// The preceding version then applies again.
+/// Arguments of the methods `withdraw` and `withdraw-common`, which withdraw a version that was
+/// published by mistake. The preceding version then applies again.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Withdraw {
     /// The table's name.

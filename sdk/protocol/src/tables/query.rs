@@ -7,7 +7,8 @@ use minicbor::{Decode, Encode};
 use super::{Table, TableVersion};
 use crate::{aeo::Date, hash::Hash, identity::MemberId};
 
-/// Query `in-force`: the version of a table that is in force on a day. The result is an optional [`TableVersion`].
+/// Query `in-force`: the version of a table that is in force on a day. The result is an optional
+/// [`TableVersion`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct InForceQuery {
     /// The table's owner.
@@ -19,14 +20,14 @@ pub struct InForceQuery {
     /// The day to query; `None` for the day (UTC) of the current ledger time.
     #[n(2)]
     pub day: Option<Date>,
-    /// Recorded time, Unix time in milliseconds; `None` for the present. Use a past time to explain a decision that was
-    /// based on a version that was later corrected.
+    /// Recorded time, Unix time in milliseconds; `None` for the present. Use a past time to explain
+    /// a decision that was based on a version that was later corrected.
     #[n(3)]
     pub known_ms: Option<u64>,
 }
 
-/// Query `versions`: the versions of a table, including withdrawn ones, the latest effective day first. The result is
-/// [`VersionPage`].
+/// Query `versions`: the versions of a table, including withdrawn ones, the latest effective day
+/// first. The result is [`VersionPage`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct VersionsQuery {
     /// The table's owner.
@@ -43,7 +44,8 @@ pub struct VersionsQuery {
     pub limit: u32,
 }
 
-/// Query `digest`: for each table, the newest version whose file has this digest. The result is [`VersionPage`].
+/// Query `digest`: for each table, the newest version whose file has this digest. The result is
+/// [`VersionPage`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct DigestQuery {
     /// SHA-256 of the file.
@@ -68,8 +70,8 @@ pub struct VersionPage {
     pub next: Vec<u8>,
 }
 
-/// Query `history`: the publications and withdrawals of a table, oldest first. The result is a CBOR array of at most
-/// 100 [`crate::state::RecordLogEntry`]s. Continue with a higher `from`.
+/// Query `history`: the publications and withdrawals of a table, oldest first. The result is a CBOR
+/// array of at most 100 [`crate::state::RecordLogEntry`]s. Continue with a higher `from`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct HistoryQuery {
     /// The table's owner.

@@ -53,8 +53,8 @@ proptest! {
         prop_assert_eq!(a.fields() == b.fields(), a.commit(&secret) == b.commit(&secret));
     }
 
-    /// Texts near JSON: whatever the reader accepts or refuses, serde_json does too, except for what only
-    /// records refuse.
+    /// Texts near JSON: whatever the reader accepts or refuses, serde_json does too, except for
+    /// what only records refuse.
     #[test]
     fn no_text_is_taken_for_json_that_is_none(text in r#"([\[\]{},:]|"[a\\"]?"?|-?[01]\.?|true|null| ){0,12}"#) {
         let json = serde_json::from_str::<Value>(&text).is_ok();

@@ -22,8 +22,8 @@ pub(crate) const CONTROL: &str = r#"{
   "remarks": []
 }"#;
 
-/// What JSON allows and implementations read differently: names that need escapes, an order of bytes that
-/// is none of UTF-16, the largest integers, texts with control characters.
+/// What JSON allows and implementations read differently: names that need escapes, an order of
+/// bytes that is none of UTF-16, the largest integers, texts with control characters.
 pub(crate) const TRAPS: &str = r#" {
   "": "an empty name", "a/b": 1, "a~b": 2, "~1": 3, "a": { "b": -0 }, "a-b": {}, "A": [ [ ], { } ],
   "～": 9007199254740991, "\ud83d\ude00": -9007199254740991, "😁": "\ud83d\ude00",

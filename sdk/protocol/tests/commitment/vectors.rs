@@ -1,5 +1,5 @@
-//! The vectors that every implementation is tested with: `schemas/vectors/commitment.json`.
-//! After a change of the format: `UPDATE_VECTORS=1 cargo test -p precinto-protocol --test commitment`.
+//! The vectors that every implementation is tested with: `schemas/vectors/commitment.json`. After a
+//! change of the format: `UPDATE_VECTORS=1 cargo test -p precinto-protocol --test commitment`.
 
 use precinto_protocol::{
     cbor,

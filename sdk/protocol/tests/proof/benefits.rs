@@ -1,4 +1,5 @@
-//! Eligibility from proofs: `schemas/vectors/benefit.json`, which the other verifiers must reproduce.
+//! Eligibility from proofs: `schemas/vectors/benefit.json`, which the other verifiers must
+//! reproduce.
 
 use std::collections::BTreeSet;
 
@@ -25,8 +26,8 @@ use crate::{
     world::{AEO, START_MS, World, of_operator, operator},
 };
 
-/// The listings of each proof, with questions and their reasons. A question's times are days from the
-/// start; without one, the time is that of the proof (day 30).
+/// The listings of each proof, with questions and their reasons. A question's times are days from
+/// the start; without one, the time is that of the proof (day 30).
 #[rustfmt::skip]
 const CASES: &[(&str, &[(&str, &str)])] = &[
     ("h/valid i/valid m/south", &[

@@ -1,4 +1,5 @@
-//! Trust files with seals, short proofs, receipts and notes of an ageing channel: `schemas/vectors/chain.json`.
+//! Trust files with seals, short proofs, receipts and notes of an ageing channel:
+//! `schemas/vectors/chain.json`.
 
 use base64ct::{Base64, Encoding};
 use precinto_protocol::{

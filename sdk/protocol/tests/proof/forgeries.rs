@@ -366,7 +366,8 @@ fn every_forgery_is_refused() {
 }
 
 /// Whoever changes a byte can also compute the file's digest anew. What is accepted then is another
-/// true statement: that another operator, for which the same proof holds, has no authorization either.
+/// true statement: that another operator, for which the same proof holds, has no authorization
+/// either.
 #[test]
 fn every_changed_byte_is_refused() {
     let mut world = World::with_operators();

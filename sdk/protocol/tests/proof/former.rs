@@ -25,7 +25,8 @@ fn document_key() -> StateKey {
     key.component(operator("document").as_bytes()).unwrap()
 }
 
-/// uy-dna issues a document on day 31. On day 32, `member` loses its nodes and, if `removed`, its membership.
+/// uy-dna issues a document on day 31. On day 32, `member` loses its nodes and, if `removed`, its
+/// membership.
 pub(crate) fn without(member: &str, removed: bool) -> World {
     let mut world = benefits::world();
     let issue = world.transactions()[0];
@@ -62,7 +63,8 @@ fn bundle(world: &World, keys: impl IntoIterator<Item = StateKey>) -> ProofBundl
     world.bundle(&[2, 3], keys.into_iter().map(|it| Claim::Listing(world.listing(it))).collect())
 }
 
-/// The effective and the recorded day, the statuses of the authorization and the document, and the benefit's reason.
+/// The effective and the recorded day, the statuses of the authorization and the document, and the
+/// benefit's reason.
 type Expected = (u64, u64, &'static str, &'static str, &'static str);
 
 /// The member without a signer, its state in the proof, the operator, and the results.

@@ -1,4 +1,5 @@
-//! Proofs of a channel of protocol version 2 whose members, root keys and epoch change: `schemas/vectors/governance.json`.
+//! Proofs of a channel of protocol version 2 whose members, root keys and epoch change:
+//! `schemas/vectors/governance.json`.
 
 use base64ct::{Base64, Encoding};
 use precinto_protocol::{

@@ -34,8 +34,8 @@ use crate::{
 const KEY: [u8; 32] = [7; 32];
 const RUT: &str = "uy-rut 217770250014";
 
-/// The entry; the match; the subjects, each a test operator or an identifier, and perhaps `only` after `=`; and the
-/// expected reason, number, tie, and tie without the key.
+/// The entry; the match; the subjects, each a test operator or an identifier, and perhaps `only`
+/// after `=`; and the expected reason, number, tie, and tie without the key.
 type Case = (&'static str, &'static str, &'static str, &'static str);
 
 /// Rows about the ledger of day 30.

@@ -1,4 +1,5 @@
-//! Proof bundles of a small ledger, and evidence against its nodes: what they prove, and what is refused.
+//! Proof bundles of a small ledger, and evidence against its nodes: what they prove, and what is
+//! refused.
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 #![cfg(feature = "signatures")]
 

@@ -1,5 +1,5 @@
-//! Proofs with a question or with the issuers' details: `schemas/vectors/question.json`, which the other verifiers must
-//! reproduce.
+//! Proofs with a question or with the issuers' details: `schemas/vectors/question.json`, which the
+//! other verifiers must reproduce.
 
 use base64ct::{Base64, Encoding};
 use precinto_protocol::{
@@ -67,7 +67,8 @@ fn details_key(id: u8) -> StateKey {
     parts.iter().fold(StateKey::new(DETAILS), |key, it| key.component(it).unwrap())
 }
 
-/// The world of the benefits, with the operator `UY-RUT`, its record (1), and a withdrawn record (2).
+/// The world of the benefits, with the operator `UY-RUT`, its record (1), and a withdrawn record
+/// (2).
 fn world() -> World {
     let mut world = benefits::world();
     world.certify_with("rut", |it| it.operator = tag());
@@ -99,7 +100,8 @@ fn of_tag(tag: Hash, more: &[StateKey]) -> Vec<StateKey> {
     [&[aeo::HISTORY, aeo::ALIAS].map(|it| of_operator(it, &tag)), more].concat()
 }
 
-/// Returns each file with its name, and the expected reason, number, tie and name without the lookup key.
+/// Returns each file with its name, and the expected reason, number, tie and name without the
+/// lookup key.
 fn files(world: &World) -> Vec<(&'static str, ProofFile, String)> {
     let now = world.now_ms();
     let mra = benefits::arrangements()[0].id.clone();

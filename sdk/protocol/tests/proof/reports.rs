@@ -1,5 +1,6 @@
-//! Sets of proofs that were saved during random changes: `schemas/vectors/report.json`. A report must mark exactly the
-//! answers that a new proof would change, if it were made together with the set's newest file about that operator.
+//! Sets of proofs that were saved during random changes: `schemas/vectors/report.json`. A report
+//! must mark exactly the answers that a new proof would change, if it were made together with the
+//! set's newest file about that operator.
 
 use std::collections::BTreeMap;
 
@@ -141,7 +142,8 @@ fn saved(mut world: World, seed: u8) -> Vec<Saved> {
     all
 }
 
-/// Returns the proof of an absence, which lists no aliases, and a later proof in which an alias leads to an authorization.
+/// Returns the proof of an absence, which lists no aliases, and a later proof in which an alias
+/// leads to an authorization.
 fn alias_after_an_absence(mut world: World) -> Vec<Value> {
     let identifier = PublicIdentifier { scheme: "duns".into(), value: "150000011".into() };
     let subject = Subject::Operator {

@@ -1,6 +1,6 @@
-//! The vectors that every implementation of the verifier is tested with: `schemas/vectors/proof.json`,
-//! `governance.json` and `evidence.json`.
-//! After a change of the format: `UPDATE_VECTORS=1 cargo test -p precinto-protocol --test proof`.
+//! The vectors that every implementation of the verifier is tested with:
+//! `schemas/vectors/proof.json`, `governance.json` and `evidence.json`. After a change of the
+//! format: `UPDATE_VECTORS=1 cargo test -p precinto-protocol --test proof`.
 
 use base64ct::{Base64, Encoding};
 use precinto_protocol::{

@@ -1,4 +1,5 @@
-//! Withholdings in proofs: `schemas/vectors/withholding.json`, which the other verifiers must reproduce.
+//! Withholdings in proofs: `schemas/vectors/withholding.json`, which the other verifiers must
+//! reproduce.
 
 use base64ct::{Base64, Encoding};
 use precinto_protocol::{
@@ -28,7 +29,8 @@ use crate::{
     world::{AEO, World, of_operator, officer, operator},
 };
 
-/// The listings of each proof, with questions as in `benefits` and their reasons. The proofs are of day 40.
+/// The listings of each proof, with questions as in `benefits` and their reasons. The proofs are of
+/// day 40.
 #[rustfmt::skip]
 const CASES: &[(&str, &[(&str, &str)])] = &[
     // Brazil withheld on day 31, from day 22.
@@ -49,7 +51,8 @@ const CASES: &[(&str, &[(&str, &str)])] = &[
         ("known=40 effective=34", "due"),
     ]),
     ("h/alias i/alias h/valid h/silent m/open", &[("known=40 effective=32", "withheld"), ("known=40 effective=40", "due")]),
-    // Withheld on day 33, and granted another authorization on day 34, which sorts before the suspended one.
+    // Withheld on day 33, and granted another authorization on day 34, which sorts before the
+    // suspended one.
     ("h/suspended i/suspended m/open", &[("known=33 effective=33", "suspended"), ("known=40 effective=40", "withheld")]),
     // Withheld on day 37, and suspended on day 38.
     ("h/late i/late m/open", &[("known=40 effective=37", "withheld"), ("known=40 effective=40", "suspended")]),
@@ -211,7 +214,8 @@ fn list(world: &World, verifier: &Verifier) -> Value {
     json!({ "file": Base64::encode_string(&list.encode()), "rows": rows })
 }
 
-/// Returns the world in which `valid` and `silent` are aliases of each other, with the contract's marks.
+/// Returns the world in which `valid` and `silent` are aliases of each other, with the contract's
+/// marks.
 fn joined() -> World {
     let mut world = world();
     let mode = aeo::AliasMode::Sender;
@@ -244,7 +248,8 @@ fn mark(world: &mut World, name: &str, withheld: &str) {
     world.log_append(mark, transaction, cbor::encode(&operator(withheld)));
 }
 
-/// Returns proofs of marked operators, with the reason at Brazil; `None` where a listing is omitted that might withhold.
+/// Returns proofs of marked operators, with the reason at Brazil; `None` where a listing is omitted
+/// that might withhold.
 fn joined_proofs() -> Vec<Value> {
     let world = joined();
     let open = arrangements().into_iter().find(|it| it.id == "open");
@@ -273,7 +278,8 @@ fn joined_proofs() -> Vec<Value> {
     cases.map(vector).into()
 }
 
-/// Returns lists of Brazil, before and after its supervisor has released `silent` from the withholding of `valid`.
+/// Returns lists of Brazil, before and after its supervisor has released `silent` from the
+/// withholding of `valid`.
 fn released_lists(verifier: &Verifier) -> Vec<Value> {
     let mut world = joined();
     record(&mut world, &decision("valid", true, 22).extended_to(operator("silent")));

@@ -1,7 +1,8 @@
-//! One signed proof of the histories in `schemas/vectors/years.json`, which result from ten years of monthly lists.
+//! One signed proof of the histories in `schemas/vectors/years.json`, which result from ten years
+//! of monthly lists.
 //!
-//! `years-proof.json` has that proof, and the operators' lookup tags in the order of `years.json`. Every verifier must
-//! derive from the proof the eligibility that `years.json` states.
+//! `years-proof.json` has that proof, and the operators' lookup tags in the order of `years.json`.
+//! Every verifier must derive from the proof the eligibility that `years.json` states.
 
 use base64ct::{Base64, Encoding};
 use precinto_protocol::{

@@ -77,8 +77,9 @@ impl Metadata {
     }
 }
 
-/// Returns the names of all packages that `package` needs when it is built alone. In the graph of the whole workspace, a
-/// shared dependency also has the features that other packages enable. The dependencies of `leaves` are not followed.
+/// Returns the names of all packages that `package` needs when it is built alone. In the graph of
+/// the whole workspace, a shared dependency also has the features that other packages enable. The
+/// dependencies of `leaves` are not followed.
 pub(crate) fn closure_alone(package: &str, leaves: &[&str]) -> BTreeSet<String> {
     let output = Command::new(env!("CARGO"))
         .args(["tree", "--locked", "--offline", "--all-features", "--edges=normal,build"])
@@ -92,11 +93,13 @@ pub(crate) fn closure_alone(package: &str, leaves: &[&str]) -> BTreeSet<String> 
     lines.lines().filter_map(|line| line.split(' ').next()).map(str::to_owned).collect()
 }
 
-/// Returns each package that the workspace builds with these kinds of dependencies, with its features.
+/// Returns each package that the workspace builds with these kinds of dependencies, with its
+/// features.
 pub(crate) fn features(edges: &str) -> BTreeSet<String> {
     let output = Command::new(env!("CARGO"))
         .args(["tree", "--locked", "--offline", "--workspace", "--edges", edges])
-        // Without a target, the tree merges a build dependency with the same package in the product.
+        // Without a target, the tree merges a build dependency with the same package in the
+        // product.
         .args(["--prefix=none", "--format={p} {f}", "--target", &host()])
         .current_dir(root())
         .output()

@@ -196,8 +196,8 @@ fn deliberate_bugs_are_in_no_default_build() {
 fn deterministic_crates_are_far_from_clocks_sockets_and_dice() {
     let metadata = Metadata::of("Cargo.toml");
     for name in PURE {
-        // The protocol can hash with `ring`, which always links `getrandom`. Its only way to randomness is the module
-        // `ring::rand`, and the determinism test forbids that word.
+        // The protocol can hash with `ring`, which always links `getrandom`. Its only way to
+        // randomness is the module `ring::rand`, and the determinism test forbids that word.
         let leaves: &[&str] = if name == PROTOCOL { &["ring"] } else { &[] };
         let closure = crate::cargo::closure_alone(name, leaves);
         assert!(closure.contains("minicbor"), "{name}: the graph is not read right");

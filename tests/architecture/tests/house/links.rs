@@ -12,7 +12,8 @@ use crate::cargo::root;
 pub(crate) struct Repository(BTreeMap<String, String>);
 
 impl Repository {
-    /// Reads the files of the work tree, which need not be a Git clone, except ignored files and the caches of tools.
+    /// Reads the files of the work tree, which need not be a Git clone, except ignored files and
+    /// the caches of tools.
     pub(crate) fn read() -> Repository {
         let ignored = fs::read_to_string(root().join(".gitignore")).expect("a .gitignore");
         let ignored: Vec<_> = ignored.lines().filter_map(|line| line.strip_prefix('/')).collect();
@@ -72,7 +73,8 @@ impl Repository {
         missing
     }
 
-    /// Returns the pages of the manual to which neither the README nor an index of guides has a link.
+    /// Returns the pages of the manual to which neither the README nor an index of guides has a
+    /// link.
     fn unlisted_pages(&self) -> Vec<&str> {
         let is_index = |page: &str| {
             page == "README.md"
@@ -91,14 +93,16 @@ fn is_page(path: &str) -> bool {
     path.ends_with(".md")
 }
 
-/// Whether the file records a release: it belongs to the surface, or to a kit, whose directory is named after a commit.
+/// Whether the file records a release: it belongs to the surface, or to a kit, whose directory is
+/// named after a commit.
 fn is_recorded(path: &str) -> bool {
     let directory = path.strip_prefix("tests/compat/").and_then(|rest| rest.split_once('/'));
     directory
         .is_some_and(|(name, _)| name == "surface" || name.chars().all(|c| c.is_ascii_hexdigit()))
 }
 
-/// Returns the path from the root to which a link of `page` leads, or `None` if the link leaves the repository.
+/// Returns the path from the root to which a link of `page` leads, or `None` if the link leaves the
+/// repository.
 fn resolve(page: &str, link: &str) -> Option<String> {
     let target = link.split('#').next().unwrap_or_default();
     if target.is_empty() {

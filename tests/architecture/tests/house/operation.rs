@@ -1,4 +1,5 @@
-//! What operators are given: the table of metrics, the dashboard, the alerts, the unit, the Compose file.
+//! What operators are given: the table of metrics, the dashboard, the alerts, the unit, the Compose
+//! file.
 
 use std::{
     collections::BTreeSet,
@@ -174,8 +175,8 @@ fn the_unit_is_one_that_systemd_takes_and_calls_hardened() {
     verify(&["security", "--offline=true", "--no-pager", &format!("--threshold={MAX_EXPOSURE}")]);
 }
 
-/// Runs a tool's check, which must succeed, and gives what it said; where the tool is not installed,
-/// tells that.
+/// Runs a tool's check, which must succeed, and gives what it said; where the tool is not
+/// installed, tells that.
 fn run_where_there(tool: &str, command: &mut Command) -> String {
     match command.output() {
         Ok(output) => {

@@ -9,7 +9,8 @@ use proptest::{prelude::*, strategy::ValueTree, test_runner::TestRunner};
 
 use crate::cargo::root;
 
-/// Runs a command in a copy of the scripts, with empty caches, no package index and a set-up that does nothing.
+/// Runs a command in a copy of the scripts, with empty caches, no package index and a set-up that
+/// does nothing.
 pub(crate) fn run(command: &str) -> Output {
     let copy = tempfile::tempdir().expect("a temporary directory");
     let script = format!(

@@ -1,4 +1,5 @@
-//! The set-up says what to install where it cannot, and CI and the releases use the versions that the scripts name.
+//! The set-up says what to install where it cannot, and CI and the releases use the versions that
+//! the scripts name.
 
 use std::{fs, process::Output};
 

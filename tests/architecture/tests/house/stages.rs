@@ -1,9 +1,11 @@
-//! `make test` runs every test once, fails with any stage, and skips a stage only on request and without a changed input.
+//! `make test` runs every test once, fails with any stage, and skips a stage only on request and
+//! without a changed input.
 
 use crate::{cargo::root, scripts::run, sources};
 
-/// Replaces the build, the stages' scripts, `cargo`, `npm`, `python3` and `precinto` with scripts that append their command to the file
-/// `calls`, and fail if that command matches `$FAILING`. `cargo metadata` lists three test targets.
+/// Replaces the build, the stages' scripts, `cargo`, `npm`, `python3` and `precinto` with scripts
+/// that append their command to the file `calls`, and fail if that command matches `$FAILING`.
+/// `cargo metadata` lists three test targets.
 const RECORD_CALLS: &str = r#"mkdir -p bin target/debug && PATH=$PWD/bin:$PATH
 for it in bin/{cargo,npm,python3} target/debug/precinto scripts/{build,compat,lint,python,typescript}.sh tests/security/schemathesis.sh; do
   cat >$it <<'END' && chmod +x $it
@@ -55,7 +57,8 @@ fn every_rust_test_target_runs_in_one_stage() {
     }
 }
 
-/// Makes the copy a checkout in which all stages have passed. The function `changed` prints the stages that `CHANGED=1` runs.
+/// Makes the copy a checkout in which all stages have passed. The function `changed` prints the
+/// stages that `CHANGED=1` runs.
 const ALL_PASSED: &str = r#"git init --quiet && printf 'calls\ntarget\n' >.gitignore && scripts/test.sh >/dev/null
 changed() { echo "[$(CHANGED=1 scripts/test.sh | sed -n 's/^test: \(.*\): started/\1/p' | sort | xargs)]"; }
 edit() { mkdir -p "$(dirname "$1")" && echo more >>"$1"; }"#;
@@ -63,7 +66,8 @@ edit() { mkdir -p "$(dirname "$1")" && echo more >>"$1"; }"#;
 const ALL: &str = "chaos cluster compatibility doctests explorer generated_requests house manual python rust simulation \
                    training typescript";
 
-/// Runs the steps one after the other in one checkout, and compares the stages that `CHANGED=1` runs after each.
+/// Runs the steps one after the other in one checkout, and compares the stages that `CHANGED=1`
+/// runs after each.
 fn assert_stages_after(steps: &[(&str, &str)]) {
     let commands: String = steps.iter().map(|it| format!("{}; changed\n", it.0)).collect();
     let output = run(&format!("{RECORD_CALLS}\n{ALL_PASSED}\n{commands}"));
@@ -93,7 +97,8 @@ fn a_change_runs_the_stages_that_read_the_file() {
 fn only_a_pass_with_steady_inputs_counts() {
     assert_stages_after(&[
         ("FAILING='npm *' scripts/test.sh explorer >/dev/null", "explorer"),
-        // The first run changes the page after the stage has begun, and the page then returns to its first text.
+        // The first run changes the page after the stage has begun, and the page then returns to
+        // its first text.
         (
             "edit notes.md; echo 'echo other >notes.md' >bin/once; cp notes.md bin; echo bin/ >>.git/info/exclude; \
              scripts/test.sh >/dev/null; (cargo() { . bin/once; }; export -f cargo; scripts/test.sh house >/dev/null); \

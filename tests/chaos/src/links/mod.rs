@@ -1,8 +1,10 @@
-//! Simulated links between nodes: each node has its own network namespace, and this process forwards all packets.
+//! Simulated links between nodes: each node has its own network namespace, and this process
+//! forwards all packets.
 //!
-//! Each namespace has one TUN device, which this process reads and writes. That device is the node's only route to
-//! other nodes and to clients. This module decides what happens to each packet, for each direction of each pair. The
-//! tests therefore also run on kernels without `netem`, and in containers that may not load it.
+//! Each namespace has one TUN device, which this process reads and writes. That device is the
+//! node's only route to other nodes and to clients. This module decides what happens to each
+//! packet, for each direction of each pair. The tests therefore also run on kernels without
+//! `netem`, and in containers that may not load it.
 
 mod cable;
 mod switch;
@@ -71,8 +73,8 @@ impl Links {
         self.namespaces[&node].command()
     }
 
-    /// Sends UDP packets from one node's namespace to another's, and one byte back. Returns the elapsed time. Blocks
-    /// the calling thread, so the switch must run on other threads.
+    /// Sends UDP packets from one node's namespace to another's, and one byte back. Returns the
+    /// elapsed time. Blocks the calling thread, so the switch must run on other threads.
     ///
     /// # Errors
     /// If a packet is lost.
@@ -101,7 +103,8 @@ impl Links {
         self.switch.packets()
     }
 
-    /// Puts these rules in force, instead of all others; none: the links are as good as they can be.
+    /// Puts these rules in force, instead of all others; none: the links are as good as they can
+    /// be.
     pub fn set(&self, rules: Vec<Rule>) {
         self.switch.set(rules);
     }

@@ -25,7 +25,8 @@ use crate::dice::Dice;
 /// More than a packet of a cable, which is of 1500 bytes.
 const PACKET_BYTES: usize = 2048;
 
-/// Packets on their way at once; more are lost, as where a queue is full. Some seconds of all there is.
+/// Packets on their way at once; more are lost, as where a queue is full. Some seconds of all there
+/// is.
 const ON_THE_WAY: usize = 20_000;
 
 /// What a rule does to packets.
@@ -136,7 +137,8 @@ impl Switch {
         self.wan.lock().expect("the model does not panic")
     }
 
-    /// Delivers the packets of slow links. One task delivers all of them, which preserves their order.
+    /// Delivers the packets of slow links. One task delivers all of them, which preserves their
+    /// order.
     async fn drain_wan(self: Arc<Self>) {
         loop {
             let arrived = self.wan().receive(Instant::now());

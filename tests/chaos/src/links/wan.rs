@@ -1,7 +1,9 @@
-//! Model of a wide-area network: propagation delay, access links of limited rate, and drop-tail queues.
+//! Model of a wide-area network: propagation delay, access links of limited rate, and drop-tail
+//! queues.
 //!
-//! A packet passes the sender's uplink, the propagation delay and the receiver's downlink. All peers of a node share
-//! that node's two access links. The model reads no clock: the switch passes the time.
+//! A packet passes the sender's uplink, the propagation delay and the receiver's downlink. All
+//! peers of a node share that node's two access links. The model reads no clock: the switch passes
+//! the time.
 
 use std::{collections::BTreeMap, fmt, time::Duration};
 
@@ -14,7 +16,8 @@ pub struct SlowLink {
     pub round_trip: Duration,
     /// Rate of each node's access link in each direction, in kbit/s. Must not be zero.
     pub kbit_per_second: u64,
-    /// Size of each access link's queue, as the time needed to drain it. A full queue drops new packets.
+    /// Size of each access link's queue, as the time needed to drain it. A full queue drops new
+    /// packets.
     pub queue: Duration,
 }
 
@@ -57,7 +60,8 @@ struct Packet {
 /// The packets in transit. The queues and the rate limit their number.
 #[derive(Default)]
 pub(super) struct Wan {
-    /// Packets by the time of their next step. The sequence number preserves the order at equal times.
+    /// Packets by the time of their next step. The sequence number preserves the order at equal
+    /// times.
     due: BTreeMap<(Instant, u64), Packet>,
     sequence: u64,
     busy_until: BTreeMap<Access, Instant>,
@@ -66,7 +70,8 @@ pub(super) struct Wan {
 }
 
 impl Wan {
-    /// Queues a packet on the sender's uplink at time `at`. `extra` is added to the propagation delay.
+    /// Queues a packet on the sender's uplink at time `at`. `extra` is added to the propagation
+    /// delay.
     pub(super) fn send(
         &mut self,
         at: Instant,
@@ -91,7 +96,8 @@ impl Wan {
             if packet.is_past_downlink {
                 return Some(packet.bytes);
             }
-            // Uses the scheduled time instead of `now`, so that a late timer does not lower the rate.
+            // Uses the scheduled time instead of `now`, so that a late timer does not lower the
+            // rate.
             let downlink = Access::Down(packet.to);
             let packet = Packet { is_past_downlink: true, ..packet };
             self.transmit(at, downlink, Duration::ZERO, packet);
@@ -116,8 +122,9 @@ impl Wan {
 mod tests {
     use super::*;
 
-    /// Sends 1,000 bytes (4 ms on an access link) along each path at the same time. Returns the index and the transit
-    /// time in milliseconds of each packet that arrives, and the number of dropped packets.
+    /// Sends 1,000 bytes (4 ms on an access link) along each path at the same time. Returns the
+    /// index and the transit time in milliseconds of each packet that arrives, and the number of
+    /// dropped packets.
     fn transit(paths: &[(u64, u64)]) -> (Vec<(u8, u128)>, u64) {
         let mut wan = Wan::default();
         let began = Instant::now();

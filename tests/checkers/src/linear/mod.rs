@@ -1,9 +1,10 @@
-//! Checks linearizability: whether the calls can be ordered, each between its start and its end, so that one sequential
-//! object returns every observed result.
+//! Checks linearizability: whether the calls can be ordered, each between its start and its end, so
+//! that one sequential object returns every observed result.
 //!
-//! The search is Wing and Gong's algorithm with Lowe's memoization. Each step picks a call that no remaining call must
-//! precede, and no pair of picked calls and state is visited twice. Keys are checked separately, because
-//! linearizability is local. A call without a response may take effect at any time after its start, or never.
+//! The search is Wing and Gong's algorithm with Lowe's memoization. Each step picks a call that no
+//! remaining call must precede, and no pair of picked calls and state is visited twice. Keys are
+//! checked separately, because linearizability is local. A call without a response may take effect
+//! at any time after its start, or never.
 
 mod search;
 #[cfg(test)]

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::{Interval, Object};
 
-/// Points after which a search is given up. A history without a violation needs little more than one
-/// for each call; this many take about a second.
+/// Points after which a search is given up. A history without a violation needs little more than
+/// one for each call; this many take about a second.
 const MAX_POINTS: usize = 200_000;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -1,8 +1,9 @@
-//! A naive reference model of the ledger. It uses maps instead of a state tree, and independently implements the
-//! contract `probe` and the table "What becomes of an item" of docs/assurance/FORMATS.md.
+//! A naive reference model of the ledger. It uses maps instead of a state tree, and independently
+//! implements the contract `probe` and the table "What becomes of an item" of
+//! docs/assurance/FORMATS.md.
 //!
-//! The model cannot decide whether another contract accepts a call, and takes that result from the node. In every other
-//! decision, the node must agree with the model.
+//! The model cannot decide whether another contract accepts a call, and takes that result from the
+//! node. In every other decision, the node must agree with the model.
 
 mod governed;
 mod judge;
@@ -109,8 +110,8 @@ impl Model {
         let mut told = told.iter();
         let mut recovered = false;
         for (index, item) in content.items.iter().enumerate() {
-            // Of a void, expired or repeated item nothing may be told: it would be found in the place
-            // of the next one, or left over.
+            // Of a void, expired or repeated item nothing may be told: it would be found in the
+            // place of the next one, or left over.
             let Some((transaction, expected)) = self.judge(item, content.time_ms) else { continue };
             let at = format!("item {index} of block {}", self.height);
             let id = transaction.id();

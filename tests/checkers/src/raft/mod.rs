@@ -1,4 +1,5 @@
-//! Checks the invariants of Raft, and that each node's disk retains the writes that the node acknowledged.
+//! Checks the invariants of Raft, and that each node's disk retains the writes that the node
+//! acknowledged.
 
 mod disk;
 #[cfg(test)]
@@ -22,8 +23,8 @@ use crate::{Verdict, Violation, ensure};
 
 const CHECKER: &str = "raft";
 
-/// Whether a node's disk, as a power failure now would leave it, covers an entry: its log holds that
-/// index with that term, or begins after it.
+/// Whether a node's disk, as a power failure now would leave it, covers an entry: its log holds
+/// that index with that term, or begins after it.
 pub type Durable<'a> = &'a dyn Fn(NodeId, SnapshotMark) -> bool;
 
 /// What the group has done so far, and what each replica showed last.
@@ -78,8 +79,9 @@ impl RaftChecker {
         }
     }
 
-    /// Starts an epoch at the recovery block `start`, with the Raft group `group` and the disks of the survivors. A node
-    /// that joins later has the group `at_genesis` until it installs a snapshot.
+    /// Starts an epoch at the recovery block `start`, with the Raft group `group` and the disks of
+    /// the survivors. A node that joins later has the group `at_genesis` until it installs a
+    /// snapshot.
     pub fn recovered(
         start: SnapshotMark,
         (at_genesis, group): (Membership, Membership),
@@ -184,9 +186,9 @@ impl RaftChecker {
     /// What a replica shows after a step.
     ///
     /// # Errors
-    /// Two leaders in a term; a leader that was demoted or removed; a leader that lacks what was committed up to its term; a term, commit
-    /// or applied index that fell; something applied that is not committed; a group that is not the
-    /// one that was executed.
+    /// Two leaders in a term; a leader that was demoted or removed; a leader that lacks what was
+    /// committed up to its term; a term, commit or applied index that fell; something applied that
+    /// is not committed; a group that is not the one that was executed.
     pub fn observed(&mut self, status: &Status, durable: Durable<'_>) -> Verdict {
         let node = status.node;
         let last = *self.running.entry(node).or_default();
@@ -220,9 +222,9 @@ impl RaftChecker {
             });
         }
         self.leaders.insert(term, node);
-        // Leader Completeness (Ongaro and Ousterhout, figure 3) asks for nothing that later terms committed:
-        // a candidate that was paused may count its votes long after them. By log matching, the last entry
-        // stands for all.
+        // Leader Completeness (Ongaro and Ousterhout, figure 3) asks for nothing that later terms
+        // committed: a candidate that was paused may count its votes long after them. By log
+        // matching, the last entry stands for all.
         let last = self.committed_in.range(..=term).map(|(_, it)| *it).max_by_key(|it| it.index);
         let complete = last.is_none_or(|entry| durable(node, entry));
         ensure(complete, CHECKER, || {
@@ -233,8 +235,8 @@ impl RaftChecker {
     /// A replica hands out entries for execution.
     ///
     /// # Errors
-    /// An entry left out or repeated; another one than a replica handed out for that index; one that
-    /// is not on the disks of a quorum, or that no node was asked to write.
+    /// An entry left out or repeated; another one than a replica handed out for that index; one
+    /// that is not on the disks of a quorum, or that no node was asked to write.
     pub fn committed_by(
         &mut self,
         node: NodeId,
@@ -336,7 +338,8 @@ impl RaftChecker {
                     format!("node {node} got two blocks {index} from node {from}")
                 });
             }
-            // This refusal stops the node for good, and no checked run lets a disk forget a synced write.
+            // This refusal stops the node for good, and no checked run lets a disk forget a synced
+            // write.
             Alarm::Message { reason: reason @ MessageRefusal::LogLost { .. }, .. } => {
                 return ensure(false, CHECKER, || format!("node {node} stops: {reason}"));
             }

@@ -123,7 +123,8 @@ async fn a_learner_that_was_away_too_long_catches_up_by_a_snapshot() {
         network.node(LEARNER).log().contains(SNAPSHOT_USED).then_some(())
     })
     .await;
-    // It need not wait for the next block, which comes after an idle minute, to prove how things stand.
+    // It need not wait for the next block, which comes after an idle minute, to prove how things
+    // stand.
     let of = ProofOf::Operator { scheme: "uy-rut", identifier: "211000010012" };
     let prove = async || network.client(LEARNER).proof(of).await.ok();
     eventually("a proof at the node that came by a snapshot", WAIT, prove).await;

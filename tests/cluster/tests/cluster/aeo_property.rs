@@ -1,5 +1,6 @@
-//! Seeded property test: for random histories, times and questions, a node and `precinto verify` agree
-//! on statuses and benefits, whether the file or the options hold the question. `PROPTEST_RNG_SEED` selects the history.
+//! Seeded property test: for random histories, times and questions, a node and `precinto verify`
+//! agree on statuses and benefits, whether the file or the options hold the question.
+//! `PROPTEST_RNG_SEED` selects the history.
 
 use std::{cell::Cell, collections::BTreeSet, fs};
 

@@ -76,7 +76,8 @@ async fn what_is_outstanding_is_shown_by_agreement_and_in_the_metrics() {
 
 /// Waits until the metrics of node 1 say that it owes so many records to the learner's member.
 async fn owes(network: &Network, records: u32) {
-    // Counting rests a hundred times as long as it took, also when it was a busy machine that made it slow.
+    // Counting rests a hundred times as long as it took, also when it was a busy machine that made
+    // it slow.
     eventually("the metrics tell what is owed", 3 * PATIENCE, async || {
         let figures = network.node(1).metrics().await;
         let of = |name| {
@@ -189,7 +190,8 @@ fn numbers(network: &Network) -> Vec<String> {
     numbers
 }
 
-/// Waits until the learner has exactly these details, and neither side counts a delivery or an erasure as outstanding.
+/// Waits until the learner has exactly these details, and neither side counts a delivery or an
+/// erasure as outstanding.
 async fn holds(network: &Network, expected: &[&str]) {
     catch_up(network).await;
     eventually(&format!("the partner has {expected:?}"), PATIENCE, async || {

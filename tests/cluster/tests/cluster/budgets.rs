@@ -24,7 +24,8 @@ struct Flooded {
     over_budget: usize,
 }
 
-/// Submits new transactions of `author` without a pause, at least until most of a request is refused.
+/// Submits new transactions of `author` without a pause, at least until most of a request is
+/// refused.
 async fn flood(author: Arc<Author>, client: Client, node: u64, stop: Arc<AtomicBool>) -> Flooded {
     let mut flooded = Flooded::default();
     for round in 0.. {

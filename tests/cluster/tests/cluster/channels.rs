@@ -220,7 +220,8 @@ async fn key_changes_reach_the_channel(network: &Network) {
     let call = "--member br-rfb --root-key ~/members/br-rfb/root.key";
     let enrol = format!("--channel {NAME} identity enrol --role officer --new-key");
 
-    // Peru's node lacks the channel, so the change is unfinished; the repetition at Brazil's finishes it.
+    // Peru's node lacks the channel, so the change is unfinished; the repetition at Brazil's
+    // finishes it.
     let first = "--genesis ~/genesis.cbor --new-key @admin.1 --revoke-others --to @1.call";
     expect(true, &format!("root enrol-admin {call} {first}"), &format!("1.call.{NAME}"));
     expect(false, "--at 3 root submit @1.call", &format!("--channel {NAME} root submit"));
@@ -236,7 +237,8 @@ async fn key_changes_reach_the_channel(network: &Network) {
     expect(true, &rotate, NAME);
     expect(true, &format!("{enrol} @c.key --admin-key @admin.2"), "committed");
 
-    // The offline machine has only the genesis of `main`. The commands in the report finish the change.
+    // The offline machine has only the genesis of `main`. The commands in the report finish the
+    // change.
     fs::create_dir(format!("{root}/offline")).unwrap();
     fs::copy(format!("{dir}/genesis.cbor"), format!("{root}/offline/genesis.cbor")).unwrap();
     let offline = "--genesis @offline/genesis.cbor --new-key @root.1 --to @2.call";

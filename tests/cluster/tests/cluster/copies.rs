@@ -1,4 +1,5 @@
-//! The states of a partner's copy, by the routes that return records; and a person's request from search to erasure.
+//! The states of a partner's copy, by the routes that return records; and a person's request from
+//! search to erasure.
 
 use std::{collections::BTreeSet, fs};
 
@@ -18,9 +19,10 @@ use crate::{
 const SCAN: &str = "reference-data";
 const STATES: [&str; 6] = ["current", "uncovered", "withdrawn", "replaced", "expired", "erased"];
 
-/// Operation, request, the text by which a copy shows, and for each of [`STATES`] whether it does. `{word}` is only in
-/// version 1 of a result and of a scan; a route that is probed by an id or a file sees the correction of a replaced version.
-/// A response that shows another state than `current` must name the state, unless the cell is `f`, for a file.
+/// Operation, request, the text by which a copy shows, and for each of [`STATES`] whether it does.
+/// `{word}` is only in version 1 of a result and of a scan; a route that is probed by an id or a
+/// file sees the correction of a replaced version. A response that shows another state than
+/// `current` must name the state, unless the cell is `f`, for a file.
 #[rustfmt::skip]
 const ROUTES: [(&str, &str, &str, &str); 17] = [
     ("find_records", "records/control-result?text={word}", "{word}", "yyy---"),
@@ -171,7 +173,8 @@ impl Case {
     }
 }
 
-/// Returns the body of a successful response to Brazil's supervisor. A refusal of the record gives an empty text.
+/// Returns the body of a successful response to Brazil's supervisor. A refusal of the record gives
+/// an empty text.
 async fn get(network: &Network, path: &str) -> String {
     let node = network.node(2);
     let token = fs::read_to_string(node.directory().join("tokens/supervisor")).unwrap();
@@ -262,7 +265,8 @@ async fn every_route_follows_the_state_of_a_copy() {
     ];
     assert_fails(&network, &all, 1, &["agreement pool with uy-dna has not ended"]);
 
-    // A later agreement delivers the records again, and their earlier erasure then no longer counts.
+    // A later agreement delivers the records again, and their earlier erasure then no longer
+    // counts.
     owner.change_agreement("pool", "leave", Some(WAIT)).await.unwrap();
     network.reached(2, network.status(1).await.as_of.height).await;
     cli(&network, &all);
@@ -279,7 +283,8 @@ async fn every_route_follows_the_state_of_a_copy() {
         owner.withdraw_record(record_type, id, "overturned", Some(WAIT)).await.unwrap();
     }
 
-    // A retention period that is agreed or shortened later reaches every copy, on the day that the node has shown.
+    // A retention period that is agreed or shortened later reaches every copy, on the day that the
+    // node has shown.
     let retention = |days, replaced: &str| SharingTerms {
         keep_days: Some(days),
         replaces: Some(replaced.into()),
@@ -303,7 +308,8 @@ async fn every_route_follows_the_state_of_a_copy() {
     eventually("the wipe", PATIENCE, async || traces.found_in().is_empty().then_some(())).await;
 }
 
-/// Files a case and corrects its result. Returns when Brazil's node holds both versions of the result.
+/// Files a case and corrects its result. Returns when Brazil's node holds both versions of the
+/// result.
 async fn deliver_two_versions(network: &Network, name: &str) -> Case {
     let case = Case::file(network, name).await;
     let versions = case.fill(ROUTES[7].1);
@@ -381,7 +387,8 @@ async fn replaced_versions_are_erased_everywhere(network: &mut Network, case: &C
     .await;
     assert_eq!(owner.holders(TYPE, &case.result).await.unwrap().holders[0].destroyed_ms, None);
 
-    // A restored vault brings nothing back, neither at the partner nor through the owner's recovery.
+    // A restored vault brings nothing back, neither at the partner nor through the owner's
+    // recovery.
     network.kill(2);
     fs::remove_dir_all(&vault).unwrap();
     copy(&backup, &vault);

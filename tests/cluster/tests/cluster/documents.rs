@@ -123,7 +123,8 @@ async fn prove(network: &Network, document: &str, last: &Value) -> String {
     proof
 }
 
-/// Compares the node, the offline verifier and a model. `PROPTEST_RNG_SEED` selects other histories and times.
+/// Compares the node, the offline verifier and a model. `PROPTEST_RNG_SEED` selects other histories
+/// and times.
 async fn the_node_and_the_verifier_agree_on_random_histories(network: &Network) {
     let seed = std::env::var("PROPTEST_RNG_SEED").unwrap_or_default();
     let mut state = sha256(&[seed.as_bytes()]);

@@ -1,4 +1,5 @@
-//! The binary creates networks in an empty directory, from the templates and contracts that it contains.
+//! The binary creates networks in an empty directory, from the templates and contracts that it
+//! contains.
 
 use std::{collections::BTreeSet, fs, path::Path, process::Output};
 
@@ -36,7 +37,8 @@ fn init_needs_no_file_and_installs_the_built_modules() {
     assert_eq!(json(dir, "network init")["network"], "dev");
     assert_eq!(names_in(dir), BTreeSet::from(["network".to_owned()]));
 
-    // Modules are stored under their hashes. A file at the former default path takes precedence over the template.
+    // Modules are stored under their hashes. A file at the former default path takes precedence
+    // over the template.
     fs::create_dir(dir.join("network-configs")).unwrap();
     let edited = printed(dir, "network template dev").replace("name = \"dev\"", "name = \"mine\"");
     fs::write(dir.join("network-configs/dev.toml"), edited).unwrap();

@@ -79,7 +79,8 @@ async fn a_second_member_signs_what_its_policy_asks_for() {
         let expected = if n == 7 { Err("number-taken".into()) } else { Ok(Status::Committed) };
         assert_eq!(item.into_result().map(|it| it.status).map_err(|it| it.code), expected, "{n}");
     }
-    // Concurrent requests are combined. Each keeps its own answer, and one without `collect` gets no endorsement.
+    // Concurrent requests are combined. Each keeps its own answer, and one without `collect` gets
+    // no endorsement.
     let single = async |n: usize| {
         let transaction = author.certify(&if n % 8 == 1 { "A2".into() } else { format!("ONE{n}") });
         let answer = match n % 8 {
@@ -94,7 +95,8 @@ async fn a_second_member_signs_what_its_policy_asks_for() {
         assert_eq!(answer.as_ref().map(|it| (it.id, it.status)).map_err(code), expected, "{n}");
     };
     join_all((0..96).map(single)).await;
-    // The loser of a race gets the contract's code, also if the endorsers learn of the winner first.
+    // The loser of a race gets the contract's code, also if the endorsers learn of the winner
+    // first.
     let racer = async |node: u64| {
         let client = network.client(node);
         let mut won = 0;

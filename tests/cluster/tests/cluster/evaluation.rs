@@ -1,4 +1,5 @@
-//! A node's own tests of its models. The steps run on the network of `models.rs`, at a member that shares nothing.
+//! A node's own tests of its models. The steps run on the network of `models.rs`, at a member that
+//! shares nothing.
 
 use std::fs;
 
@@ -13,7 +14,8 @@ use crate::{
 
 const NODE: u64 = 3;
 
-/// Files 300 random controls of a year, in which the heavy or else the light consignments are irregular.
+/// Files 300 random controls of a year, in which the heavy or else the light consignments are
+/// irregular.
 fn file_year(network: &Network, year: &str, is_heavy: bool) {
     let first = Date::parse(&format!("{year}-01-01")).unwrap();
     let result = |number: u32| {

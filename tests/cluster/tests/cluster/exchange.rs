@@ -39,7 +39,8 @@ pub(crate) fn finding(reference: &str, remarks: &str) -> Box<RawValue> {
 /// Lines of the longest declaration.
 const LINES: usize = 999;
 
-/// The same with so many goods that the fields with their proofs are larger than a message between nodes.
+/// The same with so many goods that the fields with their proofs are larger than a message between
+/// nodes.
 fn long_finding(reference: &str) -> Box<RawValue> {
     let mut record: Value = serde_json::from_str(finding(reference, "Routine.").get()).unwrap();
     let mut line = record["lines"][0].clone();

@@ -1,4 +1,5 @@
-//! `precinto node export` and interrupted backups. The tests in `replacing` run these steps on their networks.
+//! `precinto node export` and interrupted backups. The tests in `replacing` run these steps on
+//! their networks.
 
 use std::{
     fs,
@@ -68,7 +69,8 @@ pub(crate) async fn documents(client: &Client) -> Vec<Value> {
     documents
 }
 
-/// Gives the learner, whose `document` records need approval, records of every type and status, and a partner's record.
+/// Gives the learner, whose `document` records need approval, records of every type and status, and
+/// a partner's record.
 pub(crate) async fn fill(network: &Network) {
     let owner = network.client(LEARNER);
     let chief = network.node(LEARNER).client("supervisor");
@@ -152,7 +154,8 @@ pub(crate) async fn interrupt_backups(network: &Network) {
     assert_eq!((count(), request.exists()), (1, false));
 }
 
-/// Exports the retired learner and its backup, and imports the export into another ledger: `channel`, which `target` reads.
+/// Exports the retired learner and its backup, and imports the export into another ledger:
+/// `channel`, which `target` reads.
 pub(crate) async fn round_trip(
     network: &Network,
     expected: &[Value],

@@ -1,4 +1,5 @@
-//! A national system that moves between two nodes of its member. The scenario runs on the network of another test.
+//! A national system that moves between two nodes of its member. The scenario runs on the network
+//! of another test.
 
 use precinto_cluster_tests::{Network, PATIENCE, eventually};
 use serde_json::{Value, json};
@@ -84,7 +85,8 @@ pub(crate) async fn a_key_and_a_cursor_hold_at_both_nodes(network: &Network) {
     let resets =
         async || (feed(1, &format!("&after={cursor}")).await["more"] == false).then_some(());
     eventually("the feed at the second node", PATIENCE, resets).await;
-    // The cursor of a node that is far ahead: the last two numbers are the height and the time of a scheduled change.
+    // The cursor of a node that is far ahead: the last two numbers are the height and the time of a
+    // scheduled change.
     let mut place: Place = precinto_protocol::cbor::decode(&hex::decode(cursor).unwrap()).unwrap();
     place.6.2 += 1_000_000;
     let ahead = hex::encode(precinto_protocol::cbor::encode(&place));

@@ -1,5 +1,6 @@
-//! Seeded property test: after each random change, a consumer of the feed equals the node. `PROPTEST_RNG_SEED` selects the
-//! changes. The same network shows a seizure's way to the issuer and to a declaration.
+//! Seeded property test: after each random change, a consumer of the feed equals the node.
+//! `PROPTEST_RNG_SEED` selects the changes. The same network shows a seizure's way to the issuer
+//! and to a declaration.
 
 use std::{cell::Cell, collections::BTreeMap, fs};
 
@@ -292,7 +293,8 @@ impl History {
     }
 }
 
-/// A seizure late on the day before yesterday, which is yesterday in UTC, from an exporter, which differs for each `variant`.
+/// A seizure late on the day before yesterday, which is yesterday in UTC, from an exporter, which
+/// differs for each `variant`.
 fn seizure(reference: &str, variant: usize, exporter: &str) -> Value {
     let mut result: Value = serde_json::from_str(COCAINE).unwrap();
     let time = format!("{}T23:30:00-03:00", Date::of_ms(now_ms() - 2 * DAY_MS));
@@ -359,7 +361,8 @@ async fn a_consumer_of_the_feed_equals_the_node() {
     eventually("the last result", PATIENCE, async || has_document(true).await).await;
     let key = format!("{TYPE}/uy-dna/{id}");
     history.assert_equal("the last result").await;
-    // The daily pass runs ten minutes before the retention period ends, so it cannot report the end.
+    // The daily pass runs ten minutes before the retention period ends, so it cannot report the
+    // end.
     history.network.node(READER).shift_clock(DAY_MS as i64 - 600_000);
     let reader = history.network.client(READER);
     let is_shifted = async || reader.readiness().await.ok()?.clock_off.then_some(());

@@ -1,4 +1,5 @@
-//! Three members found a network from separate directories. The stories of governance and recovery start from it.
+//! Three members found a network from separate directories. The stories of governance and recovery
+//! start from it.
 
 use std::{
     fs,
@@ -66,7 +67,8 @@ impl Shell<'_> {
         assert!(!output.status.success() && text.contains(cause), "{command}, {cause:?}: {text}");
     }
 
-    /// Repeats a command until it succeeds with JSON that satisfies `is_done`, and returns that JSON.
+    /// Repeats a command until it succeeds with JSON that satisfies `is_done`, and returns that
+    /// JSON.
     pub(crate) async fn until(
         self,
         dir: &str,
@@ -85,12 +87,14 @@ impl Shell<'_> {
         }
     }
 
-    /// Certifies an operator at Uruguay's node, and writes the proof of it to `<identifier>.precinto`.
+    /// Certifies an operator at Uruguay's node, and writes the proof of it to
+    /// `<identifier>.precinto`.
     pub(crate) async fn certify_and_prove(self, identifier: &str) {
         self.ok(UY, &certify(identifier));
         let show = format!("aeo show aeo {identifier} --proof {identifier}.precinto");
         let deadline = tokio::time::Instant::now() + WITHIN;
-        // A proof shows the newest state that enough members have signed, which may precede the certification.
+        // A proof shows the newest state that enough members have signed, which may precede the
+        // certification.
         loop {
             self.until(UY, &show, |_| true).await;
             let checked = self.run(UY, &verify(identifier));
@@ -154,7 +158,8 @@ pub(crate) fn adopt(network: &mut Network, dir: &str, id: u64) {
     network.adopt(id, directory);
 }
 
-/// Returns a free port of `localhost`, which all networks share. The port is below those of outgoing connections.
+/// Returns a free port of `localhost`, which all networks share. The port is below those of
+/// outgoing connections.
 pub(crate) fn localhost_port() -> u16 {
     const PORTS: Range<u16> = 20_000..30_000;
     static TRIED: AtomicU16 = AtomicU16::new(0);
@@ -185,7 +190,8 @@ fn network_file(api: Ipv4Addr, installed: &[&str]) -> String {
     text + "[parameters]\nattest-members = 2\ncall-fuel = 20000000\nmax-expiry-ms = 600000\n"
 }
 
-/// Changes a member's name in the draft that Uruguay has signed, first without and then with a matching checksum.
+/// Changes a member's name in the draft that Uruguay has signed, first without and then with a
+/// matching checksum.
 fn a_tampered_draft_is_refused(shell: Shell<'_>) {
     // The file is the CBOR array ["network draft", checksum, content].
     const CHECKSUM: Range<usize> = 17..49;
@@ -257,8 +263,9 @@ pub(crate) fn files(directory: &Path) -> Vec<PathBuf> {
     found
 }
 
-/// Asserts that each member's private keys occur only in that member's directory, as text or as bytes, and that the shared
-/// lookup key occurs in no file that travels between members. No node may run.
+/// Asserts that each member's private keys occur only in that member's directory, as text or as
+/// bytes, and that the shared lookup key occurs in no file that travels between members. No node
+/// may run.
 pub(crate) fn assert_keys_stay_with_their_members(root: &Path, members: &[&str]) {
     let all = files(root);
     // Each form of each key, with the key's file and its member's directory, under its first byte.

@@ -17,7 +17,8 @@ pub(crate) fn propose(network: &Network, actions: &str) -> u64 {
     shell(network).json(UY, &command)["id"].as_u64().unwrap()
 }
 
-/// Casts the yes votes of these members, each at its own node, and waits until the proposal is enacted.
+/// Casts the yes votes of these members, each at its own node, and waits until the proposal is
+/// enacted.
 pub(crate) async fn enact(network: &Network, proposal: u64, members: &[&str]) -> Value {
     let shell = shell(network);
     let show = format!("proposal show {proposal}");
@@ -91,7 +92,8 @@ fn write_module(network: &Network, directory: &str, module: &[u8]) {
     fs::copy(contracts().join("aeo.toml"), directory.join("aeo.toml")).unwrap();
 }
 
-/// Writes `next/aeo.wasm`. An empty custom section named "v2" changes the hash, and not the behaviour.
+/// Writes `next/aeo.wasm`. An empty custom section named "v2" changes the hash, and not the
+/// behaviour.
 pub(crate) fn write_next_aeo(network: &Network) {
     let module = fs::read(contracts().join("aeo.wasm")).unwrap();
     write_module(network, "next", &[&module[..], &b"\x00\x03\x02v2"[..]].concat());

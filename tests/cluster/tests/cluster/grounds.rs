@@ -1,4 +1,5 @@
-//! A finding leads to a withholding, whose grounds stay at the deciding member until they are erased.
+//! A finding leads to a withholding, whose grounds stay at the deciding member until they are
+//! erased.
 
 use std::{fs, path::Path};
 

@@ -1,5 +1,5 @@
-//! A partner that wants more than it may have, and one that gives something else than it has notarized: the learner, played
-//! by the test.
+//! A partner that wants more than it may have, and one that gives something else than it has
+//! notarized: the learner, played by the test.
 
 use precinto_client::types::{BatchMode, NewAgreement, RecordFilter, Share, Status};
 use precinto_cluster_tests::{Author, LEARNER, Network, PATIENCE, VOTERS, WAIT, eventually, terms};
@@ -158,8 +158,8 @@ async fn a_partner_gets_what_was_agreed_and_no_more_whatever_it_asks() {
     assert_eq!(refusal(ask().await), "not-signed");
     exchange.sign("drugs").await;
 
-    // The same question again and again has the same answer, and is one delivery. Who never says what became of it is
-    // still owed the record; what it says of others has no effect.
+    // The same question again and again has the same answer, and is one delivery. Who never says
+    // what became of it is still owed the record; what it says of others has no effect.
     for _ in 0..3 {
         let other = Wanted { id: RecordId([7; 16]), ..wanted };
         let receipts = vec![Receipt { record: other, fault: None }];
@@ -250,7 +250,8 @@ async fn what_a_partner_gives_is_what_it_has_notarized_or_it_is_refused() {
     let figures = exchange.network.node(1).metrics().await;
     assert_eq!(figures.value("precinto_alarms_total{kind=\"record\"}"), 2.0);
 
-    // Everything is looked through again when an agreement changes. One comes in chunks, of which the first is damaged.
+    // Everything is looked through again when an agreement changes. One comes in chunks, of which
+    // the first is damaged.
     exchange.propose("more").await;
     let (ask, request) = exchange.asked().await;
     let answer = [Given::InChunks, of(&ask.records[1])];

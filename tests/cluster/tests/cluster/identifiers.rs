@@ -15,7 +15,8 @@ fn printed(network: &Network, args: &[&str]) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-/// Returns the arguments of `aeo certify`; `rest` ends with the scheme, the identifier and the number.
+/// Returns the arguments of `aeo certify`; `rest` ends with the scheme, the identifier and the
+/// number.
 fn certify<'a>(rest: &[&'a str]) -> Vec<&'a str> {
     let terms = "aeo certify --types aeof --roles exporter --from 2026-01-01 --publish";
     terms.split(' ').chain(rest.iter().copied()).collect()

@@ -1,4 +1,5 @@
-//! What the command line takes from files, the environment and its user, and what it prints for programs.
+//! What the command line takes from files, the environment and its user, and what it prints for
+//! programs.
 
 use std::{fs, net::TcpListener};
 

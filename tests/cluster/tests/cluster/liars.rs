@@ -1,4 +1,5 @@
-//! A node that signs what is not true, among honest ones: the learner, which everybody hears and nobody needs.
+//! A node that signs what is not true, among honest ones: the learner, which everybody hears and
+//! nobody needs.
 
 use std::{fs, net::SocketAddr, path::Path};
 
@@ -78,7 +79,8 @@ impl Liar {
         }
     }
 
-    /// Shows the voters their own block of a log with at least `size` leaves, as a node with a defect would.
+    /// Shows the voters their own block of a log with at least `size` leaves, as a node with a
+    /// defect would.
     async fn show_block(&mut self, size: u64) {
         let mut reached = Vec::new();
         loop {

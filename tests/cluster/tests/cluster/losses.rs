@@ -179,7 +179,8 @@ async fn partners_return_what_they_hold_in_full_and_references_keep_their_ids() 
     assert!(!lacking.status.success() && errors.contains("channel main lists: 1"), "{errors}");
     assert_eq!(fs::read_dir(&place).unwrap().count(), 2);
 
-    // Without the vault and the id keys, the node recognizes the references of the records that return.
+    // Without the vault and the id keys, the node recognizes the references of the records that
+    // return.
     let id_keys = fs::read(new.join("keys/record-ids.key")).unwrap();
     network.node(NEW).client("admin").rotate_vault_key().await.unwrap();
     network.kill(NEW);

@@ -252,7 +252,8 @@ async fn the_rates_follow_the_ledger(network: &Network, results: u64) {
     assert_eq!(uses.map(warns), [false; 3]);
 }
 
-/// The node, which has the aliases in its register, and the client, which requests them, must compute the same rates.
+/// The node, which has the aliases in its register, and the client, which requests them, must
+/// compute the same rates.
 async fn an_alias_joins_the_results_of_a_firm(network: &Network) {
     let rut = ["uy-rut", "217610870014"];
     let duns = ["duns", "150483782"];

@@ -7,7 +7,8 @@ use std::{
 
 use precinto_cluster_tests::{NODES, Network, built};
 
-/// Enough to show that it works; the figure that is reported comes of many more, on a quiet machine.
+/// Enough to show that it works; the figure that is reported comes of many more, on a quiet
+/// machine.
 const SUSPENSIONS: &str = "10";
 
 /// Ends with the test, whatever becomes of it.

@@ -130,7 +130,8 @@ async fn an_officer_checks_a_list_and_is_told_of_a_suspension() {
     printed(&network, &["verify", &proof, "--check"], 5);
 }
 
-/// Uruguay imports its list and shares the names with Brazil, which recognizes importers and exporters.
+/// Uruguay imports its list and shares the names with Brazil, which recognizes importers and
+/// exporters.
 async fn recognize_uruguay(network: &Network) {
     network.pool("aeo", &[1, BRAZIL]).await;
     printed(network, &["aeo", "import", &national_list(network, None)], 0);
@@ -304,7 +305,8 @@ async fn list_register(network: &Network) {
     assert_eq!((&listed["total"], &listed["complete"]), (&json!(205), &json!(false)));
 }
 
-/// Uruguay suspends a consignor through its list, and then another operator. Chile files 300 results.
+/// Uruguay suspends a consignor through its list, and then another operator. Chile files 300
+/// results.
 async fn suspend(network: &Network) {
     printed(
         network,
@@ -360,7 +362,8 @@ async fn renew(network: &Network) {
     assert_eq!(column(changes, "/valid_instead/number"), json!(["UY-NS-9"]));
 }
 
-/// Each of two accounts has its own watch list and dismissals, also after a restart and in a backup.
+/// Each of two accounts has its own watch list and dismissals, also after a restart and in a
+/// backup.
 async fn dismiss(network: &mut Network) {
     let changes = |network: &Network, options: &str| {
         let answer = cli(network, &at_brazil(&format!("aeo changes --account {options}"), &[]));

@@ -12,7 +12,8 @@ const FINDING: &str =
     include_str!("../../../../schemas/records/control-result/examples/good/cocaine-in-reefer.json");
 const DRUGS: &str = "--channel drugs";
 
-/// Runs a command at a node, and returns its exit code and all its output. `@` is the test's directory, `~` the network's.
+/// Runs a command at a node, and returns its exit code and all its output. `@` is the test's
+/// directory, `~` the network's.
 fn attempt(network: &Network, node: u64, command: &str) -> (i32, String) {
     let command = format!("--at {node} {command}")
         .replace('@', &format!("{}/", network.root().display()))

@@ -52,8 +52,8 @@ fn file(network: &Network, name: &str) -> (PathBuf, String) {
     (path, text)
 }
 
-/// Uruguay certifies an operator and withdraws it again; returns when it was still valid, milliseconds
-/// since 1970, and the last transaction.
+/// Uruguay certifies an operator and withdraws it again; returns when it was still valid,
+/// milliseconds since 1970, and the last transaction.
 fn withdrawn(network: &Network) -> (String, String) {
     let uruguay = |args: &str| {
         let args: Vec<&str> = args.split_whitespace().collect();
@@ -73,7 +73,8 @@ async fn with_every_node_off_the_answers_hold_for_who_knows_the_genesis() {
     let attested = json(&network, "uy-dna", &["tx", "wait", &id, "--attested"]);
     assert_eq!(attested["attested"], true);
     let (transaction, path) = file(&network, "transaction");
-    // Each node learns of the signatures by itself; what it can prove afterwards includes the withdrawal.
+    // Each node learns of the signatures by itself; what it can prove afterwards includes the
+    // withdrawal.
     for member in ["uy-dna", "br-rfb", "cl-sna", "pe-sunat"] {
         prove(&network, member, &["tx", "show", &id, "--proof", &path]).await;
     }
@@ -196,8 +197,8 @@ async fn new_signers_are_sealed_and_remembered() {
     assert_eq!(trusted["pin"]["version"], 2, "a pin never moves back");
 }
 
-/// Brazil translates an identifier into that of an operator whom Uruguay certified. The proof shows both, and says
-/// yes to who asks about that operator alone.
+/// Brazil translates an identifier into that of an operator whom Uruguay certified. The proof shows
+/// both, and says yes to who asks about that operator alone.
 #[tokio::test]
 async fn an_alias_does_not_lend_an_operator_the_authorizations_of_another() {
     let network = Network::start_voters().await;

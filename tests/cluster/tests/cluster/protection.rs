@@ -1,4 +1,5 @@
-//! A member without a key in plaintext: root and admin keys in SoftHSM, and node keys under a key from a program.
+//! A member without a key in plaintext: root and admin keys in SoftHSM, and node keys under a key
+//! from a program.
 
 use std::{fs, path::Path, process::Command};
 
@@ -80,7 +81,8 @@ pub(crate) fn join_as_brazil(shell: Shell<'_>, root: &Path) {
     );
 }
 
-/// Asserts that Brazil's key files in `dirs` are encrypted, and that its backup lacks the lookup key in plaintext.
+/// Asserts that Brazil's key files in `dirs` are encrypted, and that its backup lacks the lookup
+/// key in plaintext.
 pub(crate) fn assert_no_plaintext_key(root: &Path, dirs: &[&str]) {
     let all = dirs.iter().flat_map(|it| files(&root.join(it)));
     let keys = Vec::from_iter(all.filter(|it| it.extension().is_some_and(|it| it == "key")));

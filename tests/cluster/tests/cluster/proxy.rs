@@ -127,7 +127,8 @@ async fn nginx_separates_clients_guards_metrics_and_passes_streams_and_imports()
     let first = events.send().await.unwrap().chunk().await.unwrap().unwrap();
     assert!(first.starts_with(b"id:"), "{first:?}");
 
-    // The node reads the largest import to its end, where it finds that the body is an empty object.
+    // The node reads the largest import to its end, where it finds that the body is an empty
+    // object.
     let body = " ".repeat(45_000_000) + "{}";
     let import = ana.post(format!("{url}/v1/imports/aeo")).bearer_auth(token("officer"));
     let import = import.header("content-type", "application/json").body(body);

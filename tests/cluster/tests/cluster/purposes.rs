@@ -155,7 +155,8 @@ async fn training_reads_only_what_is_shared_for_training_and_owners_see_it_as_su
     every_route_follows_the_agreement_in_force(&network).await;
 }
 
-/// Uruguay's counters load in several steps, and Brazil cannot pass one of Uruguay's results off as its own.
+/// Uruguay's counters load in several steps, and Brazil cannot pass one of Uruguay's results off as
+/// its own.
 async fn each_result_counts_once(network: &Network) {
     let uruguay = network.client(1);
     let brazils = usable(&network.node(2).client("analyst")).await.len();

@@ -107,7 +107,8 @@ async fn an_owner_is_told_who_reads_its_records_and_takes_only_what_was_notarize
     let others = eventually("what the others are told", PATIENCE, others).await;
     assert!(others.reads.is_empty(), "{others:?}");
 
-    // A partner that notarizes one thing and tells another one; then it tells the truth about the next period.
+    // A partner that notarizes one thing and tells another one; then it tells the truth about the
+    // next period.
     let node = Author::of_node(&network, LEARNER);
     for honest in [false, true] {
         let until_ms = (now_ms() / PERIOD_MS + 1) * PERIOD_MS;

@@ -23,7 +23,8 @@ async fn file(client: &Client, document: &str) -> Filing {
     filed.unwrap().results.remove(0)
 }
 
-/// Sends one document four times at once, as an impatient application does, and returns the attempt that filed it.
+/// Sends one document four times at once, as an impatient application does, and returns the attempt
+/// that filed it.
 async fn file_repeatedly(client: &Client, document: &str) -> Filing {
     let mut all = futures::future::join_all([(); 4].map(|()| file(client, document))).await;
     all.sort_by(|a, b| a.outcome.cmp(&b.outcome));
@@ -171,7 +172,8 @@ async fn a_list_is_checked_whole_and_then_approved_by_a_second_person() {
     chief.decline_record(TYPE, own).await.unwrap();
     assert_eq!(officer.record(TYPE, id, None).await.unwrap().withdrawn, None);
 
-    // What is approved and on its way keeps its document, whoever declines or replaces it meanwhile.
+    // What is approved and on its way keeps its document, whoever declines or replaces it
+    // meanwhile.
     let mut other = good;
     other["reference"] = "BE/ANR/2026-004713".into();
     let filed = file(&officer, &other.to_string()).await;

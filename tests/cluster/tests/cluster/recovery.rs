@@ -1,4 +1,5 @@
-//! Two of three voters are lost, and the members recover the network from the survivor with their root keys.
+//! Two of three voters are lost, and the members recover the network from the survivor with their
+//! root keys.
 
 use std::fs;
 
@@ -43,7 +44,8 @@ fn a_foreign_history_is_refused(network: &Network) {
     shell.refused(UY, &format!("root apply foreign.root {SURVIVOR}"), cause);
 }
 
-/// Restores nodes 4 and 5 from the backups, and applies a recovery in which they succeed nodes 2 and 3.
+/// Restores nodes 4 and 5 from the backups, and applies a recovery in which they succeed nodes 2
+/// and 3.
 fn recover(network: &mut Network) {
     let address = network.address();
     let mut successors = String::new();
@@ -163,7 +165,8 @@ async fn a_network_is_recovered_from_one_of_three_voters() {
     }
     network.ready(&[1, 4, 5]).await;
     voters(&network, &[1, 4, 5]).await;
-    // The nodes are ready before they have ordered the signed statement, and refuse writes until then.
+    // The nodes are ready before they have ordered the signed statement, and refuse writes until
+    // then.
     eventually("the recovery is complete", PATIENCE, async || {
         (!network.client(1).governance().await.ok()?.recovery_pending).then_some(())
     })

@@ -32,7 +32,8 @@ fn precinto(network: &Network, args: &[OsString]) {
     assert!(output.status.success(), "{args:?}: {}", String::from_utf8_lossy(&output.stderr));
 }
 
-/// Runs a command through the node of br-rfb, with a restore token that its admin lends; must succeed.
+/// Runs a command through the node of br-rfb, with a restore token that its admin lends; must
+/// succeed.
 fn with_restore_token(network: &Network, text: &str) {
     let token = network.root().join("partner.token");
     if !token.exists() {
@@ -72,7 +73,8 @@ fn register(network: &Network, member: &str, channel: &str) {
     with_restore_token(network, &text);
 }
 
-/// Registers the new node and runs it. From its first response on, the node must not serve the member's record `erased`.
+/// Registers the new node and runs it. From its first response on, the node must not serve the
+/// member's record `erased`.
 async fn replace(network: &mut Network, member: &str, erased: &str) {
     register(network, member, "main");
     network.adopt(NEW, new_directory(network));
@@ -198,7 +200,8 @@ async fn a_voter_whose_disk_is_lost_is_replaced_from_its_backup() {
     let checked =
         exporting::run(&network, 0, &format!("node check-backup {backup} --identity {identity}"));
     assert_eq!(checked["channels"][1]["records"]["documents"], 1, "{checked}");
-    // The main channel may be incomplete: records were filed between the copies of its vault and its ledger.
+    // The main channel may be incomplete: records were filed between the copies of its vault and
+    // its ledger.
     let export = network.root().join("export");
     let text =
         format!("--json node export {backup} --identity {identity} --to {}", export.display());

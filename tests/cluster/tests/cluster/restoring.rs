@@ -8,7 +8,8 @@ use crate::{commands::run, setbacks::copy};
 
 #[tokio::test]
 async fn a_restored_voter_stops_or_is_named_for_the_fork() {
-    // Only the leader that has the voter's acknowledgement detects the restore, so there must be no election.
+    // Only the leader that has the voter's acknowledgement detects the restore, so there must be no
+    // election.
     let mut network = Network::start_with_election_timeout(Duration::from_secs(5)).await;
     let leader = network.leader_among(&VOTERS).await;
     let voter = VOTERS.into_iter().find(|it| *it != leader).unwrap();
@@ -41,7 +42,8 @@ async fn a_restored_voter_stops_or_is_named_for_the_fork() {
     network.boot(voter);
     assert!(!network.ended(voter).await.success(), "it does not vote after a restart either");
 
-    // Another restore, while no running node knows better: the second voter and the learner miss a block.
+    // Another restore, while no running node knows better: the second voter and the learner miss a
+    // block.
     let lagging = VOTERS.into_iter().find(|it| ![leader, voter].contains(it)).unwrap();
     fs::remove_dir_all(&data).unwrap();
     copy(&current, &data);

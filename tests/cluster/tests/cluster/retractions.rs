@@ -1,5 +1,6 @@
-//! Seeded property test: Uruguay files, corrects, clears and withdraws results. Whoever was told of a finding is told of its
-//! end, and a partner's rates equal the owner's or are absent. `PROPTEST_RNG_SEED` selects the changes.
+//! Seeded property test: Uruguay files, corrects, clears and withdraws results. Whoever was told of
+//! a finding is told of its end, and a partner's rates equal the owner's or are absent.
+//! `PROPTEST_RNG_SEED` selects the changes.
 
 use std::{cell::Cell, collections::BTreeMap};
 

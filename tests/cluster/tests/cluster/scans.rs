@@ -1,4 +1,5 @@
-//! What a partner gets of a scan: no file name and no withheld annotator, but a proof of the images.
+//! What a partner gets of a scan: no file name and no withheld annotator, but a proof of the
+//! images.
 
 use std::fs;
 
@@ -15,7 +16,8 @@ use crate::{
 const TYPE: &str = "reference-data";
 const AT_PARTNER: [&str; 2] = ["--at", "br-rfb"];
 
-/// Waits until the partner's gallery shows the given version of its only scan, and returns the outline.
+/// Waits until the partner's gallery shows the given version of its only scan, and returns the
+/// outline.
 async fn outline(network: &Network, version: u32) -> Value {
     let listed = async || {
         let page = run(network, &[&AT_PARTNER[..], &["--json", "library", "list"]].concat());

@@ -43,7 +43,8 @@ pub(crate) async fn filed(network: &Network, node: u64, result: &Value) -> Strin
     file(&network.client(node), to_raw_value(result).unwrap()).await
 }
 
-/// Waits until an officer has notices of exactly these results and changes, and returns the notices.
+/// Waits until an officer has notices of exactly these results and changes, and returns the
+/// notices.
 async fn notices(network: &Network, node: u64, expected: &[(&str, &str)]) -> Vec<Value> {
     eventually(&format!("the notices {expected:?}"), PATIENCE, async || {
         let results = get(network, node, "aeo/changes").await["results"].as_array()?.clone();
@@ -64,7 +65,8 @@ async fn document(network: &Network, node: u64, owner: &str, id: &str) -> Value 
     eventually("the document", PATIENCE, held).await
 }
 
-/// Has the supervisors of some members conclude an agreement on seizures of drugs. The first member proposes it.
+/// Has the supervisors of some members conclude an agreement on seizures of drugs. The first member
+/// proposes it.
 async fn conclude(network: &Network, id: &str, nodes: &[u64], options: &str) {
     let parties =
         String::from_iter(nodes.iter().map(|it| format!(" --party {}", network.member(*it))));

@@ -1,4 +1,5 @@
-//! Private records at nodes that have a bad day: a disk that fills up, a machine that is set back to an old copy.
+//! Private records at nodes that have a bad day: a disk that fills up, a machine that is set back
+//! to an old copy.
 
 use std::{fs, path::Path, process::Command};
 

@@ -10,8 +10,8 @@ const HANDED_OVER_WITHIN: Duration = Duration::from_secs(8);
 /// Longer than [`HANDED_OVER_WITHIN`], so that an election cannot pass for a hand-over.
 const ELECTION_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Leaders that are stopped, at most: on a busy machine it may take the others longer to take over from one,
-/// but not from each.
+/// Leaders that are stopped, at most: on a busy machine it may take the others longer to take over
+/// from one, but not from each.
 const LEADERS: usize = 3;
 
 #[tokio::test]

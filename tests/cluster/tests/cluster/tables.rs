@@ -143,7 +143,8 @@ async fn tables_reach_other_members_and_private_files_do_not() {
     all_nodes_validate_by_a_common_table(&mut network).await;
 }
 
-/// Longer than one chunk, with headings that the schema of the describing record does not allow as names.
+/// Longer than one chunk, with headings that the schema of the describing record does not allow as
+/// names.
 fn offices() -> String {
     format!("código,,Office name,Office name\n{}", "001,a,Montevideo,b\n".repeat(20_000))
 }
@@ -196,7 +197,8 @@ async fn partners_fetch_a_table(network: &Network) {
     assert_eq!(fetch(3).await.unwrap_err().code(), Some("file-not-here"));
     assert_eq!(last_office(network, 3).await["code"], "file-not-here");
 
-    // A script's own description replaces the generated one, and a later publication leaves it alone.
+    // A script's own description replaces the generated one, and a later publication leaves it
+    // alone.
     let find = ["record", "find", "reference-table", "--reference", "offices"];
     let mut described = json(network, &find)["records"][0]["record"].clone();
     assert_eq!(

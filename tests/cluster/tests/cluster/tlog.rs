@@ -1,5 +1,5 @@
-//! The log as strangers read it: without an account, and by an implementation of C2SP's formats that is
-//! not ours.
+//! The log as strangers read it: without an account, and by an implementation of C2SP's formats
+//! that is not ours.
 
 use precinto_client::types::Status;
 use precinto_cluster_tests::{Author, NODES, Network, PATIENCE, WAIT, eventually};

@@ -1,4 +1,5 @@
-//! Training at the node, and reasons for activations: steps of the scenarios in `models`, `channels` and `tls`.
+//! Training at the node, and reasons for activations: steps of the scenarios in `models`,
+//! `channels` and `tls`.
 
 use std::{fs, path::PathBuf};
 
@@ -81,7 +82,8 @@ async fn long_job(network: &Network) -> PathBuf {
     children.find(is_job).unwrap()
 }
 
-/// Returns the fields of a process's `stat` after its name: state, parent, and so on. Empty if the process is gone.
+/// Returns the fields of a process's `stat` after its name: state, parent, and so on. Empty if the
+/// process is gone.
 fn stat(process: &std::path::Path) -> Vec<String> {
     let text = fs::read_to_string(process.join("stat")).unwrap_or_default();
     text.rsplit(')').next().unwrap().split_whitespace().map(String::from).collect()
@@ -106,7 +108,8 @@ pub(crate) async fn a_job_ends_with_its_node(network: &mut Network) {
     eventually("the end of the job's process", PATIENCE, is_gone).await;
 }
 
-/// Checks the reason of the first activation of `risk/1` at a node of its member, and at a partner's.
+/// Checks the reason of the first activation of `risk/1` at a node of its member, and at a
+/// partner's.
 pub(crate) async fn only_the_member_reads(
     network: &Network,
     [own, partner]: [u64; 2],

@@ -1,4 +1,5 @@
-//! What is special about operators' details; all else is tested with the contract `control-results`.
+//! What is special about operators' details; all else is tested with the contract
+//! `control-results`.
 
 use aeo_details::AeoDetails;
 use precinto_contract::testing::{MockLedger, signer};

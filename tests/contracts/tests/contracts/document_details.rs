@@ -1,4 +1,5 @@
-//! What is special about the details of documents; all else is tested with the contract `control-results`.
+//! What is special about the details of documents; all else is tested with the contract
+//! `control-results`.
 
 use document_details::DocumentDetails;
 use precinto_contract::testing::{MockLedger, signer};

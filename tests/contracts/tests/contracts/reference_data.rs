@@ -1,5 +1,6 @@
-//! Tests of what the contract `reference-data` has of its own: each runs on the contract compiled into
-//! it and on the built module. What all notarized records share is tested with `control-results`.
+//! Tests of what the contract `reference-data` has of its own: each runs on the contract compiled
+//! into it and on the built module. What all notarized records share is tested with
+//! `control-results`.
 
 use notary::code;
 use precinto_contract::{

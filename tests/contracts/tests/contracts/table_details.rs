@@ -1,4 +1,5 @@
-//! What is special about the details of reference tables; all else is tested with the contract `control-results`.
+//! What is special about the details of reference tables; all else is tested with the contract
+//! `control-results`.
 
 use precinto_contract::testing::{MockLedger, signer};
 use precinto_contract_testing::{Built, native_and_wasm};

@@ -1,5 +1,5 @@
-//! The contracts of notarized records: a few records of a few members, and everything that can be done
-//! to them.
+//! The contracts of notarized records: a few records of a few members, and everything that can be
+//! done to them.
 
 use control_results::ControlResults;
 use minicbor::Encode;

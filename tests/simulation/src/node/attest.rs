@@ -90,7 +90,8 @@ impl Process {
         Ok(())
     }
 
-    /// Completes a seal for which the nodes that are `up` do not suffice, as `precinto root seal`, `sign` and `submit` do.
+    /// Completes a seal for which the nodes that are `up` do not suffice, as `precinto root seal`,
+    /// `sign` and `submit` do.
     pub(crate) fn seal_with_root_keys(&self, up: &[NodeId], stage: &mut Stage) -> Step {
         if !self.is_stuck(|node| up.contains(&node))? {
             return Ok(());
@@ -117,7 +118,8 @@ impl Process {
                 < registry.signer_set()?.majority())
     }
 
-    /// Whether a seal is stuck permanently, because a signer set of protocol version 1 has no root keys.
+    /// Whether a seal is stuck permanently, because a signer set of protocol version 1 has no root
+    /// keys.
     pub(crate) fn is_unsealable(&self) -> Step<bool> {
         let set = Registry::new(&StatePort(self.view())).signer_set()?;
         Ok(set.nodes().count() == set.signers.len() && self.is_stuck(|_| true)?)

@@ -1,4 +1,5 @@
-//! A node's own governance calls: reporting installations, advancing proposals, becoming a signer, and completing a recovery.
+//! A node's own governance calls: reporting installations, advancing proposals, becoming a signer,
+//! and completing a recovery.
 
 use precinto_core::StatePort;
 use precinto_execution::Registry;
@@ -16,7 +17,8 @@ use crate::{
     stage::{Stage, Step},
 };
 
-/// Pause between two looks at the registry: shorter than in a node, so that a run holds many proposals.
+/// Pause between two looks at the registry: shorter than in a node, so that a run holds many
+/// proposals.
 pub(super) const LOOK_EVERY: u64 = 300 * MS;
 
 impl Process {

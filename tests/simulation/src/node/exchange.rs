@@ -1,4 +1,5 @@
-//! Private records: what nodes decide about them is `precinto-exchange`'s; here it is taken step by step.
+//! Private records: what nodes decide about them is `precinto-exchange`'s; here it is taken step by
+//! step.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -28,7 +29,8 @@ use crate::{
 /// How long a node may take for an answer: less than in a node, so that worlds settle soon.
 const ANSWER_WITHIN: u64 = SECOND;
 
-/// How long a question of another node waits until this one is up to date, and how long the leader may take to say so.
+/// How long a question of another node waits until this one is up to date, and how long the leader
+/// may take to say so.
 const WAITS: u64 = 2 * SECOND;
 
 /// See the module.

@@ -1,4 +1,5 @@
-//! One simulated node process: the node's real components, with queues and events instead of threads.
+//! One simulated node process: the node's real components, with queues and events instead of
+//! threads.
 //!
 //! | thread of a node | simulated by |
 //! |---|---|
@@ -72,8 +73,8 @@ const ATTEST_EVERY: u64 = 150 * MS;
 /// How often peers are told of checkpoints and nodes.
 const TELL_EVERY: u64 = SECOND;
 
-/// How often it is looked which records of others are lacking: a node sees news at once and looks through everything every
-/// few minutes, which is too long for a world.
+/// How often it is looked which records of others are lacking: a node sees news at once and looks
+/// through everything every few minutes, which is too long for a world.
 const LOOK_EVERY: u64 = 500 * MS;
 
 /// Typical pause between two things that people do about records and agreements.

@@ -1,4 +1,5 @@
-//! People of the node's member: they file, correct and withdraw records, and decide about agreements, at any moment.
+//! People of the node's member: they file, correct and withdraw records, and decide about
+//! agreements, at any moment.
 
 use precinto_exchange::{Entry, Ledger, Opening, Wanted};
 use precinto_protocol::{
@@ -60,8 +61,8 @@ impl Process {
         self.request(Request { step: nobody(), ask }, stage)
     }
 
-    /// Puts a version of a record into the store, as a node does before its transaction is sent. Now and then another
-    /// document lies there than the one that is notarized.
+    /// Puts a version of a record into the store, as a node does before its transaction is sent.
+    /// Now and then another document lies there than the one that is notarized.
     fn file(
         &mut self,
         member: &MemberId,

@@ -36,8 +36,9 @@ impl Process {
         Ok(())
     }
 
-    /// Requests a proof of the registered nodes, of a key that clients write, and of `transactions`, and passes it to the
-    /// checker. Returns `false` if the node has no signed state with the current results.
+    /// Requests a proof of the registered nodes, of a key that clients write, and of
+    /// `transactions`, and passes it to the checker. Returns `false` if the node has no signed
+    /// state with the current results.
     pub(crate) fn check_proof(&self, transactions: &[TransactionId], stage: &Stage) -> Step<bool> {
         let (Some(proven), Some(newest)) = (self.provable.proven(), self.provable.newest()) else {
             return Ok(false);
@@ -62,7 +63,8 @@ impl Process {
         Ok(true)
     }
 
-    /// Returns this node's receipt for a committed transaction, or `None` if its ledger lacks a part of the receipt.
+    /// Returns this node's receipt for a committed transaction, or `None` if its ledger lacks a
+    /// part of the receipt.
     pub(crate) fn receipt(&self, id: TransactionId) -> Step<Option<TransparentStatement>> {
         let view = self.view();
         let (Some(outcome), Some(signed)) = (view.outcome(&id.0)?, self.attestation.newest())

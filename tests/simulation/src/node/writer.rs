@@ -36,7 +36,8 @@ pub(crate) struct Writer {
 
 impl Process {
     pub(super) fn write(&mut self, task: WriteTask, stage: &mut Stage) -> Step {
-        // Whether replaced entries are gone shows if the node starts before others are written there.
+        // Whether replaced entries are gone shows if the node starts before others are written
+        // there.
         if task.truncate_from.is_some() && stage.random.chance(200) {
             let soon = stage.random.below(4 * stage.parameters.fsync);
             stage.after(soon, Event::Crash(self.host.node));

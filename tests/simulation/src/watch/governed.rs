@@ -1,4 +1,5 @@
-//! Follows the configuration: passes blocks to the model, counts transitions, and carries the checkers into a new epoch.
+//! Follows the configuration: passes blocks to the model, counts transitions, and carries the
+//! checkers into a new epoch.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -111,11 +112,13 @@ impl Watch {
         }
     }
 
-    /// Ends the epoch at height `cut`, and checks what is lost. `reported` are the transactions that the survivors named as
-    /// cut off, and `logs` are the survivors' Raft logs before the recovery.
+    /// Ends the epoch at height `cut`, and checks what is lost. `reported` are the transactions
+    /// that the survivors named as cut off, and `logs` are the survivors' Raft logs before the
+    /// recovery.
     ///
     /// # Errors
-    /// The epoch's history is invalid, or a survivor held a committed transaction that is neither kept nor reported.
+    /// The epoch's history is invalid, or a survivor held a committed transaction that is neither
+    /// kept nor reported.
     pub(crate) fn end_epoch(
         &mut self,
         cut: u64,
@@ -144,8 +147,9 @@ impl Watch {
         Ok(())
     }
 
-    /// Starts the next epoch, after [`Watch::end_epoch`]. The model continues from the cut, so every later comparison with it
-    /// shows that the transactions before the cut are kept. `survivors` is their storage after the recovery.
+    /// Starts the next epoch, after [`Watch::end_epoch`]. The model continues from the cut, so
+    /// every later comparison with it shows that the transactions before the cut are kept.
+    /// `survivors` is their storage after the recovery.
     ///
     /// # Errors
     /// The survivors' ledgers differ from each other or from the model.

@@ -80,8 +80,8 @@ pub(crate) struct Watch {
     governed: bool,
     /// The blocks of a governed run, from which the model is rebuilt after a recovery.
     blocks: Vec<Executed>,
-    /// Every node's Raft log as it was opened last: what it holds is synced. That of a lost disk, too:
-    /// what it acknowledged counted, and only one is lost at a time.
+    /// Every node's Raft log as it was opened last: what it holds is synced. That of a lost disk,
+    /// too: what it acknowledged counted, and only one is lost at a time.
     logs: BTreeMap<NodeId, RaftLog>,
     /// The most advanced time each node's clock ever showed.
     clocks: BTreeMap<NodeId, u64>,

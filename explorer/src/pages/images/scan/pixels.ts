@@ -1,5 +1,6 @@
 /** The grey values of a view, and their mapping to the screen. A browser's own decoder would reduce them to 8 bits. */
-// fast-png 8 inflates with fflate, which loses data in runs of more than 128 KiB of literals. Noisy scans have such runs.
+// fast-png 8 inflates with fflate, which loses data in runs of more than 128 KiB of literals. Noisy scans have such
+// runs.
 import { decode, type DecodedPng } from "fast-png";
 import { api, ok } from "../../../api/client";
 import { type } from "../../../records/scans/scans";
@@ -70,7 +71,9 @@ function extremes(counts: Uint32Array): [low: number, high: number] {
   return [counts.findIndex((it) => (below += it) > ignored), counts.findLastIndex((it) => (above += it) > ignored)];
 }
 
-/** The recorded bit depth decides black and white, unless the values contradict it. The node's thumbnails do the same. */
+/**
+ * The recorded bit depth decides black and white, unless the values contradict it. The node's thumbnails do the same.
+ */
 function rangeOf(png: DecodedPng, recorded = 0): Pick<Pixels, "low" | "high" | "exceedsDepth"> {
   if (png.depth < 16) return { low: 0, high: 255, exceedsDepth: false };
   const counts = histogram(png, { x: 0, y: 0, width: png.width, height: png.height });

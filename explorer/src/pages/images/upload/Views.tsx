@@ -142,7 +142,10 @@ function ViewFields({ view, errorAt, onChange, onRemove }: ViewProps): ReactElem
   );
 }
 
-/** Asks how many bits of a 16-bit file the scanner uses. The file's header does not say so, and a default would be wrong unnoticed. */
+/**
+ * Asks how many bits of a 16-bit file the scanner uses. The file's header does not say so, and a default would be wrong
+ * unnoticed.
+ */
 export function UsedDepth(props: {
   required?: boolean;
   value: string;

@@ -117,7 +117,10 @@ export const CHECKED = {
 /** The user's decision about an unconfirmed row. A candidate comes with its issuer's country. */
 export type Decision = { candidate: Authorization; country?: string; remember: boolean } | "reject" | "undo";
 
-/** Applies a decision to a row's group, and checks only that row again. Returns `false` if no entry names only the candidate. */
+/**
+ * Applies a decision to a row's group, and checks only that row again. Returns `false` if no entry names only the
+ * candidate.
+ */
 export async function decide(checked: Checked, row: Row, decision: Decision): Promise<boolean> {
   const { request } = kept;
   const { group, parts } = row;

@@ -22,7 +22,8 @@ use super::{
 /// An age public key: X25519, or post-quantum.
 pub type Recipient = Box<dyn age::Recipient>;
 
-/// Returns the directory below which the file with this name is extracted; `None` if the file is only checked.
+/// Returns the directory below which the file with this name is extracted; `None` if the file is
+/// only checked.
 type Destination<'a> = &'a dyn Fn(&str) -> Option<&'a Path>;
 
 const DESCRIPTION: &str = "backup.json";
@@ -37,7 +38,8 @@ const BUFFER_BYTES: usize = 256 * 1024;
 /// Parses age recipients, specified directly and in files with one recipient per line.
 ///
 /// # Errors
-/// If a recipient is invalid, or a file has none. The text is never repeated, because it may be a secret key.
+/// If a recipient is invalid, or a file has none. The text is never repeated, because it may be a
+/// secret key.
 pub fn recipients(texts: &[String], lists: &[PathBuf]) -> anyhow::Result<Vec<Recipient>> {
     let parse = |text: &str, place: String| {
         recipient(text).ok_or_else(|| {
@@ -187,7 +189,8 @@ fn read_entries(
     let mut first = Hashing::new(first);
     let mut json = Vec::new();
     first.read_to_end(&mut json).context(DAMAGED)?;
-    // The manifest is recomputed and only its digest is kept, so memory does not grow with the number of files.
+    // The manifest is recomputed and only its digest is kept, so memory does not grow with the
+    // number of files.
     let mut expected = Sha256::new_with_prefix(first.line(DESCRIPTION, size)?);
     let description = parse(&json)?;
     accept(&description)?;

@@ -8,7 +8,8 @@ use precinto_server::{
 };
 use precinto_storage::archive;
 
-/// Returns the number of own records that `vault` lacks, and their digest. `ledger` must not be newer than `vault`.
+/// Returns the number of own records that `vault` lacks, and their digest. `ledger` must not be
+/// newer than `vault`.
 pub(super) fn missing(
     channel: &ChannelFiles,
     ledger: &Frozen,

@@ -34,7 +34,8 @@ use crate::setup::successor::REQUEST_FILE;
 /// Directory of the plaintext tokens.
 pub(in crate::setup) const TOKENS: &str = "tokens";
 
-/// Directory of the idempotency keys. A copy would claim to have the keys of the writes after the backup.
+/// Directory of the idempotency keys. A copy would claim to have the keys of the writes after the
+/// backup.
 pub(in crate::setup) const KEY_JOURNAL: &str = "saved/idempotency";
 
 /// Entries of a node's directory that are added separately, or that belong to the old node alone.
@@ -174,7 +175,8 @@ impl Contents {
         Ok(names)
     }
 
-    /// Adds a channel's genesis, its lookup and id keys, and the files of its directory that are not reserved.
+    /// Adds a channel's genesis, its lookup and id keys, and the files of its directory that are
+    /// not reserved.
     pub(in crate::setup) fn configuration(
         &mut self,
         dir: &Path,

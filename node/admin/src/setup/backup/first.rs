@@ -1,4 +1,5 @@
-//! Reader of format 1: CBOR, without the vault, the audit trail and additional channels, and with plaintext tokens.
+//! Reader of format 1: CBOR, without the vault, the audit trail and additional channels, and with
+//! plaintext tokens.
 
 use std::{collections::BTreeMap, fs, io::Write, path::Path};
 

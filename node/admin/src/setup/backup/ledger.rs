@@ -58,8 +58,9 @@ impl Contents {
     }
 }
 
-/// Extracts the ledgers, geneses and modules of a backup into the new directory `dir`, in the layout of a stopped node. No
-/// secret is written, and the storage id is zero, so no node starts from the directory.
+/// Extracts the ledgers, geneses and modules of a backup into the new directory `dir`, in the
+/// layout of a stopped node. No secret is written, and the storage id is zero, so no node starts
+/// from the directory.
 ///
 /// # Errors
 /// If the backup is unusable or has no ledger. Nothing is left behind then.

@@ -1,6 +1,7 @@
 //! The names of the backups in a directory, and the choice of those that a new backup replaces.
 //!
-//! Earlier backups are encrypted, so their names must tell what they lack: `node-N-TIME[.lacking-DIGEST].backup`.
+//! Earlier backups are encrypted, so their names must tell what they lack:
+//! `node-N-TIME[.lacking-DIGEST].backup`.
 
 use std::collections::BTreeSet;
 
@@ -43,8 +44,8 @@ impl Name {
         &self.stamp[..8]
     }
 
-    /// Returns the backups of `nodes` that this one replaces, if the newest one of each of `days` days is to stay. A backup
-    /// that lacks something replaces only those that lack the same.
+    /// Returns the backups of `nodes` that this one replaces, if the newest one of each of `days`
+    /// days is to stay. A backup that lacks something replaces only those that lack the same.
     pub(super) fn replaces(
         &self,
         mut others: Vec<Name>,

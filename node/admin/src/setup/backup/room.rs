@@ -7,8 +7,8 @@ use precinto_server::{files, node_config::NodeConfig};
 
 use super::contents::list;
 
-/// Refuses to write `bytes` into `dir` if that leaves a disk of the node less than twice its reserve, below which the node
-/// receives no records.
+/// Refuses to write `bytes` into `dir` if that leaves a disk of the node less than twice its
+/// reserve, below which the node receives no records.
 pub(super) fn check(node: &NodeConfig, dir: &Path, bytes: u64) -> anyhow::Result<()> {
     let device = dir.metadata()?.dev();
     let channels = list(&node.channels)?.into_iter().map(|it| it.1);

@@ -1,4 +1,5 @@
-//! A backup as a timer runs it: named by its time, read back, recorded for the node, and followed by the removal of old ones.
+//! A backup as a timer runs it: named by its time, read back, recorded for the node, and followed
+//! by the removal of old ones.
 
 use std::{
     fs,
@@ -39,8 +40,9 @@ impl Routine<'_> {
     /// Backs up the node in `dir`. Returns the file, its description and warnings.
     ///
     /// # Errors
-    /// If the backup cannot be written, or fails its check. Earlier backups then stay, and the node counts none.
-    /// A backup that lacks own records is no error here: [`SavedChannel::shortfall`](super::SavedChannel::shortfall) tells.
+    /// If the backup cannot be written, or fails its check. Earlier backups then stay, and the node
+    /// counts none. A backup that lacks own records is no error here:
+    /// [`SavedChannel::shortfall`](super::SavedChannel::shortfall) tells.
     pub fn run(mut self, dir: &Path) -> anyhow::Result<(PathBuf, Description, Vec<String>)> {
         let node = ChannelFiles::read(dir)?;
         let config = &node.config;
@@ -65,7 +67,8 @@ impl Routine<'_> {
         if let Some(scratch) = &scratch
             && let Err(error) = read_back(dir, &file, &saved, identity.as_deref(), scratch.path())
         {
-            // A backup with one damaged record is still worth having, but a series of them would fill the disk.
+            // A backup with one damaged record is still worth having, but a series of them would
+            // fill the disk.
             let kept = match self.target {
                 Target::File(_) => file.clone(),
                 Target::Directory(parent, _) => {
@@ -120,7 +123,8 @@ impl Routine<'_> {
     }
 }
 
-/// Returns a digest of the own records and the earlier blocks that a backup lacks or may lack; `None` if it lacks neither.
+/// Returns a digest of the own records and the earlier blocks that a backup lacks or may lack;
+/// `None` if it lacks neither.
 fn lacking(saved: &Description) -> Option<String> {
     let mut lacks = Vec::new();
     for channel in &saved.channels {

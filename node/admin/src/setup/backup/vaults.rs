@@ -1,4 +1,5 @@
-//! The vaults of a backup: extraction into a temporary directory, and the check that they can be read.
+//! The vaults of a backup: extraction into a temporary directory, and the check that they can be
+//! read.
 
 use std::path::{Path, PathBuf};
 
@@ -51,7 +52,8 @@ pub enum VaultCheck {
     },
 }
 
-/// Reads a whole backup, checks its digests, and reads each channel's vault in a temporary directory within `scratch`.
+/// Reads a whole backup, checks its digests, and reads each channel's vault in a temporary
+/// directory within `scratch`.
 ///
 /// # Errors
 /// If the backup is damaged, `identity` does not decrypt it, or `scratch` is full.
@@ -131,7 +133,8 @@ impl Extracted {
     }
 }
 
-/// Opens the vault in `directory` read-only with the first key that fits. Returns `None` if no key does.
+/// Opens the vault in `directory` read-only with the first key that fits. Returns `None` if no key
+/// does.
 pub(crate) fn open_with(directory: &Path, keys: &VaultKeys) -> Result<Option<Vault>, VaultError> {
     let mut attempts = keys.iter().map(|key| Vault::open_read_only(directory, key));
     attempts.find(|it| !matches!(it, Err(VaultError::WrongKey))).unwrap_or(Ok(None))

@@ -64,7 +64,8 @@ pub struct ApiToken {
     pub(crate) name: String,
     #[serde(with = "hash_text")]
     pub(super) sha256: Hash,
-    /// What the token may do: of the account's roles. Empty for a restore token and a monitoring token.
+    /// What the token may do: of the account's roles. Empty for a restore token and a monitoring
+    /// token.
     #[serde(with = "role_names")]
     pub(crate) roles: BTreeSet<Role>,
     /// When it was made, milliseconds since 1970.

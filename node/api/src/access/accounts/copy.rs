@@ -1,7 +1,9 @@
-//! Copies of an application's account at the member's other nodes, which then accept the same tokens.
+//! Copies of an application's account at the member's other nodes, which then accept the same
+//! tokens.
 //!
-//! A copy has the seed of the account's pseudonyms. Without the seed, one token would count as two persons in a four-eyes
-//! approval, and the nodes would not recognize each other's idempotency keys.
+//! A copy has the seed of the account's pseudonyms. Without the seed, one token would count as two
+//! persons in a four-eyes approval, and the nodes would not recognize each other's idempotency
+//! keys.
 
 use super::{Account, AccountError, Accounts};
 use crate::access::scope::Scope;

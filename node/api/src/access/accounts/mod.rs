@@ -1,9 +1,11 @@
-//! Local accounts: the users of this node's API, and their roles. The ledger knows officers only by pseudonym.
+//! Local accounts: the users of this node's API, and their roles. The ledger knows officers only by
+//! pseudonym.
 //!
-//! Each member manages its own accounts. A client authenticates with an API token, or with a session that starts with a
-//! password or single sign-on. Both are bearer tokens of 256 random bits, and the node stores only their digests. This
-//! process owns the one file of accounts, and a change takes effect once it is on disk. Accounts are disabled, never
-//! deleted, so that their past actions stay attributable.
+//! Each member manages its own accounts. A client authenticates with an API token, or with a
+//! session that starts with a password or single sign-on. Both are bearer tokens of 256 random
+//! bits, and the node stores only their digests. This process owns the one file of accounts, and a
+//! change takes effect once it is on disk. Accounts are disabled, never deleted, so that their past
+//! actions stay attributable.
 
 mod account;
 mod book;
@@ -229,8 +231,8 @@ impl Accounts {
     /// Begins a session.
     ///
     /// # Errors
-    /// `WrongPassword`, `Throttled` or `Busy`. Unknown names, disabled accounts and accounts without
-    /// a password are answered like wrong passwords, after as long.
+    /// `WrongPassword`, `Throttled` or `Busy`. Unknown names, disabled accounts and accounts
+    /// without a password are answered like wrong passwords, after as long.
     pub(crate) async fn log_in(
         &self,
         name: &str,

@@ -138,7 +138,8 @@ fn hash(password: &str) -> String {
     hashed.expect("length and salt are within Argon2's ranges").to_string()
 }
 
-/// Returns a hash whose salt and output are zero. It is checked for unknown accounts, so that they take as long as others.
+/// Returns a hash whose salt and output are zero. It is checked for unknown accounts, so that they
+/// take as long as others.
 fn decoy() -> String {
     let salt = "A".repeat(22);
     let output = "A".repeat(43);

@@ -18,8 +18,9 @@ pub struct RestoredAccounts {
     pub warnings: Vec<String>,
 }
 
-/// Disables accounts, and adds a token named `token_name` beside each valid token of `reissue` (digests by account name),
-/// with the same roles and expiry. The file is rewritten only if an account changes.
+/// Disables accounts, and adds a token named `token_name` beside each valid token of `reissue`
+/// (digests by account name), with the same roles and expiry. The file is rewritten only if an
+/// account changes.
 ///
 /// # Errors
 /// If the file cannot be read or written, or an account to disable is unknown or the last admin.

@@ -16,7 +16,8 @@ pub(crate) struct SsoIdentity {
 }
 
 impl Accounts {
-    /// Counts an attempt as failed until [`Accounts::forgive_sso`] is called with the returned time.
+    /// Counts an attempt as failed until [`Accounts::forgive_sso`] is called with the returned
+    /// time.
     pub(crate) fn throttle_sso(&self, source: IpAddr) -> Result<Instant, AccountError> {
         let mut throttle = lock(&self.0.throttle);
         let now = Instant::now();
@@ -40,7 +41,8 @@ impl Accounts {
         if is_taken { person.distinct_name.clone() } else { person.name.clone() }
     }
 
-    /// Replaces the roles of a person's account, or creates the account as `name`. Without a role, its sessions end.
+    /// Replaces the roles of a person's account, or creates the account as `name`. Without a role,
+    /// its sessions end.
     pub(crate) async fn store_sso(&self, name: &str, person: &Person) -> Result<(), AccountError> {
         let identity = person.identity.clone();
         let new = Account::of_person(name, person)?;
@@ -59,7 +61,8 @@ impl Accounts {
 
     /// Begins a session, if the identity has an enabled account with a role.
     pub(crate) fn log_in_sso(&self, identity: &SsoIdentity) -> Option<NewSession> {
-        // A change is in the book before it ends sessions, so either it is seen here or it ends this session.
+        // A change is in the book before it ends sessions, so either it is seen here or it ends
+        // this session.
         let mut sessions = lock(&self.0.sessions);
         let account =
             self.of_identity(identity).filter(|it| !it.disabled && !it.roles.is_empty())?;

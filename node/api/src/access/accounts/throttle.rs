@@ -1,8 +1,8 @@
 //! Throttling of logins, per account and per source address, with delays that double.
 //!
-//! An attempt counts as failed from its start, so concurrent attempts gain nothing. A success removes the failures of
-//! its own account only, so the holder of one account cannot reset the delay for guesses at others. Unknown names are
-//! throttled like known ones.
+//! An attempt counts as failed from its start, so concurrent attempts gain nothing. A success
+//! removes the failures of its own account only, so the holder of one account cannot reset the
+//! delay for guesses at others. Unknown names are throttled like known ones.
 
 use std::{
     collections::BTreeMap,
@@ -24,8 +24,8 @@ const FIRST: Duration = Duration::from_secs(1);
 /// How long a failure counts. With the delays, this limits a key to about 70 failures.
 const FORGET: Duration = Duration::from_secs(60 * 60);
 
-/// Accounts and sources remembered, each a few kilobytes at most. Beyond it, whoever failed longest ago
-/// is forgotten.
+/// Accounts and sources remembered, each a few kilobytes at most. Beyond it, whoever failed longest
+/// ago is forgotten.
 const MAX_REMEMBERED: usize = 4_096;
 
 struct Rule {
@@ -114,7 +114,8 @@ impl Throttle {
         Ok(())
     }
 
-    /// Removes the account's failures, including this attempt, from the account and from this source.
+    /// Removes the account's failures, including this attempt, from the account and from this
+    /// source.
     pub(super) fn succeeded(&mut self, account: &str, source: IpAddr) {
         let name = Some(bounded(account));
         for key in keys(account, source) {
@@ -122,7 +123,8 @@ impl Throttle {
         }
     }
 
-    /// Removes this source's attempts with a name that is one typo from `account`, unless that name is an account too.
+    /// Removes this source's attempts with a name that is one typo from `account`, unless that name
+    /// is an account too.
     pub(super) fn forgive_misspellings(
         &mut self,
         account: &str,

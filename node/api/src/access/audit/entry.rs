@@ -49,11 +49,12 @@ pub struct Act {
     #[serde(with = "role_names")]
     #[schema(value_type = Vec<String>)]
     pub roles: BTreeSet<Role>,
-    /// HTTP method and path template; `restore` for the first entry of a restored node, which has no account.
+    /// HTTP method and path template; `restore` for the first entry of a restored node, which has
+    /// no account.
     #[schema(example = "GET /v1/aeo/operators/{scheme}/{identifier}")]
     pub route: String,
-    /// Parameters of the request. Operators appear by lookup tag, never by identifier. A search for text
-    /// appears as the ids of its matches.
+    /// Parameters of the request. Operators appear by lookup tag, never by identifier. A search for
+    /// text appears as the ids of its matches.
     #[schema(value_type = Object)]
     pub asked: Value,
     /// Height of the state that was read.

@@ -1,6 +1,8 @@
-//! The gap that a restore leaves in the trail: the old node's lines after the backup are not at its successor.
+//! The gap that a restore leaves in the trail: the old node's lines after the backup are not at its
+//! successor.
 //!
-//! The restore leaves a note beside the directory. The successor turns the note into its first line, in a new file.
+//! The restore leaves a note beside the directory. The successor turns the note into its first
+//! line, in a new file.
 
 use std::{
     fs::File,
@@ -29,7 +31,8 @@ pub struct Gap {
     pub from_ms: u64,
     /// Time of the successor's first start, Unix time in milliseconds.
     pub to_ms: u64,
-    /// Number of the successor's first entry, which records the gap. From this number on, the old node has other entries.
+    /// Number of the successor's first entry, which records the gap. From this number on, the old
+    /// node has other entries.
     pub seq: u64,
 }
 

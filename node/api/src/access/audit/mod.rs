@@ -1,13 +1,15 @@
-//! The audit trail: a hash-chained log of the reads of records and the changes of accounts at this node.
+//! The audit trail: a hash-chained log of the reads of records and the changes of accounts at this
+//! node.
 //!
-//! A handler passes an [`Act`] to the [`Trail`] before it responds with records. If the bounded queue is full or the
-//! files cannot be written, the read is refused, because every read must be audited. The [`TrailWriter`] thread numbers
-//! the acts, chains them by hashes, and appends them as JSON Lines to files in one directory. Files are synced shortly
-//! afterwards: a power failure can lose the last moments, and a crash of the process the last milliseconds.
+//! A handler passes an [`Act`] to the [`Trail`] before it responds with records. If the bounded
+//! queue is full or the files cannot be written, the read is refused, because every read must be
+//! audited. The [`TrailWriter`] thread numbers the acts, chains them by hashes, and appends them as
+//! JSON Lines to files in one directory. Files are synced shortly afterwards: a power failure can
+//! lose the last moments, and a crash of the process the last milliseconds.
 //!
-//! A file is named after its first entry, and closed when it is full or its day has ended. The node never removes a
-//! file: the operator manages retention. The end of the chain is also stored beside the directory, so the chain
-//! continues after files are moved away.
+//! A file is named after its first entry, and closed when it is full or its day has ended. The node
+//! never removes a file: the operator manages retention. The end of the chain is also stored beside
+//! the directory, so the chain continues after files are moved away.
 
 mod entry;
 mod gap;
@@ -34,7 +36,8 @@ pub use writer::TrailWriter;
 /// each.
 const QUEUE: usize = 8_192;
 
-/// Texts of what is asked are clipped to this many characters, so that no line grows beyond what is read back.
+/// Texts of what is asked are clipped to this many characters, so that no line grows beyond what is
+/// read back.
 const MAX_ASKED_CHARS: usize = 256;
 
 /// Lists are clipped to this many bytes of JSON, which hold the ids of a page of 100 records.
@@ -89,7 +92,8 @@ struct Shared {
 
 impl Trail {
     /// Opens the trail in `directory`, which is made if it is not there. The writer must be run on
-    /// a thread of its own; it ends when every clone of the trail is gone. If the node `has_run`, it must have a trail.
+    /// a thread of its own; it ends when every clone of the trail is gone. If the node `has_run`,
+    /// it must have a trail.
     ///
     /// # Errors
     /// See [`TrailError`].

@@ -29,7 +29,8 @@ pub(crate) struct Search {
     /// Before this time.
     pub(crate) to_ms: u64,
     pub(crate) limit: usize,
-    /// If not empty, only lines that name one of these ids, lookup tags or authorizations (`member/number`).
+    /// If not empty, only lines that name one of these ids, lookup tags or authorizations
+    /// (`member/number`).
     pub(crate) subjects: Vec<String>,
 }
 

@@ -82,7 +82,8 @@ impl TrailWriter {
             ),
             (None, Some(saved)) => Some(saved).filter(|it| it.seq + 1 == first),
             (None, None) if first == 1 => Some(Head::EMPTY),
-            // Made at a rotation, and nothing written since: the chain goes on from the file before.
+            // Made at a rotation, and nothing written since: the chain goes on from the file
+            // before.
             (None, None) => Some(before(&directory, first)?),
         };
         file.set_len(bytes).and_then(|()| sync_directory(&directory)).map_err(unusable)?;
@@ -164,7 +165,8 @@ impl TrailWriter {
         self.unsynced.get_or_insert_with(Instant::now);
     }
 
-    /// Begins a new file if the present one is full, is of an earlier day, or was moved or truncated.
+    /// Begins a new file if the present one is full, is of an earlier day, or was moved or
+    /// truncated.
     fn close_if_due(&mut self) -> io::Result<()> {
         let inode = self.file.metadata()?.ino();
         let is_intact =
@@ -214,7 +216,8 @@ impl TrailWriter {
     }
 }
 
-/// Returns the file with the end of the chain. It is beside the directory, which may be moved as a whole.
+/// Returns the file with the end of the chain. It is beside the directory, which may be moved as a
+/// whole.
 fn head_file(directory: &Path) -> PathBuf {
     directory.with_extension("head")
 }

@@ -40,7 +40,8 @@ impl Attempt {
              another address than public_url",
         )?;
         let attempt = Attempt::derive(key, cookie);
-        // The time to compare digests reveals nothing about the state. A match also authenticates the cookie's time.
+        // The time to compare digests reveals nothing about the state. A match also authenticates
+        // the cookie's time.
         if token_digest(state) != token_digest(attempt.state.secret()) {
             return Err(
                 "the state does not match this browser's latest login, or the node has restarted",
@@ -52,7 +53,8 @@ impl Attempt {
         Ok(attempt)
     }
 
-    /// Checks that the provider authenticated the person for this login. A user can remove that request from the URL.
+    /// Checks that the provider authenticated the person for this login. A user can remove that
+    /// request from the URL.
     pub(super) fn check_fresh(&self, auth_time: Option<&Value>) -> Result<(), &'static str> {
         let time = auth_time.and_then(|it| it.as_f64().or_else(|| it.as_str()?.parse().ok()));
         let time =

@@ -62,7 +62,8 @@ const NEEDED: [&str; 13] = [
     "error",
 ];
 
-/// The library's client for one exchange. Passes on only the [`NEEDED`] fields, so that the others may have any type.
+/// The library's client for one exchange. Passes on only the [`NEEDED`] fields, so that the others
+/// may have any type.
 pub(super) struct Filtered {
     http: Http,
     /// The unverified ID token of the response.

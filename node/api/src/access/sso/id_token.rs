@@ -1,7 +1,8 @@
 //! Verification of an ID token.
 //!
-//! The library's parser refuses a token in which any standard claim has an unexpected type. The signature is therefore
-//! verified over the token as received, and the library checks a copy that has only the claims in [`CHECKED`].
+//! The library's parser refuses a token in which any standard claim has an unexpected type. The
+//! signature is therefore verified over the token as received, and the library checks a copy that
+//! has only the claims in [`CHECKED`].
 
 use base64ct::{Base64UrlUnpadded, Encoding};
 use openidconnect::{

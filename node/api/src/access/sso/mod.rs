@@ -1,7 +1,8 @@
 //! Single sign-on with OpenID Connect: the authorization code flow with PKCE.
 //!
-//! The node stores nothing about a started login (`attempt`), and first contacts the identity provider when somebody
-//! logs in (`provider`). A finished login yields a [`Person`] (`person`), from which `accounts` creates a session.
+//! The node stores nothing about a started login (`attempt`), and first contacts the identity
+//! provider when somebody logs in (`provider`). A finished login yields a [`Person`] (`person`),
+//! from which `accounts` creates a session.
 
 mod attempt;
 mod http;
@@ -63,7 +64,8 @@ pub struct SsoSettings {
     pub public_url: String,
 }
 
-/// The error codes of an authorization response that concern the node or the provider, and not the person.
+/// The error codes of an authorization response that concern the node or the provider, and not the
+/// person.
 const NODE_REFUSALS: [&str; 7] = [
     "invalid_client",
     "invalid_request",
@@ -169,7 +171,8 @@ impl Sso {
         self.outage().as_ref().map(|cause| format!("logins through {issuer} fail: {cause}"))
     }
 
-    /// Returns the failure of a login that the provider ended with an error code (RFC 6749, section 4.1.2.1).
+    /// Returns the failure of a login that the provider ended with an error code (RFC 6749, section
+    /// 4.1.2.1).
     pub(crate) fn refusal(&self, cookie: Option<&str>, state: &str, error: &str) -> Failure {
         if let Err(reason) = Attempt::resume(&self.0.attempt_key, cookie, state, now_ms()) {
             return Failure::Refused(reason.into());
@@ -234,7 +237,8 @@ impl Sso {
                 Err(Failure::Unavailable(cause)) => {
                     let missing = if lacks_groups { groups_claim } else { name_claim };
                     let cause = format!("the ID token lacks the claim {missing:?}; {cause}");
-                    // An outage must not remove the roles of a person whose groups only UserInfo has.
+                    // An outage must not remove the roles of a person whose groups only UserInfo
+                    // has.
                     if lacks_groups && !person::has_overage(&grant.claims, groups_claim) {
                         return Err(Failure::Unavailable(cause));
                     }

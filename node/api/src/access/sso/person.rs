@@ -55,7 +55,8 @@ impl Person {
     }
 }
 
-/// Returns a claim from the first source that has it. Dots descend into objects, unless a claim has the whole name.
+/// Returns a claim from the first source that has it. Dots descend into objects, unless a claim has
+/// the whole name.
 pub(super) fn claim<'a>(sources: &'a [Map<String, Value>], name: &str) -> Option<&'a Value> {
     sources.iter().find_map(|claims| {
         let value = claims.get(name).or_else(|| {
@@ -67,7 +68,8 @@ pub(super) fn claim<'a>(sources: &'a [Map<String, Value>], name: &str) -> Option
     })
 }
 
-/// Returns whether the provider replaced the groups with a reference to its directory, which the node does not follow.
+/// Returns whether the provider replaced the groups with a reference to its directory, which the
+/// node does not follow.
 pub(super) fn has_overage(sources: &[Map<String, Value>], groups_claim: &str) -> bool {
     claim(sources, "_claim_names").is_some_and(|names| names.get(groups_claim).is_some())
         || (groups_claim == "groups" && claim(sources, "hasgroups") == Some(&Value::Bool(true)))

@@ -178,7 +178,8 @@ impl Provider {
         }
         let issuer = self.issuer.clone();
         let http = self.http.clone();
-        // The task fills the cache even if the client disconnects, which could otherwise cause a fetch per request.
+        // The task fills the cache even if the client disconnects, which could otherwise cause a
+        // fetch per request.
         let fetch = tokio::spawn(async move {
             let found = discover(issuer, http).await.map_err(|cause| {
                 tracing::warn!(cause = cause.as_str(), "OpenID Connect discovery failed");
@@ -200,7 +201,8 @@ async fn discover(issuer: IssuerUrl, http: Http) -> Result<Arc<CoreProviderMetad
     Ok(Arc::new(metadata))
 }
 
-/// Describes a failed token request without quoting the response, which can contain the code or tokens.
+/// Describes a failed token request without quoting the response, which can contain the code or
+/// tokens.
 fn token_failure(error: CoreRequestTokenError<HttpError>) -> Failure {
     let cause = match error {
         RequestTokenError::ServerResponse(response) => match response.error() {

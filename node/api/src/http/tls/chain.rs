@@ -145,7 +145,8 @@ pub(super) fn defects(
     found
 }
 
-/// Returns whether `new` is a single certificate whose issuer is an intermediate certificate of `old`.
+/// Returns whether `new` is a single certificate whose issuer is an intermediate certificate of
+/// `old`.
 pub(super) fn drops_intermediate(old: &[CertificateDer<'_>], new: &[CertificateDer<'_>]) -> bool {
     let [own] = new else { return false };
     let mut issuers = old.iter().skip(1).filter_map(|it| Fields::parse(it).ok());

@@ -1,7 +1,7 @@
 //! The HTTP server's certificate and key, which are reloaded while the node runs.
 //!
-//! A node starts with any pair that it can serve, because consensus does not depend on the certificate. A renewal must
-//! not make matters worse for clients ([`Identity::check_renewal`]).
+//! A node starts with any pair that it can serve, because consensus does not depend on the
+//! certificate. A renewal must not make matters worse for clients ([`Identity::check_renewal`]).
 
 mod chain;
 
@@ -55,7 +55,8 @@ pub struct TlsFiles {
 }
 
 impl TlsFiles {
-    /// Returns every problem of the files: their format, dates, chain, the host of `public_url`, and the key's mode.
+    /// Returns every problem of the files: their format, dates, chain, the host of `public_url`,
+    /// and the key's mode.
     pub fn problems(&self, public_url: Option<&str>, file_key: Option<&FileKey>) -> Vec<TlsError> {
         match Contents::read(self, file_key).and_then(|it| it.parse(self, public_url)) {
             Ok(identity) => identity.defects.into_values().collect(),
@@ -90,7 +91,8 @@ pub struct Tls {
 }
 
 impl Tls {
-    /// Loads the certificate and key, and logs the [problems](TlsFiles::problems) that do not prevent serving them.
+    /// Loads the certificate and key, and logs the [problems](TlsFiles::problems) that do not
+    /// prevent serving them.
     ///
     /// # Errors
     /// If a file is unreadable or invalid, or the key does not match the certificate.
@@ -201,7 +203,8 @@ struct Identity {
 impl Identity {
     /// Refuses a pair that is not valid now, or that adds a defect to a pair that has not expired.
     ///
-    /// A defect of both pairs is tolerated: behind a proxy, for example, no certificate may ever have the public name.
+    /// A defect of both pairs is tolerated: behind a proxy, for example, no certificate may ever
+    /// have the public name.
     fn check_renewal(&self, new: &Identity, files: &TlsFiles) -> Result<(), TlsError> {
         let is_valid = self.expiry_s.unsigned_abs() >= now_ms() / 1000;
         for (defect, error) in &new.defects {
@@ -326,7 +329,8 @@ fn read(path: &Path) -> Result<Zeroizing<Vec<u8>>, TlsError> {
     Ok(bytes)
 }
 
-/// Starts a new line for each PEM section that follows a byte order mark or another section. The parser would skip it.
+/// Starts a new line for each PEM section that follows a byte order mark or another section. The
+/// parser would skip it.
 fn separated(pem: &[u8]) -> Zeroizing<Vec<u8>> {
     // The capacity prevents a reallocation, which would leave a copy of a key in memory.
     let mut lines = Zeroizing::new(Vec::with_capacity(2 * pem.len()));

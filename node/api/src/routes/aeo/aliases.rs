@@ -50,10 +50,10 @@ pub(crate) struct AliasForm {
     alias: IdentifierForm,
     /// The identifier under which the operator was authorized.
     operator: IdentifierForm,
-    /// Alias mode. `receiver`: this member translates a partner's identifier for its own use only. The
-    /// other modes are for the member that granted the authorization: `sender` (the member translates
-    /// into a partner's identifier), `adopted` (a partner assigned the identifier) or `common` (both
-    /// members use the identifier).
+    /// Alias mode. `receiver`: this member translates a partner's identifier for its own use only.
+    /// The other modes are for the member that granted the authorization: `sender` (the member
+    /// translates into a partner's identifier), `adopted` (a partner assigned the identifier) or
+    /// `common` (both members use the identifier).
     #[schema(example = "common")]
     mode: String,
     /// Whether the member's law makes the alias public. If false, the alias is never written to the
@@ -124,8 +124,8 @@ pub(crate) async fn retire(
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct AliasesParams {
-    /// Recorded time: only data that the ledger had recorded by this time is used. Format: a date (its
-    /// last millisecond in UTC), an RFC 3339 time or Unix time in milliseconds. Default: now.
+    /// Recorded time: only data that the ledger had recorded by this time is used. Format: a date
+    /// (its last millisecond in UTC), an RFC 3339 time or Unix time in milliseconds. Default: now.
     known: Option<String>,
     /// Read consistency: `local` (default) or `linearizable`.
     #[serde(default)]

@@ -29,7 +29,8 @@ pub(crate) struct AsKnown {
 }
 
 impl AsKnown {
-    /// A state of the ledger, asked as of two times. It has recorded nothing later than its own time.
+    /// A state of the ledger, asked as of two times. It has recorded nothing later than its own
+    /// time.
     pub(in crate::routes) fn new(as_of: AsOf, asked: aeo::AsOf) -> AsKnown {
         let known_ms = asked.recorded_ms.min(as_of.time_ms);
         AsKnown { as_of, effective_ms: asked.effective_ms, known_ms }
@@ -127,8 +128,9 @@ impl From<aeo::PublicIdentifier> for IdentifierAnswer {
 /// The status that `issuer-left` replaces.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct OwnStanding {
-    /// Only with the status `issuer-left`: the status by the issuer's own decisions, `not-yet-valid`, `valid` or
-    /// `suspended`. The authorization is not in force, whatever this value.
+    /// Only with the status `issuer-left`: the status by the issuer's own decisions,
+    /// `not-yet-valid`, `valid` or `suspended`. The authorization is not in force, whatever this
+    /// value.
     #[serde(skip_serializing_if = "Option::is_none")]
     own_standing: Option<&'static str>,
     /// Time since which the authorization had `own_standing`, Unix time in milliseconds.
@@ -151,7 +153,8 @@ pub(crate) struct StandingAnswer {
     #[serde(flatten)]
     authorization: AuthorizationAnswer,
     /// Status at the effective time: `not-yet-valid`, `valid`, `suspended`, `expired`, `revoked`,
-    /// `withdrawn` or `annulled`. From the issuer's removal on, `issuer-left` replaces the first three.
+    /// `withdrawn` or `annulled`. From the issuer's removal on, `issuer-left` replaces the first
+    /// three.
     standing: String,
     /// Whether the authorization was in force, that is, `standing` is `valid`.
     in_force: bool,
@@ -164,7 +167,8 @@ pub(crate) struct StandingAnswer {
     issuer_left_ms: Option<u64>,
     #[serde(flatten)]
     own: OwnStanding,
-    /// The withholdings of the holder's benefits that were in force, by any party. They do not change the status.
+    /// The withholdings of the holder's benefits that were in force, by any party. They do not
+    /// change the status.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     withheld_by: Vec<WithholdingAnswer>,
@@ -476,8 +480,8 @@ impl From<Mra> for MraAnswer {
     }
 }
 
-/// The decoded payload of an event of the `aeo` contract. The event's topic determines which one of the
-/// fields is present.
+/// The decoded payload of an event of the `aeo` contract. The event's topic determines which one of
+/// the fields is present.
 #[derive(Debug, Default, Serialize, ToSchema)]
 pub(crate) struct AeoPayload {
     /// Payload of `aeo.certified`, `aeo.amended`, `aeo.suspended`, `aeo.reinstated`, `aeo.revoked`,
@@ -499,8 +503,8 @@ pub(crate) struct AeoPayload {
 }
 
 impl AeoPayload {
-    /// Of an event of a block with ledger time `time_ms`; empty for events of other contracts, and for
-    /// those of versions that this node does not know.
+    /// Of an event of a block with ledger time `time_ms`; empty for events of other contracts, and
+    /// for those of versions that this node does not know.
     pub(crate) fn decode(event: &Event, time_ms: u64) -> AeoPayload {
         let mut payload = AeoPayload::default();
         if event.contract != aeo::CONTRACT {

@@ -34,8 +34,8 @@ pub(crate) struct BatchForm {
     mode: BatchMode,
 }
 
-/// Handling of invalid rows: `check` submits nothing and only reports them, `strict` submits nothing
-/// unless every row is valid, and `skip-bad` submits the valid rows.
+/// Handling of invalid rows: `check` submits nothing and only reports them, `strict` submits
+/// nothing unless every row is valid, and `skip-bad` submits the valid rows.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Deserialize, ToSchema)]
 #[serde(rename_all = "kebab-case")]
 #[schema(default = "strict")]
@@ -54,8 +54,8 @@ pub(crate) enum BatchMode {
 pub(crate) struct BatchAnswer {
     /// Number of rows whose transaction was accepted (and, with `wait`, not refused).
     accepted: usize,
-    /// Number of accepted rows whose transaction is not committed yet, and may never be. The batch is done only if this
-    /// is 0.
+    /// Number of accepted rows whose transaction is not committed yet, and may never be. The batch
+    /// is done only if this is 0.
     #[schema(required = false)]
     pending: usize,
     /// Number of rows that were refused before or after submission.

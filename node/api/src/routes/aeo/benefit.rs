@@ -64,11 +64,12 @@ pub(crate) struct BenefitParams {
     /// AEO type that the benefit requires: `AEOC` or `AEOS`.
     #[serde(rename = "type")]
     aeo_type: String,
-    /// Effective time of this bitemporal query: a date (its last millisecond in UTC), an RFC 3339 time
-    /// or Unix time in milliseconds. Default: the value of `known`, or now if `known` is also absent.
+    /// Effective time of this bitemporal query: a date (its last millisecond in UTC), an RFC 3339
+    /// time or Unix time in milliseconds. Default: the value of `known`, or now if `known` is also
+    /// absent.
     date: Option<String>,
-    /// Recorded time of this bitemporal query: only data that the ledger had recorded by this time is
-    /// used. Format: a date (its last millisecond in UTC), an RFC 3339 time or Unix time in
+    /// Recorded time of this bitemporal query: only data that the ledger had recorded by this time
+    /// is used. Format: a date (its last millisecond in UTC), an RFC 3339 time or Unix time in
     /// milliseconds. Default: all recorded data.
     known: Option<String>,
     /// Read consistency: `local` (default) or `linearizable`.
@@ -78,8 +79,8 @@ pub(crate) struct BenefitParams {
     /// The file stores the question, and contains the complete history.
     #[param(inline)]
     proof: Option<ProofParam>,
-    /// With `proof`, `true`: disclose the legal name and the identifier from the issuer's private `aeo` record. The read
-    /// is reported to the issuer.
+    /// With `proof`, `true`: disclose the legal name and the identifier from the issuer's private
+    /// `aeo` record. The read is reported to the issuer.
     #[serde(default)]
     names: bool,
 }
@@ -89,8 +90,8 @@ pub(crate) struct BenefitParams {
 pub(crate) struct BenefitAnswer {
     /// Whether the operator is eligible for the benefit.
     due: bool,
-    /// Reason code: `due` if the operator is eligible, otherwise the reason for ineligibility. `withheld` means that only
-    /// the member's withholding stands in the way.
+    /// Reason code: `due` if the operator is eligible, otherwise the reason for ineligibility.
+    /// `withheld` means that only the member's withholding stands in the way.
     #[schema(example = "suspended")]
     reason: String,
     /// The reason as a human-readable sentence.
@@ -107,11 +108,12 @@ pub(crate) struct BenefitAnswer {
     /// Time at which the issuer was removed from the network, if it was, Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     issuer_left_ms: Option<u64>,
-    /// Time at which the granting party was removed from the network, if it was, Unix time in milliseconds.
+    /// Time at which the granting party was removed from the network, if it was, Unix time in
+    /// milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     party_left_ms: Option<u64>,
-    /// For the identifier of a branch that its company's authorizations cover: the identifier of the head office, about
-    /// which the decision and a proof are.
+    /// For the identifier of a branch that its company's authorizations cover: the identifier of
+    /// the head office, about which the decision and a proof are.
     #[serde(skip_serializing_if = "Option::is_none")]
     head_office: Option<String>,
     #[serde(flatten)]
@@ -120,8 +122,8 @@ pub(crate) struct BenefitAnswer {
 
 /// Checks whether an operator is eligible for MRA benefits.
 ///
-/// The response says whether a member must grant a benefit to an operator that a partner authorized,
-/// and gives the reason.
+/// The response says whether a member must grant a benefit to an operator that a partner
+/// authorized, and gives the reason.
 #[utoipa::path(
     get, path = "/v1/aeo/benefit", operation_id = "benefit", tag = "aeo", params(BenefitParams),
     responses(
@@ -176,7 +178,8 @@ pub(crate) async fn benefit(
         "operator": query.tag.to_hex(), "partner": query.partner,
         "mra": mra.is_some().then_some(&query.mra),
     });
-    // An arrangement can refuse before any authorization is examined, and the proof still names the operator.
+    // An arrangement can refuse before any authorization is examined, and the proof still names the
+    // operator.
     let of_issuer = reached.iter().filter(|it| it.authorization.member == query.partner);
     let keys: Vec<_> = of_issuer.clone().map(|it| key(&it.authorization)).collect();
     let has_names = params.names && params.proof.is_some_and(|it| it != ProofParam::Bare);

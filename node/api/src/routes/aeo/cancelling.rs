@@ -1,4 +1,5 @@
-//! The cancellation of a scheduled change: a change of the same time that repeats the status or terms before it.
+//! The cancellation of a scheduled change: a change of the same time that repeats the status or
+//! terms before it.
 
 use std::sync::Arc;
 
@@ -30,15 +31,16 @@ pub(crate) struct CancelScheduledForm {
     /// The version that scheduled the change: see `/v1/aeo/numbers/{member}/{number}/versions`.
     #[schema(example = 2)]
     version: u32,
-    /// The newest version that the caller saw. If the authorization has another, the request fails with
-    /// `not-newest`.
+    /// The newest version that the caller saw. If the authorization has another, the request fails
+    /// with `not-newest`.
     follows: Option<u32>,
 }
 
-/// Cancels a scheduled amendment, suspension or reinstatement of an authorization of the caller's member.
+/// Cancels a scheduled amendment, suspension or reinstatement of an authorization of the caller's
+/// member.
 ///
-/// The request calls `amend`, `reinstate` or `suspend`, under that method's policy. A scheduled withdrawal
-/// or revocation cannot be cancelled.
+/// The request calls `amend`, `reinstate` or `suspend`, under that method's policy. A scheduled
+/// withdrawal or revocation cannot be cancelled.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/cancel", operation_id = "cancel_scheduled", tag = "aeo", params(WaitParams), request_body = CancelScheduledForm,
     responses(

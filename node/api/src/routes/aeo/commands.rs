@@ -37,9 +37,9 @@ pub(crate) async fn certify(
 
 /// Amends or renews an authorization of the caller's member.
 ///
-/// An expired authorization can be extended or renewed. The holder's consent can be withdrawn in every status.
-/// A changed last day reaches back at most 366 days. The authorization's versions then list the days that keep their
-/// status, in `kept`.
+/// An expired authorization can be extended or renewed. The holder's consent can be withdrawn in
+/// every status. A changed last day reaches back at most 366 days. The authorization's versions
+/// then list the days that keep their status, in `kept`.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/amend", tag = "aeo", params(WaitParams), request_body = AmendForm,
     responses(
@@ -100,15 +100,15 @@ change! {
 change! {
     /// Proposes to permanently revoke an authorization of the caller's member.
     ///
-    /// The change takes effect when a second person approves it (four-eyes approval). The id of this
-    /// transaction identifies the proposal.
+    /// The change takes effect when a second person approves it (four-eyes approval). The id of
+    /// this transaction identifies the proposal.
     revoke, "/v1/aeo/authorizations/revoke", Action::Revoke
 }
 
 change! {
     /// Proposes to annul an authorization of the caller's member, making it void from the start.
     ///
-    /// The change takes effect when a second person approves it (four-eyes approval). The id of this
-    /// transaction identifies the proposal.
+    /// The change takes effect when a second person approves it (four-eyes approval). The id of
+    /// this transaction identifies the proposal.
     annul, "/v1/aeo/authorizations/annul", Action::Annul
 }

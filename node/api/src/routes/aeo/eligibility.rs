@@ -28,8 +28,8 @@ pub(crate) struct EligibilityParams {
     /// Effective time: a date (its last millisecond in UTC), an RFC 3339 time or Unix time in
     /// milliseconds. Default: the value of `known`, or now if `known` is also absent.
     date: Option<String>,
-    /// Recorded time, in the same formats: only data that the ledger had recorded by this time is used.
-    /// Default: all recorded data.
+    /// Recorded time, in the same formats: only data that the ledger had recorded by this time is
+    /// used. Default: all recorded data.
     known: Option<String>,
     /// Read consistency: `local` (default) or `linearizable`.
     #[serde(default)]

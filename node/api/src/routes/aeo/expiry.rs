@@ -7,8 +7,9 @@ use utoipa::ToSchema;
 use super::versions::History;
 use crate::{error::ApiError, ports::port::NodePort};
 
-/// Corrects `since_ms` in the results of the contract's queries. Every module dates an expiry from the end of the last day,
-/// also if that day took effect later. Modules before 0.6 can date `not-yet-valid` from after the time that was `asked`.
+/// Corrects `since_ms` in the results of the contract's queries. Every module dates an expiry from
+/// the end of the last day, also if that day took effect later. Modules before 0.6 can date
+/// `not-yet-valid` from after the time that was `asked`.
 pub(in crate::routes) async fn date_statuses(
     node: &dyn NodePort,
     found: Vec<&mut StandingAuthorization>,
@@ -21,7 +22,8 @@ pub(in crate::routes) async fn date_statuses(
         }
         let of = &it.authorization;
         let history = History::read(node, of.operator, &of.member, &of.number).await?;
-        // These times select the same terms as the query did, whatever the ledger has recorded since.
+        // These times select the same terms as the query did, whatever the ledger has recorded
+        // since.
         let as_of = AsOf { effective_ms: it.terms_ms, recorded_ms: of.recorded_ms };
         if let Some(stood) = standing(&history.all, as_of) {
             it.since_ms = stood.since_ms;
@@ -30,11 +32,12 @@ pub(in crate::routes) async fn date_statuses(
     Ok(())
 }
 
-/// A span of time whose status contradicts the last day of its period, because that day took effect only later. A change
-/// reaches back at most 366 days.
+/// A span of time whose status contradicts the last day of its period, because that day took effect
+/// only later. A change reaches back at most 366 days.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct KeptStatusAnswer {
-    /// The status during the span: `valid` or `suspended` after the last day, or `expired` before it.
+    /// The status during the span: `valid` or `suspended` after the last day, or `expired` before
+    /// it.
     standing: &'static str,
     /// Start of the span, Unix time in milliseconds.
     from_ms: u64,

@@ -40,8 +40,8 @@ pub(crate) struct CertifyForm {
     /// The operator's identifier. Spaces, hyphens, dots and slashes are ignored.
     #[schema(example = "21 403302 0011")]
     identifier: String,
-    /// Whether to accept a Mexican RFC whose check digit does not fit. Such RFCs have been issued, but
-    /// most are typing errors.
+    /// Whether to accept a Mexican RFC whose check digit does not fit. Such RFCs have been issued,
+    /// but most are typing errors.
     #[serde(default)]
     accept_irregular_rfc: bool,
     /// An authorization number that the member has never used: 1 to 24 letters, digits and hyphens.
@@ -63,8 +63,8 @@ pub(crate) struct CertifyForm {
     /// Whether the holder consents to benefits abroad, and therefore to being identified there.
     #[serde(default)]
     consent: bool,
-    /// Whether the member's law makes the identifier public. If false, the identifier is never written
-    /// to the ledger.
+    /// Whether the member's law makes the identifier public. If false, the identifier is never
+    /// written to the ledger.
     #[serde(default)]
     publish: bool,
     /// Commitment of the private record, 64 hexadecimal characters, if there is one.
@@ -129,20 +129,23 @@ pub(crate) struct AmendForm {
     publish: Option<bool>,
     /// Commitment of the private record, 64 hexadecimal characters, if there is one.
     record: Option<String>,
-    /// Effective time of the new terms. Default: now, or the end of the old or the new last day if that has passed.
+    /// Effective time of the new terms. Default: now, or the end of the old or the new last day if
+    /// that has passed.
     effective: Option<TimeForm>,
-    /// Renew the authorization: the first day (UTC) of a new period, from which the terms apply. Earlier days keep their
-    /// status. Excludes `effective`.
+    /// Renew the authorization: the first day (UTC) of a new period, from which the terms apply.
+    /// Earlier days keep their status. Excludes `effective`.
     #[schema(format = Date)]
     renew_from: Option<String>,
-    /// Correct a mistyped first day: the right first day (UTC) of the last period. Excludes `effective` and `renew_from`.
+    /// Correct a mistyped first day: the right first day (UTC) of the last period. Excludes
+    /// `effective` and `renew_from`.
     #[schema(format = Date)]
     correct_from: Option<String>,
     /// The version that the caller saw: see `/v1/aeo/numbers/{member}/{number}/versions`. If the
     /// authorization has another version, the request fails with `not-newest`.
     follows: Option<u32>,
-    /// The terms in which this amendment may overwrite amendments that take effect later: `types`, `roles`,
-    /// `valid_until`, `consent`, `publish` or `record`. The loss of any other fails with `later-amendment`.
+    /// The terms in which this amendment may overwrite amendments that take effect later: `types`,
+    /// `roles`, `valid_until`, `consent`, `publish` or `record`. The loss of any other fails with
+    /// `later-amendment`.
     #[serde(default)]
     overwrite: Vec<String>,
 }
@@ -216,7 +219,8 @@ fn specified_operator(
     }
 }
 
-/// Returns an authorization of the node's member, with its terms at an effective time (default: now).
+/// Returns an authorization of the node's member, with its terms at an effective time (default:
+/// now).
 pub(super) async fn own_authorization(
     node: &dyn NodePort,
     number: &str,
@@ -266,8 +270,8 @@ pub(crate) struct ChangeForm {
     /// Authorization number.
     #[schema(example = "UY-OEC-0001")]
     number: String,
-    /// Reason class: `holder-request`, `criteria`, `infringement`, `criminal-procedure`, `solvency`,
-    /// `security`, `examination`, `restructuring`, `correction` or `false-information`.
+    /// Reason class: `holder-request`, `criteria`, `infringement`, `criminal-procedure`,
+    /// `solvency`, `security`, `examination`, `restructuring`, `correction` or `false-information`.
     #[schema(example = "examination")]
     class: String,
     /// The member's own reference for its decision: up to 64 letters, digits, dots, slashes and
@@ -281,8 +285,8 @@ pub(crate) struct ChangeForm {
     /// The version that the caller saw: see `/v1/aeo/numbers/{member}/{number}/versions`. If the
     /// authorization has another version, the request fails with `not-newest`.
     follows: Option<u32>,
-    /// For a revocation: also suspend the authorization from the effective time, so that it is not in force while the
-    /// proposal awaits approval.
+    /// For a revocation: also suspend the authorization from the effective time, so that it is not
+    /// in force while the proposal awaits approval.
     #[serde(default)]
     suspend: bool,
 }

@@ -1,7 +1,8 @@
 //! The calls of changes with their [`Guard`].
 //!
-//! The contract checks the guard when it executes the change. A channel with an earlier module gets the same checks from
-//! this node's state, before the node signs; a change that commits between the two steps then goes unnoticed.
+//! The contract checks the guard when it executes the change. A channel with an earlier module gets
+//! the same checks from this node's state, before the node signs; a change that commits between the
+//! two steps then goes unnoticed.
 
 use minicbor::Encode;
 use precinto_protocol::{
@@ -82,7 +83,8 @@ pub(super) async fn status_change(
     if let Some((history, effective_ms)) =
         followed(node, args.operator, &args.number, args.effective_ms, &guard).await?
     {
-        // An earlier module looks only at the last recorded status, and drops all scheduled changes.
+        // An earlier module looks only at the last recorded status, and drops all scheduled
+        // changes.
         let from_ms = effective_ms.max(history.at.time_ms);
         let deciding = [deciding_at(&history.moments, from_ms).status];
         let indexes = deciding.into_iter().chain(statuses_after(&history.moments, from_ms));
@@ -117,7 +119,8 @@ pub(crate) async fn revision(node: &dyn NodePort) -> Result<u32, ApiError> {
     }
 }
 
-/// Refuses an amendment that needs [`RENEWING_REVISION`]. An earlier module would say that the change is impossible.
+/// Refuses an amendment that needs [`RENEWING_REVISION`]. An earlier module would say that the
+/// change is impossible.
 async fn check_renewing(node: &dyn NodePort, args: &Amend, guard: &Guard) -> Result<(), ApiError> {
     if guard.renews_from.or(guard.corrected_from).is_some() {
         return Err(outdated(
@@ -147,8 +150,8 @@ fn outdated(change: &str) -> ApiError {
     )
 }
 
-/// Checks the version, and returns the history and the change's effective time. Returns `None` if this node does not
-/// know the authorization: its grant may be an earlier row of the same batch.
+/// Checks the version, and returns the history and the change's effective time. Returns `None` if
+/// this node does not know the authorization: its grant may be an earlier row of the same batch.
 async fn followed(
     node: &dyn NodePort,
     operator: Hash,

@@ -41,9 +41,9 @@ pub(crate) struct OperatorHistoryParams {
     /// Index of the first history entry to return. Default: 0.
     #[serde(default)]
     from: u64,
-    /// Recorded time: only entries that the ledger had recorded by this time are returned. Format: a
-    /// date (its last millisecond in UTC), an RFC 3339 time or Unix time in milliseconds. Default: all
-    /// entries.
+    /// Recorded time: only entries that the ledger had recorded by this time are returned. Format:
+    /// a date (its last millisecond in UTC), an RFC 3339 time or Unix time in milliseconds.
+    /// Default: all entries.
     known: Option<String>,
     /// Read consistency: `local` (default) or `linearizable`.
     #[serde(default)]
@@ -59,9 +59,9 @@ pub(crate) struct NumberHistoryParams {
     /// Index of the first history entry to return. Default: 0.
     #[serde(default)]
     from: u64,
-    /// Recorded time: only entries that the ledger had recorded by this time are returned. Format: a
-    /// date (its last millisecond in UTC), an RFC 3339 time or Unix time in milliseconds. Default: all
-    /// entries.
+    /// Recorded time: only entries that the ledger had recorded by this time are returned. Format:
+    /// a date (its last millisecond in UTC), an RFC 3339 time or Unix time in milliseconds.
+    /// Default: all entries.
     known: Option<String>,
     /// Read consistency: `local` (default) or `linearizable`.
     #[serde(default)]

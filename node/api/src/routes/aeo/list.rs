@@ -1,7 +1,8 @@
 //! Lists of authorizations, with consistent pagination.
 //!
-//! A cursor holds the filter, the effective and recorded times, and the height of the first page. Later changes
-//! therefore do not affect the pages, and any node that has reached that height can serve the next page.
+//! A cursor holds the filter, the effective and recorded times, and the height of the first page.
+//! Later changes therefore do not affect the pages, and any node that has reached that height can
+//! serve the next page.
 
 use std::time::Duration;
 
@@ -73,23 +74,24 @@ pub(crate) struct ListParams {
     /// Only authorizations whose last day (UTC) of validity is on or before this date.
     #[param(format = Date)]
     ends_by: Option<String>,
-    /// Only authorizations whose last day (UTC) of validity is the effective date of the query, or at most
-    /// this number of days later. Cannot be combined with `ends_by`.
+    /// Only authorizations whose last day (UTC) of validity is the effective date of the query, or
+    /// at most this number of days later. Cannot be combined with `ends_by`.
     ends_within_days: Option<u32>,
-    /// Effective time of this bitemporal query: a date (its last millisecond in UTC), an RFC 3339 time
-    /// or Unix time in milliseconds. Default: the value of `known`, or now if `known` is also absent.
+    /// Effective time of this bitemporal query: a date (its last millisecond in UTC), an RFC 3339
+    /// time or Unix time in milliseconds. Default: the value of `known`, or now if `known` is also
+    /// absent.
     effective: Option<String>,
-    /// Recorded time of this bitemporal query: only data that the ledger had recorded by this time is
-    /// used. Format: a date (its last millisecond in UTC), an RFC 3339 time or Unix time in
+    /// Recorded time of this bitemporal query: only data that the ledger had recorded by this time
+    /// is used. Format: a date (its last millisecond in UTC), an RFC 3339 time or Unix time in
     /// milliseconds. Default: all recorded data.
     known: Option<String>,
-    /// Pagination cursor: `next` from the previous page. Omit for the first page. The filters and times
-    /// of the first page still apply: omit them or repeat them unchanged.
+    /// Pagination cursor: `next` from the previous page. Omit for the first page. The filters and
+    /// times of the first page still apply: omit them or repeat them unchanged.
     cursor: Option<String>,
     /// Maximum page size: up to 100, default 50.
     limit: Option<u32>,
-    /// `true`: add `details` with the operator's name from the private `aeo` record. The read is reported
-    /// to the record's owner.
+    /// `true`: add `details` with the operator's name from the private `aeo` record. The read is
+    /// reported to the record's owner.
     #[serde(default)]
     names: bool,
     /// `true`: add `changes_ms`.
@@ -104,15 +106,15 @@ pub(crate) struct ListParams {
 /// A page of authorizations.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ListAnswer {
-    /// The authorizations, sorted by operator, member and number. With the `member` filter, sorted by
-    /// number.
+    /// The authorizations, sorted by operator, member and number. With the `member` filter, sorted
+    /// by number.
     authorizations: Vec<StandingAnswer>,
     /// Value of `cursor` for the next page; absent on the last page. A page may be short or empty
     /// although more results follow, because one request scans a limited number of authorizations.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
-    /// With `changes`: the time of the next scheduled change of a listed authorization, Unix time in
-    /// milliseconds.
+    /// With `changes`: the time of the next scheduled change of a listed authorization, Unix time
+    /// in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     changes_ms: Option<u64>,
     #[serde(flatten)]
@@ -162,7 +164,8 @@ pub(crate) async fn list(
     Ok(Json(ListAnswer { authorizations: items, next, changes_ms, as_of }))
 }
 
-/// Returns the first time after `after_ms` for which a change of one of these authorizations was scheduled.
+/// Returns the first time after `after_ms` for which a change of one of these authorizations was
+/// scheduled.
 pub(in crate::routes) async fn next_change(
     node: &dyn NodePort,
     of: &[StandingAuthorization],

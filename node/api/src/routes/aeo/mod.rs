@@ -1,4 +1,5 @@
-//! Routes for Authorized Economic Operators (AEOs): authorizations, aliases, arrangements and eligibility.
+//! Routes for Authorized Economic Operators (AEOs): authorizations, aliases, arrangements and
+//! eligibility.
 
 pub(super) mod aliases;
 pub(super) mod answers;

@@ -48,8 +48,8 @@ use crate::{
 /// The role in which a member concludes and leaves arrangements.
 const ROLE: Role = Role::Supervisor;
 
-/// A mutual recognition arrangement to propose. The terms are immutable: different terms require a new
-/// arrangement.
+/// A mutual recognition arrangement to propose. The terms are immutable: different terms require a
+/// new arrangement.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct MraForm {
@@ -193,7 +193,8 @@ pub(crate) async fn accept(
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct LeaveForm {
-    /// Effective time of the departure, which cannot be earlier than the recorded time. Default: now.
+    /// Effective time of the departure, which cannot be earlier than the recorded time. Default:
+    /// now.
     effective: Option<TimeForm>,
 }
 

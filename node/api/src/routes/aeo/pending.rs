@@ -36,8 +36,8 @@ pub(crate) struct DecideForm {
     /// Authorization number.
     #[schema(example = "UY-OEC-0001")]
     number: String,
-    /// Id of the proposing transaction. The id ensures that the decision applies to the proposal that
-    /// the caller reviewed.
+    /// Id of the proposing transaction. The id ensures that the decision applies to the proposal
+    /// that the caller reviewed.
     proposal: String,
 }
 
@@ -101,8 +101,8 @@ pub(crate) struct PendingParams {
     cursor: Option<String>,
     /// Maximum page size: up to 100, default 50.
     limit: Option<u32>,
-    /// `true`: add `details` with the operator's name from the private `aeo` record. The read is reported
-    /// to the record's owner.
+    /// `true`: add `details` with the operator's name from the private `aeo` record. The read is
+    /// reported to the record's owner.
     #[serde(default)]
     names: bool,
     /// Read consistency: `local` (default) or `linearizable`.

@@ -22,8 +22,8 @@ pub(super) fn named(operator: &Operator) -> Named {
 }
 
 impl Names {
-    /// Discloses the holders of some authorizations, each given by its issuer and number with the text that named it. The
-    /// reads must have been reported.
+    /// Discloses the holders of some authorizations, each given by its issuer and number with the
+    /// text that named it. The reads must have been reported.
     pub(in crate::routes) async fn disclose<'a>(
         &self,
         state: &AppState,

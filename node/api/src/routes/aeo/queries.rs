@@ -47,11 +47,12 @@ use crate::{
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct AsOfParams {
-    /// Effective time of this bitemporal query: a date (its last millisecond in UTC), an RFC 3339 time
-    /// or Unix time in milliseconds. Default: the value of `known`, or now if `known` is also absent.
+    /// Effective time of this bitemporal query: a date (its last millisecond in UTC), an RFC 3339
+    /// time or Unix time in milliseconds. Default: the value of `known`, or now if `known` is also
+    /// absent.
     pub(super) effective: Option<String>,
-    /// Recorded time of this bitemporal query: only data that the ledger had recorded by this time is
-    /// used. Format: a date (its last millisecond in UTC), an RFC 3339 time or Unix time in
+    /// Recorded time of this bitemporal query: only data that the ledger had recorded by this time
+    /// is used. Format: a date (its last millisecond in UTC), an RFC 3339 time or Unix time in
     /// milliseconds. Default: all recorded data.
     pub(super) known: Option<String>,
     /// Read consistency: `local` (default) or `linearizable`.
@@ -61,8 +62,9 @@ pub(crate) struct AsOfParams {
     /// The file stores the question, and contains the complete history.
     #[param(inline)]
     pub(super) proof: Option<ProofParam>,
-    /// `true`: add `details` with the operator's name from the private `aeo` record. In a proof: disclose that
-    /// name, and the identifier that was asked about. The read is reported to the record's owner.
+    /// `true`: add `details` with the operator's name from the private `aeo` record. In a proof:
+    /// disclose that name, and the identifier that was asked about. The read is reported to the
+    /// record's owner.
     #[serde(default)]
     names: bool,
 }
@@ -88,12 +90,12 @@ pub(crate) struct FoundOperatorsAnswer {
     identifier: String,
     /// Lookup tag under the channel's lookup key.
     tag: String,
-    /// For the identifier of a branch that its company's authorizations cover: the identifier of the head office. The
-    /// operators and a proof are then those of that identifier.
+    /// For the identifier of a branch that its company's authorizations cover: the identifier of
+    /// the head office. The operators and a proof are then those of that identifier.
     #[serde(skip_serializing_if = "Option::is_none")]
     head_office: Option<String>,
-    /// How the identifier names an operator, as in a list check: `identifier`, `number`, `other-identifier`, `ambiguous` or
-    /// `none`. An ambiguous identifier has no `operators`.
+    /// How the identifier names an operator, as in a list check: `identifier`, `number`,
+    /// `other-identifier`, `ambiguous` or `none`. An ambiguous identifier has no `operators`.
     #[serde(rename = "match")]
     #[schema(required = false, example = "identifier")]
     matched: &'static str,
@@ -110,8 +112,8 @@ pub(crate) struct FoundOperatorsAnswer {
 pub(crate) struct OperatorAnswer {
     /// Lookup tag of the operator.
     operator: String,
-    /// The alias declarations that resolved to this operator; empty if the identifier is the operator's
-    /// own.
+    /// The alias declarations that resolved to this operator; empty if the identifier is the
+    /// operator's own.
     via: Vec<ViaAnswer>,
     /// The operator's authorizations, sorted by member and number.
     authorizations: Vec<StandingAnswer>,
@@ -143,8 +145,8 @@ impl OperatorAnswer {
 
 /// Looks up operators and all their authorizations by identifier.
 ///
-/// The lookup is that of a list check, so a tax number and its TIN find the same operators. If no operator matches,
-/// the response has an empty list. This is a definite result, not an error.
+/// The lookup is that of a list check, so a tax number and its TIN find the same operators. If no
+/// operator matches, the response has an empty list. This is a definite result, not an error.
 #[utoipa::path(
     get, path = "/v1/aeo/operators/{scheme}/{identifier}", operation_id = "find_operator", tag = "aeo",
     params(
@@ -222,8 +224,8 @@ pub(crate) async fn find(
     Ok(Json(answer).into_response())
 }
 
-/// Returns the operators of the authorizations that the lookup found, with the aliases that lead to them. `own` is the result of
-/// `query`, which asks for the identifier's own tag.
+/// Returns the operators of the authorizations that the lookup found, with the aliases that lead to
+/// them. `own` is the result of `query`, which asks for the identifier's own tag.
 async fn operators(
     node: &dyn NodePort,
     identified: &Identified,

@@ -75,8 +75,9 @@ impl History {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct VersionsParams {
-    /// Recorded time: the response is the one that the node would have given at this time. Format: a date
-    /// (its last millisecond in UTC), an RFC 3339 time or Unix time in milliseconds. Default: now.
+    /// Recorded time: the response is the one that the node would have given at this time. Format:
+    /// a date (its last millisecond in UTC), an RFC 3339 time or Unix time in milliseconds.
+    /// Default: now.
     known: Option<String>,
     /// Read consistency: `local` (default) or `linearizable`.
     #[serde(default)]
@@ -108,8 +109,9 @@ struct AuthorizationVersion {
     action: String,
     /// Effective time, Unix time in milliseconds.
     effective_ms: u64,
-    /// `applied`; `scheduled`: the change will take effect; `replaced`: the change was cancelled or replaced
-    /// before its effective time; `cancellation`: the version only cancels a scheduled change.
+    /// `applied`; `scheduled`: the change will take effect; `replaced`: the change was cancelled or
+    /// replaced before its effective time; `cancellation`: the version only cancels a scheduled
+    /// change.
     phase: String,
     /// First day (UTC) of the period to which this version belongs.
     #[schema(format = Date)]

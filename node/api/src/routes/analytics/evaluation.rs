@@ -25,7 +25,8 @@ pub(crate) struct EvaluationParams {
     model: Option<String>,
     /// Name of a second model, which is tested on the same cases.
     against: Option<String>,
-    /// First day of the controls, `YYYY-MM-DD`. The test never begins with cases that a model has seen.
+    /// First day of the controls, `YYYY-MM-DD`. The test never begins with cases that a model has
+    /// seen.
     from: Option<String>,
     /// Last day of the controls, `YYYY-MM-DD`.
     until: Option<String>,
@@ -33,15 +34,17 @@ pub(crate) struct EvaluationParams {
 
 /// Tests one or two risk models on the member's own control results.
 ///
-/// A built-in model scores each case with the results that were known before its day. The scores of an external model are
-/// those in `selection.score` of the results whose `selection.model` names it.
+/// A built-in model scores each case with the results that were known before its day. The scores of
+/// an external model are those in `selection.score` of the results whose `selection.model` names
+/// it.
 ///
-/// The response has `from`, `until`, `cases`, `findings`, `warnings`, and for two models their `difference`.
-/// Each entry of `models` has a `verdict`, the `evaluation` and
-/// `threats` of a card, and the `months` and `calibration` of the `random` and of the `selected` controls. `holdout` is true
-/// if the model was trained on the cases, so that the model of its card's test stood in.
+/// The response has `from`, `until`, `cases`, `findings`, `warnings`, and for two models their
+/// `difference`. Each entry of `models` has a `verdict`, the `evaluation` and `threats` of a card,
+/// and the `months` and `calibration` of the `random` and of the `selected` controls. `holdout` is
+/// true if the model was trained on the cases, so that the model of its card's test stood in.
 ///
-/// A test that takes longer than 15 seconds continues after the retryable error `evaluation-running`.
+/// A test that takes longer than 15 seconds continues after the retryable error
+/// `evaluation-running`.
 #[utoipa::path(
     get, path = "/v1/analytics/evaluation", operation_id = "evaluate_models", tag = "analytics",
     params(EvaluationParams),

@@ -15,7 +15,8 @@ use crate::{
 
 /// Tells whether a risk model still works, and whether its training data may still be used.
 ///
-/// After a start, the node first reads all usable results; until then it responds with `rates-loading`.
+/// After a start, the node first reads all usable results; until then it responds with
+/// `rates-loading`.
 #[utoipa::path(
     get, path = "/v1/records/model/{id}/health", operation_id = "show_model_health", tag = "analytics",
     params(("id" = String, Path, description = "Id of the model's record")),
@@ -32,9 +33,9 @@ pub(crate) async fn show(
 
 /// Returns the exchange rates and HS correlations that the member's risk models use.
 ///
-/// `exchange_rates` lists `from` (the first day), `base` and `in_base` (the value of one unit of each
-/// currency). `correlations` lists `editions` (two years) and `changes` (the successors of each code).
-/// `unusable` names the published versions that cannot be used, each with the cause.
+/// `exchange_rates` lists `from` (the first day), `base` and `in_base` (the value of one unit of
+/// each currency). `correlations` lists `editions` (two years) and `changes` (the successors of
+/// each code). `unusable` names the published versions that cannot be used, each with the cause.
 #[utoipa::path(
     get, path = "/v1/analytics/tables", operation_id = "show_analytics_tables", tag = "analytics",
     responses((status = 200, description = "The tables", body = Object)),

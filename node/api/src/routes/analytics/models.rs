@@ -28,16 +28,17 @@ use crate::{
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ModelActivationForm {
-    /// The reason for the activation: one line of at most 500 characters. The ledger stores the text permanently,
-    /// encrypted so that only the caller's member can read it. Do not enter personal data.
+    /// The reason for the activation: one line of at most 500 characters. The ledger stores the
+    /// text permanently, encrypted so that only the caller's member can read it. Do not enter
+    /// personal data.
     reason: Option<String>,
 }
 
 /// Activates a risk model for the member and retires the previously active model.
 ///
 /// Requires the role `supervisor`. The caller must not be the model's author. The node first checks
-/// that it can load the model. The versions of the model's record show the reason. A channel with an
-/// earlier module of the contract `models` refuses a reason with `contract-outdated`.
+/// that it can load the model. The versions of the model's record show the reason. A channel with
+/// an earlier module of the contract `models` refuses a reason with `contract-outdated`.
 #[utoipa::path(
     post, path = "/v1/records/model/{id}/activate", operation_id = "activate_model", tag = "analytics",
     request_body = Option<ModelActivationForm>,
@@ -67,8 +68,9 @@ pub(crate) async fn activate(
 
 /// Approves an external model. The active model stays.
 ///
-/// Requires the role `supervisor`. The caller must not be the model's author. The new version of the model's record is
-/// `approved`. An earlier module of the contract `models` gives `contract-outdated`.
+/// Requires the role `supervisor`. The caller must not be the model's author. The new version of
+/// the model's record is `approved`. An earlier module of the contract `models` gives
+/// `contract-outdated`.
 #[utoipa::path(
     post, path = "/v1/records/model/{id}/approve", operation_id = "approve_model", tag = "analytics",
     request_body = Option<ModelActivationForm>,

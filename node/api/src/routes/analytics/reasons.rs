@@ -1,7 +1,8 @@
 //! The reason for the activation of a model.
 //!
-//! The contract `models` stores a reason beside the version that the activation wrote, so the reason is as durable as the
-//! activation. The node encrypts the text first, because every member reads the ledger.
+//! The contract `models` stores a reason beside the version that the activation wrote, so the
+//! reason is as durable as the activation. The node encrypts the text first, because every member
+//! reads the ledger.
 
 use minicbor::bytes::ByteVec;
 use precinto_protocol::{
@@ -24,7 +25,8 @@ use crate::{
 /// The reason for an activation, in a model's history.
 #[derive(Default, Serialize, ToSchema)]
 pub(crate) struct ActivationReason {
-    /// The supervisor's reason, if this version is an activation of the member's own model and has one.
+    /// The supervisor's reason, if this version is an activation of the member's own model and has
+    /// one.
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<String>,
     /// Present and true if the activation has a reason that the member's keys do not decrypt.
@@ -62,7 +64,8 @@ pub(super) async fn arguments(
 }
 
 impl ActivationReason {
-    /// Reads the reason of a version of any record. Only an activation or an approval by the node's member can have one.
+    /// Reads the reason of a version of any record. Only an activation or an approval by the node's
+    /// member can have one.
     pub(in crate::routes) async fn of(
         node: &dyn NodePort,
         keeper: &dyn RecordsPort,

@@ -105,8 +105,8 @@ impl TryFrom<TrainingResult> for ResultAnswer {
 /// Lists the control results that the caller's member may use to train risk models.
 ///
 /// These are the member's own results, and partners' results while an agreement in force names the
-/// purpose `risk-model-training`. Withdrawn results are left out. The owners see the reads as training
-/// only if the caller has the role `analyst`.
+/// purpose `risk-model-training`. Withdrawn results are left out. The owners see the reads as
+/// training only if the caller has the role `analyst`.
 #[utoipa::path(
     get, path = "/v1/analytics/results", operation_id = "list_training_results", tag = "analytics",
     params(ResultsParams),

@@ -33,8 +33,8 @@ const DEFAULT_RANDOM_SHARE: f64 = 0.05;
 pub(crate) struct ScoreParams {
     /// Name of a registered model of any status; default: the active model.
     model: Option<String>,
-    /// Maximum number of reasons for each score: 0 to 20, default 3. Scoring without reasons is much
-    /// faster.
+    /// Maximum number of reasons for each score: 0 to 20, default 3. Scoring without reasons is
+    /// much faster.
     reasons: Option<usize>,
     /// Fraction of the declarations to select for a random control: 0 to 1, default 0.05.
     random_share: Option<f64>,
@@ -59,8 +59,9 @@ pub(crate) struct ScoresAnswer {
     results: u64,
     /// Number of declarations that were refused.
     refused: usize,
-    /// The warnings of the model's health, `coverage-unknown` and `unusable-table`. `unknown-values` and `unusual-scores`
-    /// say that the declarations of this request are unlike those on which the model was tested.
+    /// The warnings of the model's health, `coverage-unknown` and `unusable-table`.
+    /// `unknown-values` and `unusual-scores` say that the declarations of this request are unlike
+    /// those on which the model was tested.
     #[schema(required = false)]
     warnings: Vec<ModelWarning>,
     /// Whether the model still works.
@@ -76,14 +77,15 @@ struct ScoreAnswer {
     /// The declaration's reference; absent if the declaration was refused.
     #[serde(skip_serializing_if = "Option::is_none")]
     reference: Option<String>,
-    /// Score of the riskiest line, from 0 to 1. Scores rank declarations; they are not probabilities.
+    /// Score of the riskiest line, from 0 to 1. Scores rank declarations; they are not
+    /// probabilities.
     #[serde(skip_serializing_if = "Option::is_none")]
     score: Option<f64>,
     /// Number of the riskiest line.
     #[serde(skip_serializing_if = "Option::is_none")]
     line: Option<u16>,
-    /// Whether the declaration is selected for a random control, regardless of its score. The selection
-    /// is always the same for the same reference.
+    /// Whether the declaration is selected for a random control, regardless of its score. The
+    /// selection is always the same for the same reference.
     random: bool,
     /// The features that moved the score most, the strongest first.
     reasons: Vec<ScoreReason>,
@@ -93,15 +95,17 @@ struct ScoreAnswer {
     /// The money at stake; absent without a head for revenue, or without comparable amounts.
     #[serde(skip_serializing_if = "Option::is_none")]
     at_stake: Option<MoneyAtStake>,
-    /// Fields on which the model relies, and which some line lacks: `importer`, `exporter`, `declarant`, `departure`,
-    /// `office`, `hs` (fewer than six digits), `origin`, `net_mass`, `value`.
+    /// Fields on which the model relies, and which some line lacks: `importer`, `exporter`,
+    /// `declarant`, `departure`, `office`, `hs` (fewer than six digits), `origin`, `net_mass`,
+    /// `value`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     absent: Vec<&'static str>,
-    /// Fields that are stated, but cannot be compared: `value`, without an exchange rate or earlier prices in its currency.
+    /// Fields that are stated, but cannot be compared: `value`, without an exchange rate or earlier
+    /// prices in its currency.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     unchecked: Vec<&'static str>,
-    /// `true` if the rates include controls of a later day than the declaration, so that the score is no fair test of the
-    /// model; otherwise absent.
+    /// `true` if the rates include controls of a later day than the declaration, so that the score
+    /// is no fair test of the model; otherwise absent.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     later_results: bool,
     /// Validation errors of a refused declaration.
@@ -135,8 +139,8 @@ impl From<Result<Scored, Vec<Fault>>> for ScoreAnswer {
 
 /// Scores declarations with a risk model and the node's current rates.
 ///
-/// The node stores no declaration. The body is `{"declarations": [...]}` or a single declaration. An
-/// invalid declaration in a list gets `faults`, and the others are scored. An invalid single
+/// The node stores no declaration. The body is `{"declarations": [...]}` or a single declaration.
+/// An invalid declaration in a list gets `faults`, and the others are scored. An invalid single
 /// declaration is refused with `invalid-field`.
 #[utoipa::path(
     post, path = "/v1/analytics/score", operation_id = "score_declarations", tag = "analytics",

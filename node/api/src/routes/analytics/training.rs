@@ -26,7 +26,8 @@ use crate::{
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct TrainingForm {
-    /// Name of the model: 1 to 40 lower-case letters, digits and hyphens. The registry appends a number, as in `risk/1`.
+    /// Name of the model: 1 to 40 lower-case letters, digits and hyphens. The registry appends a
+    /// number, as in `risk/1`.
     #[schema(example = "risk")]
     name: Option<String>,
     /// Number of trees: 1 to 2000.
@@ -78,8 +79,8 @@ impl TrainingForm {
 
 /// Starts to train a risk model at the node.
 ///
-/// Requires the role `analyst`. The node runs `precinto model train` for the caller, who becomes the
-/// model's author. A node runs one job at a time (`training-running`), for at most one hour.
+/// Requires the role `analyst`. The node runs `precinto model train` for the caller, who becomes
+/// the model's author. A node runs one job at a time (`training-running`), for at most one hour.
 #[utoipa::path(
     post, path = "/v1/analytics/training", operation_id = "start_training", tag = "analytics",
     request_body = Option<TrainingForm>,
@@ -112,8 +113,8 @@ pub(crate) async fn show(
 
 /// Cancels the running training job.
 ///
-/// Requires the role `analyst`; any analyst may cancel. A job that has ended stays as it is, and a job
-/// in the step `registering` runs to its end.
+/// Requires the role `analyst`; any analyst may cancel. A job that has ended stays as it is, and a
+/// job in the step `registering` runs to its end.
 #[utoipa::path(
     delete, path = "/v1/analytics/training", operation_id = "cancel_training", tag = "analytics",
     responses((status = 200, description = "The job, if there is one", body = TrainingAnswer)),

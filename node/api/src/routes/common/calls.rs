@@ -46,8 +46,8 @@ where
     Ok((result, AsOf::new(node, answer.height, answer.time_ms)))
 }
 
-/// Has the node sign and submit a call for the officer. The handlers check the role before the form,
-/// so that nobody learns more than that it is missing.
+/// Has the node sign and submit a call for the officer. The handlers check the role before the
+/// form, so that nobody learns more than that it is missing.
 pub(in crate::routes) async fn run(
     node: &dyn NodePort,
     officer: OnBehalf,

@@ -1,5 +1,5 @@
-//! Readers of the fields in bodies, paths and query strings. A contract checks everything again; these readers
-//! report a mistake immediately, with the name of the field.
+//! Readers of the fields in bodies, paths and query strings. A contract checks everything again;
+//! these readers report a mistake immediately, with the name of the field.
 
 use std::{collections::BTreeSet, str::FromStr};
 

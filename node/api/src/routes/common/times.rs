@@ -1,7 +1,8 @@
 //! Parsing of times in requests, including the effective time and the recorded time of a query.
 //!
-//! A time is Unix time in milliseconds, an RFC 3339 time (`2026-11-22T10:00:00Z`), or a date (a whole UTC day). A
-//! change takes effect at the first millisecond of a date, and a query refers to the last.
+//! A time is Unix time in milliseconds, an RFC 3339 time (`2026-11-22T10:00:00Z`), or a date (a
+//! whole UTC day). A change takes effect at the first millisecond of a date, and a query refers to
+//! the last.
 
 use std::time::Duration;
 
@@ -41,8 +42,8 @@ pub(in crate::routes) fn takes_effect(form: Option<&TimeForm>) -> Result<Option<
 }
 
 /// The two times of a question; `None` for the present. What was effective is asked as of the time
-/// that `known` names unless `effective` says otherwise; what is known is all that is recorded unless
-/// `known` says otherwise.
+/// that `known` names unless `effective` says otherwise; what is known is all that is recorded
+/// unless `known` says otherwise.
 pub(in crate::routes) fn as_of(
     effective: Option<&str>,
     known: Option<&str>,
@@ -124,8 +125,8 @@ fn in_range(name: &'static str, time_ms: u64) -> Result<u64, Wrong> {
     }
 }
 
-/// Parses an RFC 3339 time from 1970 on, as Unix time in milliseconds. Finer fractions are truncated, and a leap
-/// second is the last millisecond before it.
+/// Parses an RFC 3339 time from 1970 on, as Unix time in milliseconds. Finer fractions are
+/// truncated, and a leap second is the last millisecond before it.
 fn rfc_3339(text: &str) -> Option<u64> {
     // RFC 3339 allows any number of fractional digits; jiff reads nine.
     let mut text = text.to_owned();

@@ -36,8 +36,8 @@ const ROLE: Role = Role::Officer;
 pub(crate) struct IssueForm {
     /// SHA-256 of the file, 64 hexadecimal characters. The file itself is not sent.
     document: String,
-    /// Kind of document: `certificate-of-origin`, `ata-carnet`, `phytosanitary`, `bill-of-lading` or
-    /// `other`.
+    /// Kind of document: `certificate-of-origin`, `ata-carnet`, `phytosanitary`, `bill-of-lading`
+    /// or `other`.
     #[schema(example = "certificate-of-origin")]
     kind: String,
     /// First day (UTC) of validity.
@@ -61,7 +61,8 @@ pub(crate) struct IssueForm {
 pub(crate) struct HolderForm {
     /// Ed25519 public key, 64 hexadecimal characters.
     key: String,
-    /// The holder's signature over transfer number 0 (docs/assurance/FORMATS.md), 128 hexadecimal characters.
+    /// The holder's signature over transfer number 0 (docs/assurance/FORMATS.md), 128 hexadecimal
+    /// characters.
     acceptance: String,
 }
 
@@ -154,8 +155,8 @@ pub(crate) struct TransferForm {
 
 /// Transfers a title to the next holder, or surrenders the title to its issuer.
 ///
-/// A transfer needs the signatures of the current holder and the next holder. Any account with the role
-/// `officer` may submit the request.
+/// A transfer needs the signatures of the current holder and the next holder. Any account with the
+/// role `officer` may submit the request.
 #[utoipa::path(
     post, path = "/v1/documents/{document}/transfer", operation_id = "transfer_document", tag = "documents",
     params(("document" = String, Path, description = "SHA-256 of the file"), WaitParams), request_body = TransferForm,
@@ -204,7 +205,8 @@ pub(crate) struct MovementForm {
     day: String,
     /// The goods that crossed the border, with at most one entry for each item.
     goods: Vec<GoodsForm>,
-    /// Number on the voucher. Required for a crossing with the same kind, day and goods as an earlier one.
+    /// Number on the voucher. Required for a crossing with the same kind, day and goods as an
+    /// earlier one.
     voucher: Option<u32>,
 }
 
@@ -258,7 +260,8 @@ pub(crate) struct CancelMovementForm {
     number: u64,
 }
 
-/// Cancels a movement that the caller's member recorded, unless later movements depend on its goods.
+/// Cancels a movement that the caller's member recorded, unless later movements depend on its
+/// goods.
 ///
 /// Requires the role `officer`.
 #[utoipa::path(

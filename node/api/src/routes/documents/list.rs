@@ -55,8 +55,8 @@ pub(crate) struct ListParams {
     issuer: Option<String>,
     /// Only documents whose title holder has this Ed25519 public key.
     holder: Option<String>,
-    /// Words from the content of a document, or the document's number. The search covers only documents
-    /// for which this node has a record.
+    /// Words from the content of a document, or the document's number. The search covers only
+    /// documents for which this node has a record.
     text: Option<String>,
     /// Only documents of this kind: `certificate-of-origin`, `ata-carnet`, `phytosanitary`,
     /// `bill-of-lading` or `other`.

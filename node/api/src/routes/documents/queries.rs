@@ -43,11 +43,12 @@ use crate::{
 #[into_params(parameter_in = Query)]
 pub(crate) struct DocumentParams {
     /// Time for which to return the document's status: a date (its last millisecond in UTC), an RFC
-    /// 3339 time or Unix time in milliseconds. Default: now. The days of validity apply even before the
-    /// document was recorded; a revocation, replacement or transfer applies from its recording. A document
-    /// revoked for `error` or `fraud` is revoked at every time.
+    /// 3339 time or Unix time in milliseconds. Default: now. The days of validity apply even before
+    /// the document was recorded; a revocation, replacement or transfer applies from its recording.
+    /// A document revoked for `error` or `fraud` is revoked at every time.
     at: Option<String>,
-    /// The file stores the question, and contains the complete history of the document, and the movements of an ATA carnet.
+    /// The file stores the question, and contains the complete history of the document, and the
+    /// movements of an ATA carnet.
     #[param(inline)]
     proof: Option<ProofParam>,
     /// Read consistency: `local` (default) or `linearizable`.
@@ -61,8 +62,8 @@ pub(crate) struct DocumentParams {
 pub(crate) struct DocumentView {
     /// SHA-256 of the file. A file with this hash is unchanged.
     pub(super) document: String,
-    /// Kind of document: `certificate-of-origin`, `ata-carnet`, `phytosanitary`, `bill-of-lading` or
-    /// `other`.
+    /// Kind of document: `certificate-of-origin`, `ata-carnet`, `phytosanitary`, `bill-of-lading`
+    /// or `other`.
     kind: &'static str,
     /// Status of the document: `valid`, `not-yet-valid`, `expired`, `revoked`, `replaced` or
     /// `surrendered`. From the issuer's removal on, `issuer-left` replaces the first two.
@@ -102,8 +103,8 @@ pub(crate) struct DocumentView {
     /// All movements under an ATA carnet, in order of recording; absent in a list.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     movements: Vec<MovementView>,
-    /// The ledger state on which the response is based; absent in a list, which has one `as_of` for all
-    /// entries.
+    /// The ledger state on which the response is based; absent in a list, which has one `as_of` for
+    /// all entries.
     #[serde(skip_serializing_if = "Option::is_none")]
     as_of: Option<AsOf>,
 }
@@ -181,7 +182,8 @@ pub(crate) async fn show(
     Ok(Json(view).into_response())
 }
 
-/// The listings that prove a document: its history and, for a carnet, its movements with their notes.
+/// The listings that prove a document: its history and, for a carnet, its movements with their
+/// notes.
 fn proof_of(node: &dyn NodePort, digest: Hash) -> Vec<ProofOf> {
     let listing = |kind: &[u8]| ProofOf::Records {
         contract: CONTRACT.into(),
@@ -194,7 +196,8 @@ fn proof_of(node: &dyn NodePort, digest: Hash) -> Vec<ProofOf> {
     }
 }
 
-/// Returns a document as of `at_ms` with its goods and movements, all of one state, and that state's height.
+/// Returns a document as of `at_ms` with its goods and movements, all of one state, and that
+/// state's height.
 async fn ask(
     node: &dyn NodePort,
     digest: Hash,
@@ -214,7 +217,8 @@ async fn ask(
         let view = view(current, &Removals::new(node.former_members().await?), as_of.time_ms);
         return Ok((Some(DocumentView { as_of: Some(as_of), ..view }), as_of.height));
     }
-    // Logs only grow and each block has its own time, so `recorded_ms` excludes what was committed meanwhile.
+    // Logs only grow and each block has its own time, so `recorded_ms` excludes what was committed
+    // meanwhile.
     let height = as_of.height;
     let recorded_ms = as_of.time_ms;
     let history = logs::read(node, "history", digest).await?;
@@ -237,7 +241,8 @@ async fn ask(
     Ok((view, height))
 }
 
-/// Where the goods of a carnet are, and in which state. This node's state is as new as the answer about the carnet.
+/// Where the goods of a carnet are, and in which state. This node's state is as new as the answer
+/// about the carnet.
 async fn goods(node: &dyn NodePort, carnet: Hash) -> Result<(Vec<GoodsView>, AsOf), ApiError> {
     let query = CarnetQuery { carnet };
     let (answer, as_of): (CarnetAnswer, AsOf) =

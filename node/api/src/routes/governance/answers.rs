@@ -73,7 +73,8 @@ pub(crate) struct ProposalDetail {
 /// One value before and after a proposal.
 #[derive(Serialize, ToSchema)]
 struct ProposalChange {
-    /// `member`, `node`, `parameter`, `contract`, `policy`, `protocol`, or `proposal` for a cancellation.
+    /// `member`, `node`, `parameter`, `contract`, `policy`, `protocol`, or `proposal` for a
+    /// cancellation.
     subject: &'static str,
     /// Id or name of the subject; empty for the protocol version.
     name: String,
@@ -163,8 +164,8 @@ struct ProposalNodeInstall {
 /// A finding of the pre-flight check.
 #[derive(Serialize, ToSchema)]
 pub(super) struct ProposalWarning {
-    /// `proposal-conflict`, `would-lose-quorum` or `would-lose-history`; for a caution, `no-fault-tolerance` or
-    /// `stops-channel`.
+    /// `proposal-conflict`, `would-lose-quorum` or `would-lose-history`; for a caution,
+    /// `no-fault-tolerance` or `stops-channel`.
     code: &'static str,
     /// The cause.
     message: String,
@@ -301,8 +302,8 @@ fn new_keys(action: &Action) -> Vec<ProposalKey> {
 fn installs(proposal: &Proposal, configuration: &Configuration) -> ProposalInstalls {
     let mut configuration = configuration.clone();
     if let Some(closed_ms) = proposal.closed_ms {
-        // A closed proposal shows the nodes of its time. The registry has no registration times, but later nodes have
-        // higher ids.
+        // A closed proposal shows the nodes of its time. The registry has no registration times,
+        // but later nodes have higher ids.
         let newest = proposal.installs.iter().map(|it| it.node).max().unwrap_or(u64::MAX);
         configuration.nodes.retain(|node| node.id <= newest);
         for node in &mut configuration.nodes {

@@ -23,7 +23,8 @@ const STAYS_IN_CHANNEL: &str = "stays-in-channel";
 /// What this node knows beyond the channel's ledger.
 pub(super) struct Surroundings {
     pub(super) nodes: Vec<NodeView>,
-    /// In `main`, the node's additional channels: a node that `main` retires stops serving them too.
+    /// In `main`, the node's additional channels: a node that `main` retires stops serving them
+    /// too.
     channels: Vec<(String, Configuration)>,
     /// For each member that a pending proposal removes, the number of its records at this node.
     copies: BTreeMap<MemberId, u64>,
@@ -34,7 +35,8 @@ impl Surroundings {
         let mut channels = Vec::new();
         if app.siblings.main().is_some_and(|it| it.node.channel() == app.node.channel()) {
             for (name, channel) in app.additional_channels() {
-                // A broken channel must not stop the governance of `main`; the list of differences reports it.
+                // A broken channel must not stop the governance of `main`; the list of differences
+                // reports it.
                 if let Some(channel) = channel
                     && let Ok(state) = channel.governance.state().await
                 {
@@ -115,7 +117,8 @@ impl Surroundings {
         fragile.into_iter().chain(stopped).chain(staying).chain(records).collect()
     }
 
-    /// Returns a blocking warning for each additional channel that the change would stop permanently.
+    /// Returns a blocking warning for each additional channel that the change would stop
+    /// permanently.
     pub(super) fn lost_channels(
         &self,
         before: &Configuration,
@@ -131,7 +134,8 @@ impl Surroundings {
         self.stopped(before, after, false).map(warning).collect()
     }
 
-    /// Returns the channels, `recoverable` or not, whose quorum needs a node that the change retires.
+    /// Returns the channels, `recoverable` or not, whose quorum needs a node that the change
+    /// retires.
     fn stopped(
         &self,
         before: &Configuration,

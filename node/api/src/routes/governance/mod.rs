@@ -27,7 +27,8 @@ use crate::{
     ports::port::{NodePort, OfficerCall, Wait},
 };
 
-/// Time for a call to be executed. With the checks and endorsements before it, a request stays within its deadline.
+/// Time for a call to be executed. With the checks and endorsements before it, a request stays
+/// within its deadline.
 const COMMIT_WITHIN: Duration = Duration::from_secs(20);
 
 fn is_enabled(configuration: &Configuration) -> bool {

@@ -87,7 +87,8 @@ struct RootStatementAnswer {
     root: String,
     /// The members that signed.
     members: Vec<String>,
-    /// Number of transactions that a recovery discarded from the drafting node's Raft log; otherwise 0.
+    /// Number of transactions that a recovery discarded from the drafting node's Raft log;
+    /// otherwise 0.
     cut_off: u64,
     /// Height of the block that recorded the statement.
     height: u64,

@@ -1,4 +1,5 @@
-//! The pre-flight check of a proposal or of a node's replacement: what would go wrong if it took effect now.
+//! The pre-flight check of a proposal or of a node's replacement: what would go wrong if it took
+//! effect now.
 
 use axum::{Json, extract::State};
 use precinto_protocol::{
@@ -82,7 +83,8 @@ pub(super) fn warnings(
     }
 }
 
-/// Refuses a proposal that has a warning. The error names all warnings, because `force` overrides all of them.
+/// Refuses a proposal that has a warning. The error names all warnings, because `force` overrides
+/// all of them.
 pub(super) async fn check(
     app: &AppState,
     proposal: &Proposal,
@@ -159,8 +161,9 @@ fn lost_history(after: &Configuration, nodes: &[NodeView]) -> Option<Objection> 
     Some(Objection { code: codes::WOULD_LOSE_HISTORY, message })
 }
 
-/// A retired voter stops immediately, whereas a demoted voter still helps the old group to commit the change. A promoted
-/// node does not count, because it may catch up only after the others have left.
+/// A retired voter stops immediately, whereas a demoted voter still helps the old group to commit
+/// the change. A promoted node does not count, because it may catch up only after the others have
+/// left.
 fn lost_quorum(
     before: &Configuration,
     after: &Configuration,

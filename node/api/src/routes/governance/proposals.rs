@@ -38,8 +38,8 @@ use crate::{
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ProposalsParams {
-    /// Only proposals with this status: `open`, `accepted`, `enacted`, `rejected`, `expired`, `failed`
-    /// or `withdrawn`.
+    /// Only proposals with this status: `open`, `accepted`, `enacted`, `rejected`, `expired`,
+    /// `failed` or `withdrawn`.
     status: Option<String>,
     /// Only proposals with a lower number: the `next` of the previous page.
     before: Option<u64>,
@@ -135,8 +135,8 @@ pub(crate) async fn preview(
 
 /// Opens a proposal, and waits for the commit.
 ///
-/// Proposing is not a ballot. Without `force`, the node refuses a proposal that has a warning, or that
-/// names a module which the node lacks. Requires the role `admin`.
+/// Proposing is not a ballot. Without `force`, the node refuses a proposal that has a warning, or
+/// that names a module which the node lacks. Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/proposals", operation_id = "create_proposal", tag = "governance",
     request_body = GovernanceProposalForm,
@@ -177,8 +177,8 @@ async fn checked_terms(app: &AppState, form: GovernanceProposalForm) -> Result<V
 
 /// Casts the ballot of the caller's member, and waits for the commit.
 ///
-/// A ballot is final. Without `force`, the node refuses a yes vote on a proposal that has a warning.
-/// Requires the role `admin`.
+/// A ballot is final. Without `force`, the node refuses a yes vote on a proposal that has a
+/// warning. Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/proposals/{id}/ballot", operation_id = "cast_ballot", tag = "governance",
     params(("id" = u64, Path, description = "Number of the proposal")),

@@ -17,7 +17,8 @@ pub(crate) struct EncodedSeal {
     seal: String,
 }
 
-/// Returns the pending seal with the cosignatures of nodes, to which members add those of their root keys.
+/// Returns the pending seal with the cosignatures of nodes, to which members add those of their
+/// root keys.
 #[utoipa::path(
     get, path = "/v1/governance/seal", operation_id = "draft_seal", tag = "governance",
     responses((status = 200, description = "The incomplete seal", body = EncodedSeal)),
@@ -28,7 +29,8 @@ pub(crate) async fn draft(State(app): State<AppState>) -> Result<Json<EncodedSea
     Ok(Json(EncodedSeal { seal: Base64::encode_string(&cbor::encode(&seal)) }))
 }
 
-/// Submits a seal that more than half of the members of the signer set in force have signed, and waits for the commit.
+/// Submits a seal that more than half of the members of the signer set in force have signed, and
+/// waits for the commit.
 ///
 /// Requires the role `admin`.
 #[utoipa::path(

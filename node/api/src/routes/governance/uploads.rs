@@ -78,8 +78,9 @@ pub(crate) async fn module(
 
 /// Submits a root statement, and waits for the commit.
 ///
-/// This node must have the statement's module. If the statement activates a protocol version, every active
-/// node must be running a release that executes it. A recovery is applied offline instead. Requires the role `admin`.
+/// This node must have the statement's module. If the statement activates a protocol version, every
+/// active node must be running a release that executes it. A recovery is applied offline instead.
+/// Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/governance/root-statements", operation_id = "submit_root_statement", tag = "governance",
     request_body = RootStatementForm,
@@ -100,7 +101,8 @@ pub(crate) async fn root_statement(
     Ok(Json(RootAnswer { transaction: id.to_string(), height: outcome.height }))
 }
 
-/// Submits a request to rotate a member's root key or to enrol an admin key, and waits for the commit.
+/// Submits a request to rotate a member's root key or to enrol an admin key, and waits for the
+/// commit.
 ///
 /// The request may be that of any member. Requires the role `admin`.
 #[utoipa::path(

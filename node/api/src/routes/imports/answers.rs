@@ -53,18 +53,21 @@ pub(crate) struct ImportPreviewAnswer {
     /// For entries: the parties that the headings name.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) parties: Vec<ImportPartyAnswer>,
-    /// For entries: the `role` to pass to the check: the requested one, or else that of the chosen party.
+    /// For entries: the `role` to pass to the check: the requested one, or else that of the chosen
+    /// party.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) role: Option<String>,
     /// Headings of the columns that are not read.
     pub(super) unread: Vec<String>,
-    /// For authorizations: the unread columns with values that the mapping does not ignore. Ask the user about each before granting.
+    /// For authorizations: the unread columns with values that the mapping does not ignore. Ask the
+    /// user about each before granting.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) unknown: Vec<ImportColumnAnswer>,
     /// Facts about the reading that the user should check.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) notices: Vec<ImportNoticeAnswer>,
-    /// Present if the columns do not fit, or the file needs a decision. There are no rows then: change the mapping and try again.
+    /// Present if the columns do not fit, or the file needs a decision. There are no rows then:
+    /// change the mapping and try again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) problem: Option<ImportProblemAnswer>,
     /// With `problem`: the required fields that have no source.
@@ -73,7 +76,8 @@ pub(crate) struct ImportPreviewAnswer {
     /// The draft of a mapping, if the request asked for one and the file is a table.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) draft: Option<ImportDraftAnswer>,
-    /// The rows by line. For a reference table: only the first 100 rows with codes, and the bad rows.
+    /// The rows by line. For a reference table: only the first 100 rows with codes, and the bad
+    /// rows.
     #[serde(deserialize_with = "no_rows")]
     pub(super) rows: Vec<ImportRowAnswer>,
     /// Number of rows in the file.
@@ -81,10 +85,12 @@ pub(crate) struct ImportPreviewAnswer {
     /// For a reference table: SHA-256 of the file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) digest: Option<String>,
-    /// For a reference table without errors: the `source` to publish, which has the file's layout if it needs one.
+    /// For a reference table without errors: the `source` to publish, which has the file's layout
+    /// if it needs one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) source: Option<String>,
-    /// For a reference table with errors: present if `table.skip_bad` settles them. Up to 20 lines are listed, as `accept_rows`.
+    /// For a reference table with errors: present if `table.skip_bad` settles them. Up to 20 lines
+    /// are listed, as `accept_rows`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) remedy: Option<RemedyAnswer>,
 }
@@ -106,12 +112,13 @@ pub(crate) struct ImportColumnAnswer {
 /// A fact about the reading of a file.
 #[derive(Serialize, ToSchema, Deserialize)]
 pub(crate) struct ImportNoticeAnswer {
-    /// Kind of notice, such as `guessed-encoding`, `spelling`, `skipped-rows`, `equal-rows`, `other-sheets` or `notes`.
+    /// Kind of notice, such as `guessed-encoding`, `spelling`, `skipped-rows`, `equal-rows`,
+    /// `other-sheets` or `notes`.
     code: String,
     /// The fact, for people.
     detail: String,
-    /// For `spelling`: how `value` is read (`day-first`, `month-first`, `decimal-point`, `decimal-comma`), or that the
-    /// file has two conventions (`mixed-dates`, `mixed-decimals`).
+    /// For `spelling`: how `value` is read (`day-first`, `month-first`, `decimal-point`,
+    /// `decimal-comma`), or that the file has two conventions (`mixed-dates`, `mixed-decimals`).
     #[serde(skip_serializing_if = "Option::is_none")]
     cause: Option<String>,
     /// The value that the notice concerns, or the list with which `detail` ends.
@@ -166,32 +173,35 @@ pub(crate) struct ImportProblemAnswer {
 pub(crate) struct ImportRowAnswer {
     /// Lines of the file, from 1.
     pub(super) lines: Vec<u64>,
-    /// Position of the first row among the rows, from 1. Present if rows share a line, as in compact JSON.
+    /// Position of the first row among the rows, from 1. Present if rows share a line, as in
+    /// compact JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) position: Option<u32>,
     /// For a declaration with errors: its reference, if the rows have one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) reference: Option<String>,
-    /// The errors. A row with errors has neither `request` nor `document`. It has a `status_change` if it is in conflict
-    /// and states a suspension or an end: send that request all the same.
+    /// The errors. A row with errors has neither `request` nor `document`. It has a `status_change`
+    /// if it is in conflict and states a suspension or an end: send that request all the same.
     pub(super) errors: Vec<ImportErrorAnswer>,
-    /// For authorizations, compared with the ledger: `new`, `amend`, `unchanged` or `conflict`. With `statuses`, also
-    /// `status`: the row has a `status_change` and no `request`.
+    /// For authorizations, compared with the ledger: `new`, `amend`, `unchanged` or `conflict`.
+    /// With `statuses`, also `status`: the row has a `status_change` and no `request`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) verdict: Option<&'static str>,
-    /// With `amend`: `renewal`, `extension` (after the last day), `correction` (of the first day), or `consent` (only its
-    /// withdrawal, after the end). Absent for other amendments.
+    /// With `amend`: `renewal`, `extension` (after the last day), `correction` (of the first day),
+    /// or `consent` (only its withdrawal, after the end). Absent for other amendments.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) amendment: Option<&'static str>,
-    /// With `amend`: the spans after the row's last day that keep their status, if the request is sent now. Warn the user.
+    /// With `amend`: the spans after the row's last day that keep their status, if the request is
+    /// sent now. Warn the user.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub(super) kept: Vec<KeptStatusAnswer>,
-    /// With `new`: another member that has granted this number to this operator. Warn the user: the file may be a copy of
-    /// that partner's list, and a grant can only be undone by an annulment.
+    /// With `new`: another member that has granted this number to this operator. Warn the user: the
+    /// file may be a copy of that partner's list, and a grant can only be undone by an annulment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) partner: Option<String>,
-    /// With the cause `number-taken`: the authorization that the ledger has under another identifier.
+    /// With the cause `number-taken`: the authorization that the ledger has under another
+    /// identifier.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) recorded: Option<ImportRecordedAnswer>,
     /// For authorizations: the differences from the ledger, for people.
@@ -201,8 +211,8 @@ pub(crate) struct ImportRowAnswer {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub(super) differences: Vec<ImportDifferenceAnswer>,
-    /// For authorizations: `proposed` if the row's name already awaits approval, or `not-stored` if the import cannot file
-    /// the name; `change` then ends with the reason.
+    /// For authorizations: `proposed` if the row's name already awaits approval, or `not-stored` if
+    /// the import cannot file the name; `change` then ends with the reason.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) name_status: Option<&'static str>,
     /// With `not-stored`: the reason.
@@ -215,20 +225,24 @@ pub(crate) struct ImportRowAnswer {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     pub(super) request: Option<Box<RawValue>>,
-    /// For authorizations, with `statuses`: what the import does about a status that differs from the ledger.
+    /// For authorizations, with `statuses`: what the import does about a status that differs from
+    /// the ledger.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) status_change: Option<ImportStatusAnswer>,
     /// For entries: the row's value; empty if the row has values only in other columns.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) entry: Option<String>,
-    /// For entries: all values of the row, in the order of `columns`, without empty ones at the end.
+    /// For entries: all values of the row, in the order of `columns`, without empty ones at the
+    /// end.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     pub(super) cells: Vec<String>,
-    /// For authorizations and reference tables: the values as they were understood, by name. For entries: the row of a check.
+    /// For authorizations and reference tables: the values as they were understood, by name. For
+    /// entries: the row of a check.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) understood: Option<BTreeMap<String, String>>,
-    /// The record to file, or the declaration to score. For authorizations: the `aeo` record, unless it already has the row's name.
+    /// The record to file, or the declaration to score. For authorizations: the `aeo` record,
+    /// unless it already has the row's name.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     pub(super) document: Option<Box<RawValue>>,
@@ -244,7 +258,8 @@ pub(crate) struct ImportRecordedAnswer {
     pub(super) number: String,
     /// The operator's lookup tag.
     pub(super) operator: String,
-    /// The scheme, a space and the identifier. Absent unless the ledger or a record that the caller may read has it.
+    /// The scheme, a space and the identifier. Absent unless the ledger or a record that the caller
+    /// may read has it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) identifier: Option<String>,
     /// The newest version, which a change names in `follows`.
@@ -256,8 +271,9 @@ pub(crate) struct ImportRecordedAnswer {
 /// A field of an authorization that a row changes.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ImportDifferenceAnswer {
-    /// `valid_from`, `types`, `roles`, `valid_until`, `consent`, `publish` or `name`. Also `identifier`, which the `aeo`
-    /// record gains after a merger, and `number`, if the row applies to a successor.
+    /// `valid_from`, `types`, `roles`, `valid_until`, `consent`, `publish` or `name`. Also
+    /// `identifier`, which the `aeo` record gains after a merger, and `number`, if the row applies
+    /// to a successor.
     field: &'static str,
     /// The present value, as a list writes it.
     from: String,
@@ -268,21 +284,21 @@ pub(crate) struct ImportDifferenceAnswer {
 /// A change of status that a row causes, or the reason why it causes none.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ImportStatusAnswer {
-    /// With `request`: `suspend`, `grant-suspended`, `reinstate` or `revoke`. Without it: `proposal-pending`,
-    /// `already-recorded`, `kept`, `expired` or `not-granted`.
+    /// With `request`: `suspend`, `grant-suspended`, `reinstate` or `revoke`. Without it:
+    /// `proposal-pending`, `already-recorded`, `kept`, `expired` or `not-granted`.
     code: &'static str,
     /// The same for people.
     detail: String,
-    /// The day (UTC) on which the suspension or reinstatement began that the change ends. Show it prominently: an outdated
-    /// list would undo a colleague's decision.
+    /// The day (UTC) on which the suspension or reinstatement began that the change ends. Show it
+    /// prominently: an outdated list would undo a colleague's decision.
     #[serde(skip_serializing_if = "Option::is_none")]
     undoes: Option<String>,
-    /// The time from which the change counts, Unix time in milliseconds: the row's `status_since`, within the contract's
-    /// limits. If absent, the change counts from its recording.
+    /// The time from which the change counts, Unix time in milliseconds: the row's `status_since`,
+    /// within the contract's limits. If absent, the change counts from its recording.
     #[serde(skip_serializing_if = "Option::is_none")]
     effective_ms: Option<u64>,
-    /// The row of `POST /v1/aeo/authorizations/batch` that makes the change. If the row has a `request` too, send this one
-    /// only after that one is committed.
+    /// The row of `POST /v1/aeo/authorizations/batch` that makes the change. If the row has a
+    /// `request` too, send this one only after that one is committed.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     request: Option<Box<RawValue>>,
@@ -307,7 +323,8 @@ impl From<StatusChange> for ImportStatusAnswer {
 pub(crate) struct ImportErrorAnswer {
     /// Line of the file, from 1.
     line: u64,
-    /// Position of the row among the rows, from 1. Present if rows share a line, as in compact JSON.
+    /// Position of the row among the rows, from 1. Present if rows share a line, as in compact
+    /// JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
     position: Option<u32>,
     /// Heading of the column; empty if the error concerns the whole row.
@@ -318,12 +335,13 @@ pub(crate) struct ImportErrorAnswer {
     reason: String,
     /// Suggested action; empty if `reason` includes it.
     hint: String,
-    /// Stable code of the cause, such as `check-digit` or `ambiguous-date`: see docs/using/IMPORT.md. Earlier
-    /// releases have one only for validation errors.
+    /// Stable code of the cause, such as `check-digit` or `ambiguous-date`: see
+    /// docs/using/IMPORT.md. Earlier releases have one only for validation errors.
     #[schema(required = false)]
     code: String,
-    /// For the code `conflict`: the kind of conflict, such as `number-taken`; see docs/using/IMPORT.md. Or else `rejected`:
-    /// the row's request failed in a simulation, and `code` is that of the API's error.
+    /// For the code `conflict`: the kind of conflict, such as `number-taken`; see
+    /// docs/using/IMPORT.md. Or else `rejected`: the row's request failed in a simulation, and
+    /// `code` is that of the API's error.
     #[serde(skip_serializing_if = "Option::is_none")]
     cause: Option<&'static str>,
     /// The option to which the hint refers.
@@ -361,7 +379,8 @@ impl ImportPreviewAnswer {
         }
     }
 
-    /// Lists the `known` fields, then further list entries among the `bound` fields, each with its column.
+    /// Lists the `known` fields, then further list entries among the `bound` fields, each with its
+    /// column.
     pub(super) fn set_fields(&mut self, known: Vec<(String, bool)>, bound: Vec<(String, String)>) {
         let field = |(name, required)| ImportFieldAnswer { name, required, column: None };
         self.fields = known.into_iter().map(field).collect();

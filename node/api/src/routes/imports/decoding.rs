@@ -1,4 +1,5 @@
-//! The part of a preview that runs in a decoder process: everything that reads the file or applies the mapping.
+//! The part of a preview that runs in a decoder process: everything that reads the file or applies
+//! the mapping.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -103,8 +104,8 @@ pub(super) fn send_errors(errors: &[RowError], output: &mut Output) {
     }
 }
 
-/// Returns the preview without rows, its finished rows, and the authorizations to compare with the ledger.
-/// A table of records needs a `checker`.
+/// Returns the preview without rows, its finished rows, and the authorizations to compare with the
+/// ledger. A table of records needs a `checker`.
 pub(super) fn receive(
     child: &mut Child,
     mut checker: Option<Checker>,

@@ -15,11 +15,13 @@ use super::answers::{ImportColumnAnswer, ImportProblemAnswer};
 /// A mapping for the user to complete and confirm.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub(crate) struct ImportDraftAnswer {
-    /// The request's mapping, with the proposals and the known translations. It has `draft: true`, and no preview returns
-    /// rows for it until the user has confirmed it and the client has removed that key.
+    /// The request's mapping, with the proposals and the known translations. It has `draft: true`,
+    /// and no preview returns rows for it until the user has confirmed it and the client has
+    /// removed that key.
     #[schema(value_type = Object)]
     mapping: Value,
-    /// The columns of the file. Each `heading` is the name that a mapping uses, such as `#7` for a column without a heading.
+    /// The columns of the file. Each `heading` is the name that a mapping uses, such as `#7` for a
+    /// column without a heading.
     columns: Vec<ImportColumnAnswer>,
     /// The fields that have a source, and then those that need one.
     fields: Vec<ImportDraftFieldAnswer>,
@@ -32,20 +34,23 @@ pub(crate) struct ImportDraftAnswer {
 pub(crate) struct ImportDraftFieldAnswer {
     /// Name of the field, as a mapping writes it.
     name: String,
-    /// `given` by the request's mapping or an exact heading; `proposed` by the draft, in its source or its translations;
-    /// `required`, and without a source; or `conditional`: without a source, and required only under its `condition`.
+    /// `given` by the request's mapping or an exact heading; `proposed` by the draft, in its source
+    /// or its translations; `required`, and without a source; or `conditional`: without a source,
+    /// and required only under its `condition`.
     state: String,
     /// The column that supplies the field, if it is a single one.
     #[serde(skip_serializing_if = "Option::is_none")]
     column: Option<String>,
     /// The allowed values; empty unless they are few.
     allowed: Vec<String>,
-    /// The different values of a coded column, up to 1000; empty if the import understands all of them as they are.
+    /// The different values of a coded column, up to 1000; empty if the import understands all of
+    /// them as they are.
     codes: Vec<ImportDraftCodeAnswer>,
     /// The other field whose values require this one.
     #[serde(skip_serializing_if = "Option::is_none")]
     condition: Option<ImportDraftConditionAnswer>,
-    /// The `when` that a constant for this field needs, because it describes a column that some rows leave empty.
+    /// The `when` that a constant for this field needs, because it describes a column that some
+    /// rows leave empty.
     #[serde(skip_serializing_if = "Option::is_none")]
     when: Option<String>,
     /// For an open field: the rules among which the user may choose, from the likeliest.
@@ -74,7 +79,8 @@ pub(crate) struct ImportDraftConditionAnswer {
 }
 
 impl ImportDraftAnswer {
-    /// Returns the draft for a file, unless the file is not a table, which the preview itself reports.
+    /// Returns the draft for a file, unless the file is not a table, which the preview itself
+    /// reports.
     pub(super) fn of(file: &[u8], kind: Kind, mapping: &Mapping) -> Option<ImportDraftAnswer> {
         let Draft { mapping, columns, fields, questions, .. } =
             Draft::new(Cursor::new(file), kind, mapping).ok()?;

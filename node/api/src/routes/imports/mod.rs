@@ -52,54 +52,63 @@ use crate::{
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ImportForm {
-    /// The file in base64, at most 32 MiB when decoded: CSV, TSV, XLSX, XLS, ODS, JSON or JSON Lines. For
-    /// `authorizations`, also XML that follows the structure of the WCO's AEO Master Data. For `entries`, text or a workbook.
+    /// The file in base64, at most 32 MiB when decoded: CSV, TSV, XLSX, XLS, ODS, JSON or JSON
+    /// Lines. For `authorizations`, also XML that follows the structure of the WCO's AEO Master
+    /// Data. For `entries`, text or a workbook.
     #[schema(example = "Y29kZQpVWU1WRAo=")]
     file: String,
-    /// Reading options and the source of each field, with the keys of a mapping file (docs/using/IMPORT.md).
-    /// A reference table takes only `sheet`, `heading_row`, `encoding` and `separator`.
+    /// Reading options and the source of each field, with the keys of a mapping file
+    /// (docs/using/IMPORT.md). A reference table takes only `sheet`, `heading_row`, `encoding` and
+    /// `separator`.
     #[schema(value_type = Option<Object>)]
     #[serde(default, deserialize_with = "bounded_mapping")]
     mapping: Option<Mapping>,
     /// For `authorizations`: accept Mexican RFCs whose check digit does not fit.
     #[serde(default)]
     accept_irregular_rfc: bool,
-    /// For `authorizations`: apply the statuses of the list, with this reason class. A row whose status differs from the
-    /// ledger then has a `status_change` in place of an error.
+    /// For `authorizations`: apply the statuses of the list, with this reason class. A row whose
+    /// status differs from the ledger then has a `status_change` in place of an error.
     statuses: Option<String>,
     /// For `authorizations`: let a row return to the terms of an earlier version.
     #[serde(default)]
     restore: bool,
-    /// For `authorizations`: report differing terms and names, but return no request that amends them.
+    /// For `authorizations`: report differing terms and names, but return no request that amends
+    /// them.
     #[serde(default)]
     no_amend: bool,
-    /// For `authorizations`: whether a new first day renews an authorization (`renew`) or corrects a mistyped one
-    /// (`correct`), if the row's last day is not later too. Without it, such a row is in conflict.
+    /// For `authorizations`: whether a new first day renews an authorization (`renew`) or corrects
+    /// a mistyped one (`correct`), if the row's last day is not later too. Without it, such a row
+    /// is in conflict.
     first_day: Option<String>,
-    /// For `authorizations`: the reason class of `POST /v1/aeo/authorizations/missing`. A row then reinstates an
-    /// authorization that was suspended for its absence from a list.
+    /// For `authorizations`: the reason class of `POST /v1/aeo/authorizations/missing`. A row then
+    /// reinstates an authorization that was suspended for its absence from a list.
     suspend_missing: Option<String>,
-    /// For `authorizations`: the numbers of the rows that end a suspension in spite of the error `status-undated`.
+    /// For `authorizations`: the numbers of the rows that end a suspension in spite of the error
+    /// `status-undated`.
     #[serde(default)]
     reinstate: Vec<String>,
     /// For `authorizations`: the numbers of the rows that are imported without ending a suspension.
     #[serde(default)]
     keep_suspended: Vec<String>,
-    /// For `authorizations` and records: also return the `draft` of a mapping that completes `mapping`.
+    /// For `authorizations` and records: also return the `draft` of a mapping that completes
+    /// `mapping`.
     #[serde(default)]
     draft: bool,
-    /// For `entries`: the heading of the column to read, or its position from 1. Default: the only or best column.
+    /// For `entries`: the heading of the column to read, or its position from 1. Default: the only
+    /// or best column.
     column: Option<String>,
-    /// For `entries`: the column of `identifier`, `number`, `name` or `country`, or an empty text to read none. Default:
-    /// the columns whose headings describe the same party as `column`.
+    /// For `entries`: the column of `identifier`, `number`, `name` or `country`, or an empty text
+    /// to read none. Default: the columns whose headings describe the same party as `column`.
     #[serde(default)]
     parts: BTreeMap<String, String>,
-    /// For `entries`: the supply chain role to check. Without `column`, it chooses among several parties.
+    /// For `entries`: the supply chain role to check. Without `column`, it chooses among several
+    /// parties.
     role: Option<String>,
     /// Required for `table`: the version as which the file would be published.
     table: Option<ImportTableForm>,
-    /// For `declarations`: the value of each field that no column supplies, such as `direction`, `transport_mode`,
-    /// `hs_edition` or `exporter/scheme`. `currency` applies to every amount, and `operator_scheme` to every operator.
+    /// For `declarations`: the value of each field that no column supplies, such as `direction`,
+    /// `transport_mode`, `hs_edition` or `exporter/scheme`. `currency` applies to every amount, and
+    /// `operator_scheme` to every operator.
     #[schema(value_type = Option<std::collections::BTreeMap<String, String>>)]
     #[serde(default, deserialize_with = "bounded_mapping")]
     defaults: Option<Defaults>,
@@ -216,8 +225,8 @@ impl Slot {
             .map_err(|_| preview_timed_out("the upload", PREVIEW_UPLOAD_TIMEOUT))?
     }
 
-    /// Runs work on a blocking thread. The slot stays taken until the work ends, even if the request
-    /// ends first.
+    /// Runs work on a blocking thread. The slot stays taken until the work ends, even if the
+    /// request ends first.
     pub(super) async fn run<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
@@ -241,13 +250,15 @@ impl From<Error> for ApiError {
 
 /// Reads a table and reports what an import would do.
 ///
-/// The request changes nothing. To import, send each row's `request` to the batch of authorizations, and
-/// file each `document`; control results are filed with `complete=true`. The caller needs the role that
-/// the import needs. An unreadable file is refused with `bad-file`, and a file with more than 200,000
-/// rows or 128 MiB of results, or that needs too much memory or time, with `too-many-items`.
+/// The request changes nothing. To import, send each row's `request` to the batch of
+/// authorizations, and file each `document`; control results are filed with `complete=true`. The
+/// caller needs the role that the import needs. An unreadable file is refused with `bad-file`, and
+/// a file with more than 200,000 rows or 128 MiB of results, or that needs too much memory or time,
+/// with `too-many-items`.
 ///
-/// The kind `declarations` converts a table for `POST /v1/analytics/score`, and needs the same role as that route.
-/// The kind `entries` reads up to 10,000 rows of a manifest for `POST /v1/aeo/check`, for any account.
+/// The kind `declarations` converts a table for `POST /v1/analytics/score`, and needs the same role
+/// as that route. The kind `entries` reads up to 10,000 rows of a manifest for
+/// `POST /v1/aeo/check`, for any account.
 #[utoipa::path(
     post, path = "/v1/imports/{kind}", operation_id = "preview_import", tag = "imports",
     params(("kind" = String, Path, description = "`authorizations`, `declarations`, `entries`, `table` (the file of a reference table), or a record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`", example = "authorizations")),

@@ -1,6 +1,7 @@
 //! The company names of a list, as changes to the member's `aeo` records.
 //!
-//! A name that cannot be filed does not make its row invalid: the authorization does not depend on it.
+//! A name that cannot be filed does not make its row invalid: the authorization does not depend on
+//! it.
 
 use std::collections::BTreeMap;
 
@@ -80,7 +81,8 @@ impl<'a> Names<'a> {
         Ok(())
     }
 
-    /// Adds to each row the record that stores its name, or the reason why the name cannot be stored.
+    /// Adds to each row the record that stores its name, or the reason why the name cannot be
+    /// stored.
     pub(super) async fn add(
         &self,
         rows: Vec<(&Row, &Facts, &mut ImportRowAnswer)>,
@@ -148,7 +150,8 @@ impl<'a> Names<'a> {
         Ok(())
     }
 
-    /// Returns the newest version of a row's record, which is 0 if there is none, and the decision on the name.
+    /// Returns the newest version of a row's record, which is 0 if there is none, and the decision
+    /// on the name.
     async fn decide(
         &self,
         row: &Row,

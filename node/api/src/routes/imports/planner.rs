@@ -1,4 +1,5 @@
-//! Fetches the inputs of [`Plan::of`] and the contract's result, for previews and for the rows that a client has read.
+//! Fetches the inputs of [`Plan::of`] and the contract's result, for previews and for the rows that
+//! a client has read.
 
 use std::collections::BTreeSet;
 
@@ -32,10 +33,12 @@ use crate::{
     state::AppState,
 };
 
-/// Rows whose requests are simulated together. A simulation holds one of the places that endorsements need.
+/// Rows whose requests are simulated together. A simulation holds one of the places that
+/// endorsements need.
 const CHUNK: usize = 64;
 
-/// Times that a row is planned if a colleague changes its authorization between the plan and the simulation.
+/// Times that a row is planned if a colleague changes its authorization between the plan and the
+/// simulation.
 const ATTEMPTS: usize = 4;
 
 /// Successors that one row may pass.
@@ -174,7 +177,8 @@ impl Planner<'_> {
         Ok((all_facts, plans))
     }
 
-    /// Returns, for each plan, the error with which the batch route or the contract would refuse its first request.
+    /// Returns, for each plan, the error with which the batch route or the contract would refuse
+    /// its first request.
     async fn simulate(&self, plans: &[Planned]) -> Result<Vec<Option<ApiError>>, ApiError> {
         let mut calls = Vec::new();
         let mut results = Vec::with_capacity(plans.len());
@@ -267,7 +271,8 @@ impl Planner<'_> {
         Ok(facts)
     }
 
-    /// Returns the identifier of an authorization, if the ledger has it or the caller may read it in the `aeo` record.
+    /// Returns the identifier of an authorization, if the ledger has it or the caller may read it
+    /// in the `aeo` record.
     async fn identifier(&self, of: &Authorization) -> Option<(Scheme, String)> {
         let published = &of.terms.identifier;
         let keys = vec![aeo::names::key(of)];

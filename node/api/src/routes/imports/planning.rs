@@ -27,7 +27,8 @@ pub(crate) struct PlanForm {
     /// 1 to 1000 rows with different numbers.
     #[schema(value_type = Vec<PlanRow>)]
     rows: Vec<Box<RawValue>>,
-    /// Apply the statuses of the rows, with this reason class. Without it, a row whose status differs has an error.
+    /// Apply the statuses of the rows, with this reason class. Without it, a row whose status
+    /// differs has an error.
     statuses: Option<String>,
     /// Let a row return to the terms of an earlier version.
     #[serde(default)]
@@ -35,13 +36,14 @@ pub(crate) struct PlanForm {
     /// Report differing terms and names, but return no request that amends them.
     #[serde(default)]
     no_amend: bool,
-    /// Whether a new first day renews an authorization (`renew`) or corrects a mistyped one (`correct`), if the row's last
-    /// day is not later too. Without it, such a row is in conflict.
+    /// Whether a new first day renews an authorization (`renew`) or corrects a mistyped one
+    /// (`correct`), if the row's last day is not later too. Without it, such a row is in conflict.
     first_day: Option<String>,
-    /// The reason class of `POST /v1/aeo/authorizations/missing`. A row then reinstates an authorization that was suspended
-    /// for its absence from a list.
+    /// The reason class of `POST /v1/aeo/authorizations/missing`. A row then reinstates an
+    /// authorization that was suspended for its absence from a list.
     suspend_missing: Option<String>,
-    /// The sender of the XML message that has the rows. Another administration's message is refused with `partner-message`.
+    /// The sender of the XML message that has the rows. Another administration's message is refused
+    /// with `partner-message`.
     sender: Option<String>,
 }
 
@@ -80,18 +82,21 @@ pub(crate) struct PlanRow {
     /// Last day (UTC) of validity. If absent, the authorization has no end date.
     #[schema(format = Date, example = "2028-12-31")]
     valid_until: Option<String>,
-    /// Whether the holder consents to benefits abroad. If absent, a known authorization keeps its value, and a new one has `false`.
+    /// Whether the holder consents to benefits abroad. If absent, a known authorization keeps its
+    /// value, and a new one has `false`.
     consent: Option<bool>,
     /// Whether the identifier is on the ledger in plaintext. If absent, as for `consent`.
     publish: Option<bool>,
     /// The status that the list states.
     status: Option<PlanStatus>,
-    /// The user's decision on a row with the error `status-undated`: `reinstate` or `keep-suspended`.
+    /// The user's decision on a row with the error `status-undated`: `reinstate` or
+    /// `keep-suspended`.
     #[schema(example = "keep-suspended")]
     decision: Option<String>,
     /// The operator's legal name.
     name: Option<String>,
-    /// Whether the list's format cuts long names, so that the start of the recorded name counts as equal.
+    /// Whether the list's format cuts long names, so that the start of the recorded name counts as
+    /// equal.
     name_may_be_cut: Option<bool>,
     /// The registered address, for a new `aeo` record.
     address: Option<PlanAddress>,
@@ -155,7 +160,8 @@ pub(super) fn options(
     Ok(PlanOptions { statuses, restore, no_amend, first_day, suspend_missing })
 }
 
-/// Refuses a message that another administration sent: its import would grant that partner's authorizations again.
+/// Refuses a message that another administration sent: its import would grant that partner's
+/// authorizations again.
 pub(super) async fn check_sender(state: &AppState, sender: Option<&str>) -> Result<(), ApiError> {
     let Some(sender) = sender else { return Ok(()) };
     let own = state.node.member();
@@ -174,8 +180,9 @@ pub(super) async fn check_sender(state: &AppState, sender: Option<&str>) -> Resu
 
 /// Plans the import of rows of a list of authorizations.
 ///
-/// The request changes nothing. The node decides as in the preview of a file, and has the contract simulate the first
-/// request of each row. A row's name is planned only for an account with the role `officer`.
+/// The request changes nothing. The node decides as in the preview of a file, and has the contract
+/// simulate the first request of each row. A row's name is planned only for an account with the
+/// role `officer`.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/plan", operation_id = "plan_authorizations", tag = "imports",
     request_body = PlanForm,

@@ -22,8 +22,8 @@ pub(super) struct Survey {
 }
 
 impl Survey {
-    /// Reads a file, and refuses too many rows before an import keeps them in memory. `field` returns the
-    /// field that a heading names.
+    /// Reads a file, and refuses too many rows before an import keeps them in memory. `field`
+    /// returns the field that a heading names.
     pub(super) fn read(
         file: &[u8],
         mapping: &Mapping,
@@ -70,7 +70,8 @@ impl Survey {
         answer
     }
 
-    /// Returns the preview, without rows, of a table of records or declarations that has the `known` fields.
+    /// Returns the preview, without rows, of a table of records or declarations that has the
+    /// `known` fields.
     pub(super) fn summarized(
         self,
         summary: Summary,

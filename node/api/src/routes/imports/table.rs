@@ -35,10 +35,11 @@ pub(crate) struct ImportTableForm {
     /// Name that the table's maintainer uses for this version.
     #[schema(example = "2026-1")]
     label: String,
-    /// Source and licence of the table; may be empty. The response returns it with the file's layout. Without this
-    /// field, a file that needs a layout is refused.
+    /// Source and licence of the table; may be empty. The response returns it with the file's
+    /// layout. Without this field, a file that needs a layout is refused.
     source: Option<String>,
-    /// Headings or numbers (from 1) of the code columns; for a correlation table, the older edition first. Default: detected.
+    /// Headings or numbers (from 1) of the code columns; for a correlation table, the older edition
+    /// first. Default: detected.
     #[serde(default)]
     columns: Vec<String>,
     /// Whether the publisher accepts all bad rows. They admit no code, and the layout records that.

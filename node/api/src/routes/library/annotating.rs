@@ -32,8 +32,9 @@ use crate::{
 pub(crate) struct AnnotationsForm {
     /// Number of the version that the caller worked on.
     version: u32,
-    /// The table of labels; required for shapes if the record names none. Another table than the record's moves the scan,
-    /// if the labels of the other people's shapes have the same meanings there.
+    /// The table of labels; required for shapes if the record names none. Another table than the
+    /// record's moves the scan, if the labels of the other people's shapes have the same meanings
+    /// there.
     taxonomy: Option<LabelTableName>,
     /// The caller's shapes. An empty list states that the caller sees nothing.
     annotations: Vec<Drawn>,
@@ -41,9 +42,10 @@ pub(crate) struct AnnotationsForm {
 
 /// Replaces the caller's annotations on a scan of the caller's member.
 ///
-/// The node keeps the annotations of other people, computes agreement and consensus again, and files a new version. A changed
-/// answer ends an adjudication, whose shapes then count as one more answer. The error is `not-newest` if the record has changed
-/// since `version`. Requires the role `annotator` or `officer`.
+/// The node keeps the annotations of other people, computes agreement and consensus again, and
+/// files a new version. A changed answer ends an adjudication, whose shapes then count as one more
+/// answer. The error is `not-newest` if the record has changed since `version`. Requires the role
+/// `annotator` or `officer`.
 #[utoipa::path(
     put, path = "/v1/library/scans/{id}/annotations", operation_id = "annotate_scan", tag = "library",
     params(("id" = String, Path, description = "Id of the record"), WaitParams),
@@ -71,14 +73,17 @@ pub(crate) async fn annotate(
 pub(crate) struct AdjudicationForm {
     /// Number of the version that the caller examined.
     version: u32,
-    /// All final shapes of the scan. An empty list states that there is nothing. The shapes replace the caller's own answer.
+    /// All final shapes of the scan. An empty list states that there is nothing. The shapes replace
+    /// the caller's own answer.
     annotations: Option<Vec<Drawn>>,
     /// The table of labels, as for annotations.
     taxonomy: Option<LabelTableName>,
-    /// Without `annotations`: ids of the annotations that hold, at most one for each object that is not unanimous.
+    /// Without `annotations`: ids of the annotations that hold, at most one for each object that is
+    /// not unanimous.
     #[serde(default)]
     accept: Vec<String>,
-    /// Without `annotations`: ids of annotations at whose place there is nothing; one id for each such object is enough.
+    /// Without `annotations`: ids of annotations at whose place there is nothing; one id for each
+    /// such object is enough.
     #[serde(default)]
     reject: Vec<String>,
     /// Reason for the decision, at most 500 characters.
@@ -87,8 +92,8 @@ pub(crate) struct AdjudicationForm {
 
 /// Decides what a scan of the caller's member shows.
 ///
-/// Two other people must have annotated the scan. With `accept` and `reject`, the caller must not be the author of a disputed
-/// annotation. Requires the role `annotator` or `officer`.
+/// Two other people must have annotated the scan. With `accept` and `reject`, the caller must not
+/// be the author of a disputed annotation. Requires the role `annotator` or `officer`.
 #[utoipa::path(
     post, path = "/v1/library/scans/{id}/adjudication", operation_id = "adjudicate_scan", tag = "library",
     params(("id" = String, Path, description = "Id of the record"), WaitParams),

@@ -23,7 +23,8 @@ use crate::{
     state::AppState,
 };
 
-/// Length of a text in a filter, in bytes: a scanner's maker and model can have 500 characters each.
+/// Length of a text in a filter, in bytes: a scanner's maker and model can have 500 characters
+/// each.
 const MAX_FILTER_BYTES: usize = 4096;
 
 /// The conditions that a scan must meet, and the page.
@@ -35,11 +36,11 @@ pub(crate) struct ScanParams {
     member: Option<String>,
     /// Origin of the images: `real`, `staged` or `synthetic`.
     nature: Option<String>,
-    /// Category of an irregularity, such as `narcotics`; `none` for scans that are known to be clean, and `unknown`
-    /// for the other scans without one.
+    /// Category of an irregularity, such as `narcotics`; `none` for scans that are known to be
+    /// clean, and `unknown` for the other scans without one.
     threat: Option<String>,
-    /// Label of an annotation that was not rejected, named as in the outlines. A code that the member's own and common
-    /// tables lack matches that code in any table.
+    /// Label of an annotation that was not rejected, named as in the outlines. A code that the
+    /// member's own and common tables lack matches that code in any table.
     label: Option<String>,
     /// Maker and model of the scanner, as the report names them.
     scanner: Option<String>,
@@ -137,7 +138,8 @@ pub(crate) async fn list(
     Ok(Json(ScansAnswer { loading: progress(&state, page.indexing), content: page }))
 }
 
-/// Refuses a label that is in no published table and on no scan. Without a table, labels are free text.
+/// Refuses a label that is in no published table and on no scan. Without a table, labels are free
+/// text.
 async fn check_label(
     state: &AppState,
     tables: &Arc<LabelTables>,
@@ -199,7 +201,8 @@ pub(crate) async fn report(
 #[derive(Serialize, ToSchema)]
 #[schema(as = LabelTables)]
 pub(crate) struct LabelsAnswer {
-    /// The member's own tables, then the common ones, then those of partners. Each has its newest version first.
+    /// The member's own tables, then the common ones, then those of partners. Each has its newest
+    /// version first.
     tables: Vec<LabelTable>,
 }
 

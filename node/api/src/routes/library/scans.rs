@@ -118,7 +118,8 @@ pub(crate) struct TrainingScans {
 /// Lists the reference data that the caller's member owns, or receives for `risk-model-training`.
 ///
 /// Withdrawn records and withheld fields are left out. The client must still select by licence,
-/// review state and the meanings of the labels. The owners see each record as read; for the role `analyst`, as read for training.
+/// review state and the meanings of the labels. The owners see each record as read; for the role
+/// `analyst`, as read for training.
 #[utoipa::path(
     get, path = "/v1/library/training", operation_id = "list_training_scans", tag = "library", params(TrainingParams),
     responses((status = 200, description = "One page of records", body = TrainingScans)),

@@ -38,7 +38,8 @@ pub(crate) struct AgreeForm {
 
 /// Agrees with the annotations of another member's images, on behalf of the caller's member.
 ///
-/// The request applies to the annotations as this node received them. Requires the role `annotator`.
+/// The request applies to the annotations as this node received them. Requires the role
+/// `annotator`.
 #[utoipa::path(
     post, path = "/v1/records/reference-data/{id}/agree", operation_id = "agree_with_annotations", tag = "records",
     params(("id" = String, Path, description = "Id of the record"), WaitParams),

@@ -24,13 +24,15 @@ pub(super) struct Scope<'a> {
 /// The part of the answer that one document contributes.
 #[derive(Serialize, ToSchema)]
 pub(super) struct AnswerPart {
-    /// The rows, with the cells of `columns`. The rows about holders repeat for each version of a record: write them once.
+    /// The rows, with the cells of `columns`. The rows about holders repeat for each version of a
+    /// record: write them once.
     pub(super) rows: Vec<Vec<String>>,
-    /// What the rows omit: `record` for a partner's record, or `selection` for the reasons for a control or a withholding.
+    /// What the rows omit: `record` for a partner's record, or `selection` for the reasons for a
+    /// control or a withholding.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) left_out: Option<&'static str>,
-    /// For a partner's record: the onward transfers that its agreements permit, `with-consent` or `national-authorities`.
-    /// Empty if they forbid any.
+    /// For a partner's record: the onward transfers that its agreements permit, `with-consent` or
+    /// `national-authorities`. Empty if they forbid any.
     pub(super) onward: Vec<&'static str>,
 }
 

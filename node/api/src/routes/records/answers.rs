@@ -70,20 +70,21 @@ pub(crate) struct RecordAnswer {
     /// In the outline of a control result: its operators and goods. See the parameter `subjects`.
     #[serde(skip_serializing_if = "Option::is_none")]
     subject: Option<ControlSubject>,
-    /// State of this member's copy. `current`; `uncovered`: no agreement in force covers it; `withdrawn`; `replaced`: a
-    /// correction follows. Without a document also `expired`, after the retention period, and `erased`. Only a `current`
-    /// copy enters counts and training.
+    /// State of this member's copy. `current`; `uncovered`: no agreement in force covers it;
+    /// `withdrawn`; `replaced`: a correction follows. Without a document also `expired`, after the
+    /// retention period, and `erased`. Only a `current` copy enters counts and training.
     #[schema(example = "current", required = false)]
     state: &'static str,
     /// Present and true if the document has only the fields that its owner shares.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     partial: bool,
-    /// The fields that an agreement withholds of the document, as JSON pointers. The document may never have had them.
+    /// The fields that an agreement withholds of the document, as JSON pointers. The document may
+    /// never have had them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     withheld: Vec<String>,
-    /// Without a document: the number of the last version that this node holds of a partner's corrected record. That
-    /// version no longer holds, and `reference` is taken from it.
+    /// Without a document: the number of the last version that this node holds of a partner's
+    /// corrected record. That version no longer holds, and `reference` is taken from it.
     #[serde(skip_serializing_if = "Option::is_none")]
     replaces_held: Option<u32>,
     /// Present and true if the owner has lost the document, and no partner could return it.
@@ -169,7 +170,8 @@ pub(crate) enum FactsAnswer {
     },
     /// Facts of a risk model.
     Model {
-        /// Status of the model: `candidate`, `active` or `retired`; for an external model also `approved`.
+        /// Status of the model: `candidate`, `active` or `retired`; for an external model also
+        /// `approved`.
         status: &'static str,
     },
 }
@@ -200,14 +202,16 @@ impl FactsAnswer {
 }
 
 impl RecordAnswer {
-    /// Returns the outline of a control result with its operators and goods. For a partner's result, that is a read.
+    /// Returns the outline of a control result with its operators and goods. For a partner's
+    /// result, that is a read.
     pub(super) fn with_subject(kept: KeptRecord) -> Result<RecordAnswer, ApiError> {
         let document = kept.document.as_ref().and_then(|it| serde_json::from_str(it).ok());
         let subject = document.as_ref().map(ControlSubject::of);
         Ok(RecordAnswer { subject, ..RecordAnswer::outline(kept)? })
     }
 
-    /// Returns a record without its document, but with the two fields by which a person picks it from a list.
+    /// Returns a record without its document, but with the two fields by which a person picks it
+    /// from a list.
     pub(crate) fn outline(mut kept: KeptRecord) -> Result<RecordAnswer, ApiError> {
         #[derive(Default, Deserialize)]
         struct Outline {

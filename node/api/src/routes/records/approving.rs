@@ -43,8 +43,8 @@ pub(crate) struct WaitingParams {
 pub(crate) struct WaitingAnswer {
     /// The proposals, sorted by record id.
     pending: Vec<WaitingProposal>,
-    /// Value of `cursor` for the next page; absent on the last page. A page may be short although more
-    /// results follow.
+    /// Value of `cursor` for the next page; absent on the last page. A page may be short although
+    /// more results follow.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
 }
@@ -56,8 +56,9 @@ struct WaitingProposal {
     id: String,
     /// Id with which to approve the proposal: the commitment of the document in `record`.
     proposal: String,
-    /// Reason for the proposed withdrawal; absent if the proposal is to file the document. The value
-    /// `replaced-versions` proposes to erase the replaced versions, of which `record` is the last; the record stays.
+    /// Reason for the proposed withdrawal; absent if the proposal is to file the document. The
+    /// value `replaced-versions` proposes to erase the replaced versions, of which `record` is the
+    /// last; the record stays.
     #[serde(skip_serializing_if = "Option::is_none")]
     withdrawal: Option<&'static str>,
     /// Number of the version that the proposal corrects or withdraws; absent for a new record.
@@ -126,8 +127,8 @@ pub(crate) async fn pending(
 pub(crate) struct ProposalForm {
     /// Id of the record.
     id: String,
-    /// The `proposal` value from the pending list. The value ensures that the decision applies to the
-    /// proposal that the caller reviewed.
+    /// The `proposal` value from the pending list. The value ensures that the decision applies to
+    /// the proposal that the caller reviewed.
     proposal: String,
 }
 
@@ -149,8 +150,8 @@ pub(crate) struct ApprovalForm {
 
 /// Approves proposals that other persons of the caller's member made (four-eyes approval).
 ///
-/// The node submits each proposal to the ledger on behalf of the proposer, with the pseudonyms of both
-/// the proposer and the caller. Requires the role `supervisor`.
+/// The node submits each proposal to the ledger on behalf of the proposer, with the pseudonyms of
+/// both the proposer and the caller. Requires the role `supervisor`.
 #[utoipa::path(
     post, path = "/v1/records/{type}/approve", operation_id = "approve_records", tag = "records",
     params(("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`"), WaitParams),

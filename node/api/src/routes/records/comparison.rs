@@ -11,11 +11,12 @@ use crate::ports::submission::{Comparison, RecordVerdict};
 pub(crate) struct ComparisonAnswer {
     /// The relation of the document to the record.
     verdict: RecordVerdict,
-    /// Number of the newest version, 0 if the record is new. Pass it as `follows` when you file the document;
-    /// for the verdict `earlier`, only if the document is meant to replace the later version.
+    /// Number of the newest version, 0 if the record is new. Pass it as `follows` when you file the
+    /// document; for the verdict `earlier`, only if the document is meant to replace the later
+    /// version.
     newest: u32,
-    /// For `earlier`: the version that the document repeats. Absent if this node cannot compare the document
-    /// with all earlier versions.
+    /// For `earlier`: the version that the document repeats. Absent if this node cannot compare the
+    /// document with all earlier versions.
     #[serde(skip_serializing_if = "Option::is_none")]
     repeats: Option<u32>,
     /// Up to 20 differences from the newest version, if this node holds that version.

@@ -1,4 +1,5 @@
-//! Erasure of replaced versions and of received copies. The record's commitments stay on the ledger.
+//! Erasure of replaced versions and of received copies. The record's commitments stay on the
+//! ledger.
 
 use std::sync::Arc;
 
@@ -28,14 +29,15 @@ use crate::{
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct EraseReplacedForm {
-    /// The version that stays. The request fails with `not-newest` if that version is not the newest.
+    /// The version that stays. The request fails with `not-newest` if that version is not the
+    /// newest.
     follows: Option<u32>,
 }
 
 /// Erases the replaced versions of an own record, at this member and at all partners.
 ///
-/// The newest version, the reference and all commitments stay. Each node declares its erasure, which the
-/// record's holders show. A repetition changes nothing. Requires the role `supervisor`.
+/// The newest version, the reference and all commitments stay. Each node declares its erasure,
+/// which the record's holders show. A repetition changes nothing. Requires the role `supervisor`.
 #[utoipa::path(
     post, path = "/v1/records/{type}/{id}/erase-replaced", operation_id = "erase_replaced_versions", tag = "records",
     params(
@@ -76,8 +78,8 @@ pub(crate) struct EraseCopiesForm {
     record_type: Option<String>,
     /// Id of that record. The caller's member never receives the record again.
     id: Option<String>,
-    /// `true`: all of the owner's records. Every agreement with the owner must have ended. A later agreement delivers the
-    /// records again.
+    /// `true`: all of the owner's records. Every agreement with the owner must have ended. A later
+    /// agreement delivers the records again.
     #[serde(default)]
     all: bool,
 }

@@ -1,8 +1,9 @@
 //! Filing (`POST /v1/records/{type}`) and withdrawing records.
 //!
-//! The handler passes the documents through `idempotency` to `RecordsPort::file`, and waits for the transactions.
-//! The server's `services::records` validates each document, stores it in the vault and notarizes it. A partner's node
-//! sees the version on the ledger, fetches it under an agreement (`services::exchange`), and lists it in its `feed`.
+//! The handler passes the documents through `idempotency` to `RecordsPort::file`, and waits for the
+//! transactions. The server's `services::records` validates each document, stores it in the vault
+//! and notarizes it. A partner's node sees the version on the ledger, fetches it under an agreement
+//! (`services::exchange`), and lists it in its `feed`.
 
 use std::sync::Arc;
 
@@ -52,9 +53,9 @@ pub(crate) struct FileParams {
     wait: Option<WaitFor>,
     /// Maximum time to wait, in milliseconds: up to 30000, default 10000.
     timeout_ms: Option<u64>,
-    /// `true`, for control results only: fill in `entered` (now) and `author.pseudonym` (the caller's)
-    /// where a document omits them, and `hs_edition` where it has no HS code. Repeating the request
-    /// changes nothing.
+    /// `true`, for control results only: fill in `entered` (now) and `author.pseudonym` (the
+    /// caller's) where a document omits them, and `hs_edition` where it has no HS code. Repeating
+    /// the request changes nothing.
     #[serde(default)]
     complete: bool,
 }
@@ -69,15 +70,16 @@ pub(crate) struct RecordsForm {
     /// Handling of invalid documents. Default: `strict`.
     #[serde(default)]
     mode: BatchMode,
-    /// For each document, the version on which it is based: 0 if the record must be new, or `null` for any
-    /// version. A document is refused with `not-newest` if that version is not the newest.
+    /// For each document, the version on which it is based: 0 if the record must be new, or `null`
+    /// for any version. A document is refused with `not-newest` if that version is not the newest.
     follows: Option<Vec<Option<u32>>>,
 }
 
 /// The results of a filing request.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct FiledAnswer {
-    /// Number of valid documents. Unless `mode` is `check`, these documents are on the ledger, or await approval.
+    /// Number of valid documents. Unless `mode` is `check`, these documents are on the ledger, or
+    /// await approval.
     good: usize,
     /// Number of documents that were refused.
     refused: usize,
@@ -88,8 +90,9 @@ pub(crate) struct FiledAnswer {
 /// The result of filing one document.
 #[derive(Default, Serialize, ToSchema)]
 pub(crate) struct FilingAnswer {
-    /// Outcome: `good` (valid, only checked), `unchanged` (the ledger already has the same content),
-    /// `filed` (its transaction is committed), `proposed` (awaits four-eyes approval) or `refused`.
+    /// Outcome: `good` (valid, only checked), `unchanged` (the ledger already has the same
+    /// content), `filed` (its transaction is committed), `proposed` (awaits four-eyes approval) or
+    /// `refused`.
     outcome: &'static str,
     /// Id of the record.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -141,7 +144,8 @@ impl FilingAnswer {
             .is_some_and(|it| ["record-exists", "not-newest"].contains(&it.code.as_str()))
     }
 
-    /// Reports a record that had to be new as `not-newest`, also if only the contract noticed the conflict.
+    /// Reports a record that had to be new as `not-newest`, also if only the contract noticed the
+    /// conflict.
     fn report_conflict(&mut self) {
         if let Some(problem) = self.error.as_mut().filter(|it| it.code == "record-exists") {
             let conflict = ApiError::new("not-newest", problem.detail.clone()).problem();
@@ -175,13 +179,14 @@ impl FiledAnswer {
 
 /// Files records of the caller's member.
 ///
-/// The node stores the documents and writes their commitments to the ledger. A document with a known
-/// reference becomes a new version of that record. Filing is idempotent: a document with the same
-/// content as the newest version changes nothing, and one that is still pending gets the first transaction, so a
-/// request can be repeated. A document that repeats a replaced version is refused with `earlier-version`, unless
-/// `follows` names the newest version.
+/// The node stores the documents and writes their commitments to the ledger. A document with a
+/// known reference becomes a new version of that record. Filing is idempotent: a document with the
+/// same content as the newest version changes nothing, and one that is still pending gets the first
+/// transaction, so a request can be repeated. A document that repeats a replaced version is refused
+/// with `earlier-version`, unless `follows` names the newest version.
 ///
-/// The node always waits for the commit. If the time runs out first, the request fails with `request-timeout`: repeat it.
+/// The node always waits for the commit. If the time runs out first, the request fails with
+/// `request-timeout`: repeat it.
 #[utoipa::path(
     post, path = "/v1/records/{type}", operation_id = "file_records", tag = "records",
     params(("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"), FileParams),
@@ -235,7 +240,8 @@ pub(crate) async fn file(
         })
         .await;
         let mut results = settle(&*node, filed, limit).await?;
-        // The transaction that came first may be an earlier attempt of this request, with the same content.
+        // The transaction that came first may be an earlier attempt of this request, with the same
+        // content.
         let overtaken: Vec<_> =
             (0..results.len()).filter(|at| results[*at].is_conflict()).collect();
         if !overtaken.is_empty() {
@@ -263,7 +269,8 @@ pub(crate) async fn file(
 /// Waits for the transactions of changes, also if the client has not asked for that.
 ///
 /// # Errors
-/// `request-timeout` while one is not final: a successful response must not pass for a filing that the ledger may never get.
+/// `request-timeout` while one is not final: a successful response must not pass for a filing that
+/// the ledger may never get.
 async fn await_final(
     node: &dyn NodePort,
     ids: Vec<TransactionId>,
@@ -333,13 +340,15 @@ pub(crate) struct WithdrawalForm {
     /// Reason for the withdrawal: `mistake`, `duplicate`, `overturned` or `rights`.
     #[schema(example = "mistake")]
     reason: String,
-    /// The version to withdraw. The request fails with `not-newest` if that version is not the newest.
+    /// The version to withdraw. The request fails with `not-newest` if that version is not the
+    /// newest.
     follows: Option<u32>,
 }
 
 /// Withdraws a record of the caller's member permanently.
 ///
-/// The withdrawal stays visible as a separate version of the record. Requires the role `supervisor`.
+/// The withdrawal stays visible as a separate version of the record. Requires the role
+/// `supervisor`.
 #[utoipa::path(
     post, path = "/v1/records/{type}/{id}/withdraw", operation_id = "withdraw_record", tag = "records",
     params(

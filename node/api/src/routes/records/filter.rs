@@ -1,7 +1,7 @@
 //! The parameters of a search for records, and the search terms that they become.
 //!
-//! A new search term (see `node/records/src/terms.rs`) goes into `coded_terms` if the audit trail may hold its value, and
-//! otherwise into `add_texts`. `check_fields` lists its record types.
+//! A new search term (see `node/records/src/terms.rs`) goes into `coded_terms` if the audit trail
+//! may hold its value, and otherwise into `add_texts`. `check_fields` lists its record types.
 
 use precinto_import::{codes_named, country};
 use precinto_protocol::records::{Category, Finding, RecordId};
@@ -31,7 +31,8 @@ const NAMED: [(&str, CodedField); 3] = [
 /// Words of the longest name of a code.
 const MAX_NAME_WORDS: usize = 8;
 
-/// Letters of the shortest name. Shorter ones are prepositions, such as `on` in "On or in the body".
+/// Letters of the shortest name. Shorter ones are prepositions, such as `on` in "On or in the
+/// body".
 const MIN_NAME_CHARS: usize = 3;
 
 /// Which records, and which page of them. All that is given must fit.
@@ -39,16 +40,17 @@ const MIN_NAME_CHARS: usize = 3;
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct FindParams {
-    /// Only records that this member owns. Default: all records at this node, including those received
-    /// under agreements.
+    /// Only records that this member owns. Default: all records at this node, including those
+    /// received under agreements.
     pub(super) member: Option<String>,
     /// The administration's own reference.
     pub(super) reference: Option<String>,
     /// A scheme followed by an identifier. The identifier belongs to a consignment
-    /// (`container CSQU3054383`, `mrn ...`, `ucr ...`, `parcel ...`) or, in control results and operator
-    /// details, to an operator (`uy-rut ...`). Several operators, separated by commas, match the records
-    /// that name any of them. An operator matches with its equivalent TIN or tax number, its head office and its
-    /// branches; in control results also with the aliases and other identifiers that the node knows.
+    /// (`container CSQU3054383`, `mrn ...`, `ucr ...`, `parcel ...`) or, in control results and
+    /// operator details, to an operator (`uy-rut ...`). Several operators, separated by commas,
+    /// match the records that name any of them. An operator matches with its equivalent TIN or tax
+    /// number, its head office and its branches; in control results also with the aliases and other
+    /// identifiers that the node knows.
     pub(super) identifier: Option<String>,
     /// Commodity code: 2, 4 or 6 digits.
     pub(super) hs: Option<String>,
@@ -58,8 +60,9 @@ pub(crate) struct FindParams {
     pub(super) irregularity: Option<String>,
     /// Category of irregularities, such as `narcotics`.
     pub(super) category: Option<String>,
-    /// A country anywhere on the route of a control result. Give a code, or a name in English, Spanish, French or
-    /// Portuguese. The same applies to the other countries, `transport_mode`, `drug` and `concealment`.
+    /// A country anywhere on the route of a control result. Give a code, or a name in English,
+    /// Spanish, French or Portuguese. The same applies to the other countries, `transport_mode`,
+    /// `drug` and `concealment`.
     country: Option<String>,
     /// Country of dispatch.
     departure: Option<String>,
@@ -77,41 +80,45 @@ pub(crate) struct FindParams {
     concealment: Option<String>,
     /// Id of the result that prompted the control.
     prompted_by: Option<String>,
-    /// Words to search for in descriptions and remarks. In control results, the name of a country, a mode of transport, an
-    /// irregularity, a drug or a method of concealment also matches that code, and so does the code of a country or a place.
+    /// Words to search for in descriptions and remarks. In control results, the name of a country,
+    /// a mode of transport, an irregularity, a drug or a method of concealment also matches that
+    /// code, and so does the code of a country or a place.
     pub(super) text: Option<String>,
-    /// Earliest time of the control or image, not of its recording: a date (UTC), an RFC 3339 time or
-    /// Unix time in milliseconds.
+    /// Earliest time of the control or image, not of its recording: a date (UTC), an RFC 3339 time
+    /// or Unix time in milliseconds.
     pub(super) from: Option<String>,
-    /// Latest time of the control or image, in the same formats as `from`. A date means the end of that
-    /// day.
+    /// Latest time of the control or image, in the same formats as `from`. A date means the end of
+    /// that day.
     pub(super) until: Option<String>,
-    /// Only own records, and partners' records that an agreement in force shares for this purpose, such
-    /// as `risk-model-training`. Fields that this agreement withholds are removed.
+    /// Only own records, and partners' records that an agreement in force shares for this purpose,
+    /// such as `risk-model-training`. Fields that this agreement withholds are removed.
     pub(super) purpose: Option<String>,
-    /// Only records that were filed, corrected, withdrawn or received since this point: the `resume`
-    /// value of an earlier response, a date or a time. Records come in no particular order. A record
-    /// without a document was erased, or no longer matches or is no longer shared after a correction: drop
-    /// your copy. Only `member` filters erased records.
+    /// Only records that were filed, corrected, withdrawn or received since this point: the
+    /// `resume` value of an earlier response, a date or a time. Records come in no particular
+    /// order. A record without a document was erased, or no longer matches or is no longer shared
+    /// after a correction: drop your copy. Only `member` filters erased records.
     pub(super) changed_since: Option<String>,
     /// Pagination cursor: `next` from the previous page. Omit for the first page.
     pub(super) cursor: Option<String>,
-    /// `true`: omit the documents except for `reference` and `happened`, for example to show a list. No
-    /// read is reported to the owners, unless the search is for an operator, for words, or by a filter from `country` to
-    /// `prompted_by`. The outline of a
-    /// control result has `subject` if the result is an own one, or if the read is reported.
+    /// `true`: omit the documents except for `reference` and `happened`, for example to show a
+    /// list. No read is reported to the owners, unless the search is for an operator, for words, or
+    /// by a filter from `country` to `prompted_by`. The outline of a control result has `subject`
+    /// if the result is an own one, or if the read is reported.
     #[serde(default)]
     pub(super) outline: bool,
-    /// With `outline`: `true` adds `subject` to partners' control results too, and reports the reads.
+    /// With `outline`: `true` adds `subject` to partners' control results too, and reports the
+    /// reads.
     #[serde(default)]
     pub(super) subjects: bool,
-    /// Whether to list withdrawn records, which have the field `withdrawn`. Default: `false` with `finding`,
-    /// `irregularity`, `category`, `drug`, `concealment` or `purpose`, and otherwise `true`. `changed_since` always lists withdrawals.
+    /// Whether to list withdrawn records, which have the field `withdrawn`. Default: `false` with
+    /// `finding`, `irregularity`, `category`, `drug`, `concealment` or `purpose`, and otherwise
+    /// `true`. `changed_since` always lists withdrawals.
     pub(super) withdrawn: Option<bool>,
     /// `true`: list the oldest record first. Repeat this parameter with `cursor`.
     #[serde(default)]
     pub(super) oldest_first: bool,
-    /// `true`: add `total`. The node reads up to 10,000 matching records for this, so request it once for a list.
+    /// `true`: add `total`. The node reads up to 10,000 matching records for this, so request it
+    /// once for a list.
     #[serde(default)]
     pub(super) total: bool,
     /// For models: `true` also lists external models. A search by `reference` always finds them.
@@ -160,7 +167,8 @@ impl FindParams {
         }
     }
 
-    /// Returns the name of a given filter on the route or another code that only control results have.
+    /// Returns the name of a given filter on the route or another code that only control results
+    /// have.
     pub(super) fn result_filter(&self) -> Option<&'static str> {
         let filters = [
             ("country", &self.country),
@@ -311,7 +319,8 @@ fn read_place(text: &str) -> Option<String> {
         .then(|| text.to_ascii_uppercase())
 }
 
-/// Adds the words of a text. The longest runs of words that name a code match either as words or as that code.
+/// Adds the words of a text. The longest runs of words that name a code match either as words or as
+/// that code.
 fn add_words_and_names(text: &str, terms: &mut Terms) {
     let all = Vec::from_iter(text.split_whitespace());
     let mut rest = &all[..];

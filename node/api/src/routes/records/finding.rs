@@ -63,16 +63,16 @@ pub(crate) struct FoundAnswer {
     /// although more results follow.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
-    /// With `purpose`: the number of matching records that this page omits because they are not shared
-    /// for that purpose.
+    /// With `purpose`: the number of matching records that this page omits because they are not
+    /// shared for that purpose.
     #[serde(skip_serializing_if = "Option::is_none")]
     excluded: Option<u64>,
-    /// On the first page: pass this value as `changed_since` to this node later to get every further
-    /// change. A record may then be returned again.
+    /// On the first page: pass this value as `changed_since` to this node later to get every
+    /// further change. A record may then be returned again.
     #[serde(skip_serializing_if = "Option::is_none")]
     resume: Option<String>,
-    /// Present and true if a searched firm has an unpublished identifier that this node does not know. Results that name only
-    /// that identifier are missing: search for the identifier itself.
+    /// Present and true if a searched firm has an unpublished identifier that this node does not
+    /// know. Results that name only that identifier are missing: search for the identifier itself.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     unknown_identifiers: bool,
@@ -81,16 +81,19 @@ pub(crate) struct FoundAnswer {
     total: Option<RecordTotal>,
 }
 
-/// The number of records that a search lists. Counting reports reads only in a search for an operator or for words.
+/// The number of records that a search lists. Counting reports reads only in a search for an
+/// operator or for words.
 #[derive(Debug, PartialEq, Serialize, ToSchema)]
 struct RecordTotal {
     /// Number of records.
     count: usize,
-    /// Whether the count reached the end of the list. If false, the list has at least `count` records.
+    /// Whether the count reached the end of the list. If false, the list has at least `count`
+    /// records.
     exact: bool,
 }
 
-/// Counts the items of a list. `page` returns the size of the page at a cursor, and the next cursor.
+/// Counts the items of a list. `page` returns the size of the page at a cursor, and the next
+/// cursor.
 async fn count<F: Future<Output = Result<(usize, Option<String>), NodeError>>>(
     page: impl Fn(Option<String>) -> F,
 ) -> Result<RecordTotal, NodeError> {
@@ -198,7 +201,8 @@ pub(crate) async fn find(
         read.lock().unwrap_or_else(PoisonError::into_inner).extend(held.map(of));
     };
     if params.total {
-        // The index alone cannot count: it also has replaced versions, and matches in withheld fields.
+        // The index alone cannot count: it also has replaced versions, and matches in withheld
+        // fields.
         let page = |after: Option<String>| {
             let question =
                 RecordQuestion { after, limit: MAX_OUTLINES as usize, ..question.clone() };
@@ -314,18 +318,18 @@ pub(in crate::routes) fn read<T: std::str::FromStr<Err: std::fmt::Display>>(
 pub(crate) struct ShowParams {
     /// Id of the member that owns the record. Default: the caller's member.
     member: Option<String>,
-    /// Version number, starting at 1. Default: the newest version. For another member's record, only
-    /// the versions that this node received are available.
+    /// Version number, starting at 1. Default: the newest version. For another member's record,
+    /// only the versions that this node received are available.
     version: Option<u32>,
-    /// Return the newest version only if it may be used for this purpose, such as `risk-model-training`, and without
-    /// the fields that the agreement for that purpose withholds.
+    /// Return the newest version only if it may be used for this purpose, such as
+    /// `risk-model-training`, and without the fields that the agreement for that purpose withholds.
     purpose: Option<String>,
     /// The file proves all versions of the record.
     #[param(inline)]
     proof: Option<ProofParam>,
-    /// For a proof: the fields to disclose in the file (selective disclosure), as comma-separated JSON
-    /// pointers such as `/result,/lines/0/hs`. The file reveals nothing about other fields. Of a partner's
-    /// records, only the `/images` of a scan can be disclosed.
+    /// For a proof: the fields to disclose in the file (selective disclosure), as comma-separated
+    /// JSON pointers such as `/result,/lines/0/hs`. The file reveals nothing about other fields. Of
+    /// a partner's records, only the `/images` of a scan can be disclosed.
     fields: Option<String>,
 }
 

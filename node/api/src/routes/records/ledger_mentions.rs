@@ -1,4 +1,5 @@
-//! The ledger's entries on the firms that a person's request has found: their authorizations, and the withholdings of their benefits.
+//! The ledger's entries on the firms that a person's request has found: their authorizations, and
+//! the withholdings of their benefits.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +21,8 @@ use crate::{
 /// One member's entries on an operator. No erasure reaches the ledger.
 #[derive(Serialize, ToSchema)]
 pub(super) struct LedgerMention {
-    /// `authorization`, with its changes; or `withholding`, for a member's decisions on the operator's benefits.
+    /// `authorization`, with its changes; or `withholding`, for a member's decisions on the
+    /// operator's benefits.
     #[schema(example = "withholding")]
     kind: &'static str,
     /// Id of the member that recorded the entries.
@@ -33,7 +35,8 @@ pub(super) struct LedgerMention {
     entries: usize,
     /// Time at which the ledger recorded the last entry, Unix time in milliseconds.
     recorded_ms: u64,
-    /// Whether this node keeps grounds of the decisions outside the ledger. A supervisor can erase those.
+    /// Whether this node keeps grounds of the decisions outside the ledger. A supervisor can erase
+    /// those.
     erasable_grounds: bool,
     /// Whether the ledger has grounds of the decisions, which release 0.5 put there.
     permanent_grounds: bool,
@@ -121,7 +124,8 @@ fn change_facts(change: &Transition) -> Facts {
     ]
 }
 
-/// The grounds can reveal an investigation, so the answer has them only together with the reasons for selection.
+/// The grounds can reveal an investigation, so the answer has them only together with the reasons
+/// for selection.
 fn decisions(log: &[RecordedWithholding], of: &Authorization, scope: &Scope<'_>) -> LedgerMention {
     let mut entries = Vec::new();
     let mut places = Vec::new();

@@ -39,15 +39,20 @@ const MAX_TEXT_CHARS: usize = 200;
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct MentionParams {
-    /// Up to 64 operators, separated by commas, each as a scheme and an identifier, such as `duns 271828182`.
+    /// Up to 64 operators, separated by commas, each as a scheme and an identifier, such as
+    /// `duns 271828182`.
     identifier: Option<String>,
-    /// Words of a name, an address or a number plate: up to 200 characters. Case, accents and punctuation are ignored.
+    /// Words of a name, an address or a number plate: up to 200 characters. Case, accents and
+    /// punctuation are ignored.
     text: Option<String>,
-    /// Identifiers from `added`, in the form of `identifier`. The search omits the firms and the `aeo` records of these namesakes.
+    /// Identifiers from `added`, in the form of `identifier`. The search omits the firms and the
+    /// `aeo` records of these namesakes.
     exclude: Option<String>,
-    /// Ids of the partners, separated by commas, whose records the answer includes. By default, it has only own records.
+    /// Ids of the partners, separated by commas, whose records the answer includes. By default, it
+    /// has only own records.
     include_owners: Option<String>,
-    /// Whether the answer includes the reasons for which consignments were selected, and the grounds of withholdings.
+    /// Whether the answer includes the reasons for which consignments were selected, and the
+    /// grounds of withholdings.
     include_selection: Option<bool>,
     /// Pagination cursor: `next` from the previous page. Omit for the first page.
     cursor: Option<String>,
@@ -58,22 +63,27 @@ pub(crate) struct MentionParams {
 pub(crate) struct MentionsAnswer {
     /// The documents.
     mentions: Vec<MentionAnswer>,
-    /// For each firm that has one of the identifiers or the name: the further identifiers that the search has added, such as
-    /// `duns 271828182`. Pass them as `identifier` after an erasure, which can destroy their link to the person.
+    /// For each firm that has one of the identifiers or the name: the further identifiers that the
+    /// search has added, such as `duns 271828182`. Pass them as `identifier` after an erasure,
+    /// which can destroy their link to the person.
     #[schema(required = false)]
     added: Vec<Vec<String>>,
-    /// On the first page: the saved mappings that mention the person or firm. No erasure of a record reaches them.
+    /// On the first page: the saved mappings that mention the person or firm. No erasure of a
+    /// record reaches them.
     #[schema(required = false)]
     mappings: Vec<MentioningMapping>,
-    /// On the first page: the ledger's entries on each firm that has one of the identifiers or the name.
+    /// On the first page: the ledger's entries on each firm that has one of the identifiers or the
+    /// name.
     #[schema(required = false)]
     ledger: Vec<LedgerMention>,
     /// The headings of the rows in each document's `answer`.
     #[schema(required = false, value_type = Vec<String>)]
     columns: [&'static str; 8],
-    /// Number of damaged documents that this page could not examine. If it is not 0, the result may be incomplete.
+    /// Number of damaged documents that this page could not examine. If it is not 0, the result may
+    /// be incomplete.
     damaged: u64,
-    /// Value of `cursor` for the next page; absent on the last page. A page may be empty although more results follow.
+    /// Value of `cursor` for the next page; absent on the last page. A page may be empty although
+    /// more results follow.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
 }
@@ -88,8 +98,8 @@ struct MentionAnswer {
     member: String,
     /// Id of the record.
     id: String,
-    /// `current`, `uncovered`, `withdrawn` or `replaced`, as for a record; `draft` for an own document that awaits approval
-    /// or never reached the ledger.
+    /// `current`, `uncovered`, `withdrawn` or `replaced`, as for a record; `draft` for an own
+    /// document that awaits approval or never reached the ledger.
     #[schema(example = "replaced")]
     state: &'static str,
     /// Number of the version that filed the document; absent for a draft.
@@ -112,8 +122,8 @@ struct MentionAnswer {
     /// Terms of use of a partner's record; absent for own records.
     #[serde(skip_serializing_if = "Option::is_none")]
     sharing: Option<Sharing>,
-    /// For an own record: the nodes that may have received the matching fields of this version, with their reads of
-    /// the record. Only the owner knows the holders of a partner's record.
+    /// For an own record: the nodes that may have received the matching fields of this version,
+    /// with their reads of the record. Only the owner knows the holders of a partner's record.
     holders: Vec<HolderAnswer>,
     /// The document's part of the answer to a request for access.
     answer: AnswerPart,
@@ -148,10 +158,10 @@ impl MentionAnswer {
 
 /// Lists every document at this node that mentions a person or a firm, in any field.
 ///
-/// The search adds the aliases, branches, numbers and other identifiers of each firm that has the name or an identifier.
-/// It covers all record types, replaced versions, withdrawn records and drafts. It reads the whole vault, about a
-/// second for each page. Partners' documents are reported to their owners as reads. Requires the role `supervisor` or
-/// `auditor`.
+/// The search adds the aliases, branches, numbers and other identifiers of each firm that has the
+/// name or an identifier. It covers all record types, replaced versions, withdrawn records and
+/// drafts. It reads the whole vault, about a second for each page. Partners' documents are reported
+/// to their owners as reads. Requires the role `supervisor` or `auditor`.
 #[utoipa::path(
     post, path = "/v1/mentions", operation_id = "find_mentions", tag = "records", request_body = MentionParams,
     responses((status = 200, description = "One page of results", body = MentionsAnswer)),

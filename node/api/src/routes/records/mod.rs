@@ -1,5 +1,6 @@
-//! Routes for private records, such as control results. `filing` writes the member's own records, and `finding`
-//! searches own and received ones. Handlers check the caller's role, and then call `RecordsPort` (`ports::records`).
+//! Routes for private records, such as control results. `filing` writes the member's own records,
+//! and `finding` searches own and received ones. Handlers check the caller's role, and then call
+//! `RecordsPort` (`ports::records`).
 
 pub(crate) mod agreeing;
 mod answering;

@@ -46,8 +46,8 @@ pub(crate) struct OpeningAnswer {
 
 /// Returns a record of this node's member with the secret of its commitment.
 ///
-/// The commitment on the ledger can be recomputed from the document and the secret, which proves that
-/// the document is complete. A selective disclosure of fields cannot prove completeness.
+/// The commitment on the ledger can be recomputed from the document and the secret, which proves
+/// that the document is complete. A selective disclosure of fields cannot prove completeness.
 #[utoipa::path(
     get, path = "/v1/records/{type}/{id}/opening", operation_id = "record_opening", tag = "records",
     params(

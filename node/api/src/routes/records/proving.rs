@@ -38,8 +38,9 @@ pub(crate) struct RecordName {
 
 /// Returns one proof file for up to 1000 records.
 ///
-/// The file proves all versions of each record on the ledger, each with its commitment, public facts
-/// and transaction. Anyone can verify the file offline. The file does not contain the documents.
+/// The file proves all versions of each record on the ledger, each with its commitment, public
+/// facts and transaction. Anyone can verify the file offline. The file does not contain the
+/// documents.
 #[utoipa::path(
     post, path = "/v1/records/{type}/proof", operation_id = "prove_records", tag = "records",
     params(("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`")),

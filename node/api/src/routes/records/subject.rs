@@ -1,11 +1,13 @@
-//! The operators, the goods, the route and the irregularities of a control result, as a list shows them.
+//! The operators, the goods, the route and the irregularities of a control result, as a list shows
+//! them.
 
 use precinto_wire::results::ResultOutline;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
-/// The operators, the goods, the route and the irregularities of a control result. Withheld fields are left out.
+/// The operators, the goods, the route and the irregularities of a control result. Withheld fields
+/// are left out.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ControlSubject {
     /// The operators, as the document has them.

@@ -1,4 +1,5 @@
-//! Announcements of what authorizations lost or gained, of partners' results and of agreements, until the caller dismisses them.
+//! Announcements of what authorizations lost or gained, of partners' results and of agreements,
+//! until the caller dismisses them.
 
 use std::collections::BTreeSet;
 
@@ -49,7 +50,8 @@ const FIRST_LOOK_MS: u64 = 30 * DAY_MS;
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ChangesParams {
-    /// Maximum number of changes, of withholdings, of results and of findings: up to 1000, default 50. With 0, the response has only the counts, and reads no name.
+    /// Maximum number of changes, of withholdings, of results and of findings: up to 1000,
+    /// default 50. With 0, the response has only the counts, and reads no name.
     limit: Option<u32>,
 }
 
@@ -71,35 +73,40 @@ pub(crate) struct ChangesAnswer {
     /// Number of those, including the ones beyond `limit`.
     #[schema(required = false)]
     total_withholdings: usize,
-    /// For a supervisor: the operators to which the node has extended one of the member's withholdings, the newest first.
-    /// Dismiss an entry by naming it in `withholdings`.
+    /// For a supervisor: the operators to which the node has extended one of the member's
+    /// withholdings, the newest first. Dismiss an entry by naming it in `withholdings`.
     #[schema(required = false)]
     extensions: Vec<WithholdingRow>,
     /// Number of those, including the ones beyond `limit`.
     #[schema(required = false)]
     total_extensions: usize,
-    /// Partners' suspensions of the member's sharing agreements and departures from them, of the last 90 days.
+    /// Partners' suspensions of the member's sharing agreements and departures from them, of the
+    /// last 90 days.
     #[schema(required = false)]
     agreements: Vec<AgreementNotice>,
-    /// Partners' results of the last 90 days that are serious, answer an own result, or name an own AEO or a watched firm, and
-    /// the corrections and withdrawals of such results. Those with `concerns` come first, then corrections and withdrawals.
+    /// Partners' results of the last 90 days that are serious, answer an own result, or name an own
+    /// AEO or a watched firm, and the corrections and withdrawals of such results. Those with
+    /// `concerns` come first, then corrections and withdrawals.
     #[schema(required = false)]
     results: Vec<ResultNotice>,
     /// Number of results, including those beyond `limit`; absent while the node cannot list them.
     #[serde(skip_serializing_if = "Option::is_none")]
     total_results: Option<usize>,
-    /// A value that changes whenever the whole list of results does. With `limit=0`, it shows news without a read.
+    /// A value that changes whenever the whole list of results does. With `limit=0`, it shows news
+    /// without a read.
     #[serde(skip_serializing_if = "Option::is_none")]
     results_digest: Option<String>,
-    /// For a supervisor: the member's own serious findings of the last 90 days whose exporter or importer is an eligible partner
-    /// operator, the newest first. A withholding or its lifting removes an operator. Dismiss an entry by naming it in `findings`.
+    /// For a supervisor: the member's own serious findings of the last 90 days whose exporter or
+    /// importer is an eligible partner operator, the newest first. A withholding or its lifting
+    /// removes an operator. Dismiss an entry by naming it in `findings`.
     #[schema(required = false)]
     own_findings: Vec<FindingNotice>,
     /// Number of those, including the ones beyond `limit`.
     #[schema(required = false)]
     total_own_findings: usize,
-    /// The part of `results` that holds now and names an own AEO or a watched authorization: serious ones first, then the
-    /// newest. This list does not say when a finding ends, so use `results` instead.
+    /// The part of `results` that holds now and names an own AEO or a watched authorization:
+    /// serious ones first, then the newest. This list does not say when a finding ends, so use
+    /// `results` instead.
     #[schema(required = false)]
     findings: Vec<FindingNotice>,
     /// Number of findings, including those beyond `limit`; absent while the node cannot list them.
@@ -113,7 +120,8 @@ pub(crate) struct ChangesAnswer {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     loading: Vec<LoadProgress>,
-    /// The next time at which any authorization changes without a transaction, Unix time in milliseconds.
+    /// The next time at which any authorization changes without a transaction, Unix time in
+    /// milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     changes_ms: Option<u64>,
     #[serde(flatten)]
@@ -127,16 +135,18 @@ struct StatusChange {
     authorization: AuthorizationRow,
     /// `true` for a loss, `false` for a gain.
     lost: bool,
-    /// `status`: the validity was lost or regained. `eligibility`: `benefits` were lost or gained, while the authorization
-    /// stayed valid. `scheduled`: the validity will be lost, as `scheduled` says. `backdated`: the status stayed, but
-    /// `past_losses` lists past periods that lost something.
+    /// `status`: the validity was lost or regained. `eligibility`: `benefits` were lost or gained,
+    /// while the authorization stayed valid. `scheduled`: the validity will be lost, as `scheduled`
+    /// says. `backdated`: the status stayed, but `past_losses` lists past periods that lost
+    /// something.
     #[schema(example = "status", required = false)]
     cause: &'static str,
     /// The benefits that were lost or gained.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     benefits: Vec<TypeAndRole>,
-    /// With a loss of `benefits` that left none: the reason code of `/v1/aeo/benefit` at `changed_ms`.
+    /// With a loss of `benefits` that left none: the reason code of `/v1/aeo/benefit` at
+    /// `changed_ms`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "no-consent")]
     reason: Option<&'static str>,
@@ -148,12 +158,13 @@ struct StatusChange {
     decision: DecisionAnswer,
     /// Time of the change, Unix time in milliseconds. A backdated change counts from its recording.
     changed_ms: u64,
-    /// For a backdated loss of validity: its effective time, Unix time in milliseconds. Checks between this time and
-    /// `changed_ms` still found the authorization valid, so review those consignments.
+    /// For a backdated loss of validity: its effective time, Unix time in milliseconds. Checks
+    /// between this time and `changed_ms` still found the authorization valid, so review those
+    /// consignments.
     #[serde(skip_serializing_if = "Option::is_none")]
     backdated_ms: Option<u64>,
-    /// Further past periods that lost their validity or benefits, and that the caller has not dismissed: oldest first.
-    /// Earlier checks granted more for them, so review those consignments.
+    /// Further past periods that lost their validity or benefits, and that the caller has not
+    /// dismissed: oldest first. Earlier checks granted more for them, so review those consignments.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     past_losses: Vec<PastLossAnswer>,
@@ -167,7 +178,8 @@ struct StatusChange {
 /// A past period for which a check now grants less than it once did.
 #[derive(Serialize, ToSchema)]
 struct PastLossAnswer {
-    /// `status`: the authorization is no longer valid in the period. `eligibility`: it is valid, but lost benefits.
+    /// `status`: the authorization is no longer valid in the period. `eligibility`: it is valid,
+    /// but lost benefits.
     cause: &'static str,
     /// Start of the period, Unix time in milliseconds.
     from_ms: u64,
@@ -218,12 +230,14 @@ struct FindingNotice {
     operators: Vec<NamedHolder>,
 }
 
-/// Lists the changes of status and eligibility, and partners' results, that the caller has not dismissed.
+/// Lists the changes of status and eligibility, and partners' results, that the caller has not
+/// dismissed.
 ///
-/// The list has the authorizations of all partners, and the member's own ones that the caller watches. Each change counts
-/// from the time at which it takes effect, and a scheduled loss also from its recording. The start or the end of an
-/// arrangement is one notice, and its end also a change of each watched operator. An account's first request goes back 30 days. The
-/// names and the findings in the response are reported to their owners as reads.
+/// The list has the authorizations of all partners, and the member's own ones that the caller
+/// watches. Each change counts from the time at which it takes effect, and a scheduled loss also
+/// from its recording. The start or the end of an arrangement is one notice, and its end also a
+/// change of each watched operator. An account's first request goes back 30 days. The names and the
+/// findings in the response are reported to their owners as reads.
 #[utoipa::path(
     get, path = "/v1/aeo/changes", operation_id = "list_status_changes", tag = "aeo", params(ChangesParams),
     responses((status = 200, description = "The changes", body = ChangesAnswer)),

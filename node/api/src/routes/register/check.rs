@@ -49,8 +49,9 @@ const ROWS_PER_PART: usize = 500;
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct CheckForm {
-    /// 1 to 10,000 identifiers, authorization numbers or names, in any mixture. An identifier may have its register or
-    /// country in front, as in `RUT 217770250014`. An entry may have several parts, as in `Lanas S.A., RUT 217770250014`.
+    /// 1 to 10,000 identifiers, authorization numbers or names, in any mixture. An identifier may
+    /// have its register or country in front, as in `RUT 217770250014`. An entry may have several
+    /// parts, as in `Lanas S.A., RUT 217770250014`.
     #[serde(default)]
     entries: Vec<String>,
     /// In place of `entries`: 1 to 10,000 rows of a manifest.
@@ -63,15 +64,16 @@ pub(crate) struct CheckForm {
     /// The AEO type that the benefit requires: `AEOC` or `AEOS`; default: any type.
     #[serde(rename = "type")]
     aeo_type: Option<String>,
-    /// Effective time: a date (its last millisecond in UTC), an RFC 3339 time or Unix time in milliseconds. Default: the
-    /// value of `known`, or now if `known` is also absent.
+    /// Effective time: a date (its last millisecond in UTC), an RFC 3339 time or Unix time in
+    /// milliseconds. Default: the value of `known`, or now if `known` is also absent.
     date: Option<String>,
-    /// Recorded time, in the same formats: only data that the ledger had recorded by this time is used. Default: all
-    /// recorded data.
+    /// Recorded time, in the same formats: only data that the ledger had recorded by this time is
+    /// used. Default: all recorded data.
     known: Option<String>,
 }
 
-/// What a row of a manifest says about one operator. All parts must fit the operator, or else the row gets no decision.
+/// What a row of a manifest says about one operator. All parts must fit the operator, or else the
+/// row gets no decision.
 #[derive(Default, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct EntryForm {
@@ -81,7 +83,8 @@ pub(crate) struct EntryForm {
     number: String,
     /// The company's name.
     name: String,
-    /// The operator's country: an ISO 3166-1 code, a name in English, Spanish, Portuguese or French, or both.
+    /// The operator's country: an ISO 3166-1 code, a name in English, Spanish, Portuguese or
+    /// French, or both.
     country: String,
 }
 
@@ -90,12 +93,13 @@ pub(crate) struct EntryForm {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct CheckParams {
-    /// One file proves the list. To prove an earlier response, pass its `effective_ms` as `date`, and its `known_ms` as
-    /// `known`.
+    /// One file proves the list. To prove an earlier response, pass its `effective_ms` as `date`,
+    /// and its `known_ms` as `known`.
     #[param(inline)]
     proof: Option<ProofParam>,
-    /// With `proof`, `true`: disclose from the issuers' private `aeo` records the legal name of each deciding authorization's
-    /// holder, and the identifier that the entry spells. Verifiers before release 0.4 refuse such a file.
+    /// With `proof`, `true`: disclose from the issuers' private `aeo` records the legal name of
+    /// each deciding authorization's holder, and the identifier that the entry spells. Verifiers
+    /// before release 0.4 refuse such a file.
     #[serde(default)]
     names: bool,
     /// `true`: add `findings` to the rows. A proof has none.
@@ -113,9 +117,11 @@ pub(crate) struct CheckAnswer {
     /// The role that was checked; absent for any role.
     #[serde(skip_serializing_if = "Option::is_none")]
     role: Option<&'static str>,
-    /// Whether the caller may read names. If not, no entry matches by name or by another identifier.
+    /// Whether the caller may read names. If not, no entry matches by name or by another
+    /// identifier.
     names: bool,
-    /// Number of the ledger's authorizations whose name this node does not have for the caller. A name cannot find them.
+    /// Number of the ledger's authorizations whose name this node does not have for the caller. A
+    /// name cannot find them.
     unnamed: usize,
     #[serde(flatten)]
     unpermitted: Unpermitted,
@@ -130,24 +136,25 @@ struct CheckRow {
     entry: String,
     #[serde(flatten)]
     result: CheckedAnswer,
-    /// With `findings=true`: the number of own and partners' serious findings of the last 90 days that name the firm as
-    /// exporter or importer. Absent unless the entry has one identifier, authorization number, legal name or confirmed name.
-    /// Each is reported to its owner as a read.
+    /// With `findings=true`: the number of own and partners' serious findings of the last 90 days
+    /// that name the firm as exporter or importer. Absent unless the entry has one identifier,
+    /// authorization number, legal name or confirmed name. Each is reported to its owner as a read.
     #[serde(skip_serializing_if = "Option::is_none")]
     findings: Option<usize>,
-    /// Id of the spelling, if the entry is only a similar or ambiguous name. `POST /v1/aeo/spellings` decides all rows with
-    /// this id.
+    /// Id of the spelling, if the entry is only a similar or ambiguous name.
+    /// `POST /v1/aeo/spellings` decides all rows with this id.
     #[serde(skip_serializing_if = "Option::is_none")]
     spelling: Option<String>,
-    /// The officer's decision on which the match `name` rests, if the entry is not the legal name of one operator.
+    /// The officer's decision on which the match `name` rests, if the entry is not the legal name
+    /// of one operator.
     #[serde(skip_serializing_if = "Option::is_none")]
     confirmed: Option<ConfirmedSpelling>,
 }
 
 /// Checks the status and the eligibility of up to 10,000 operators.
 ///
-/// Every entry gets a row, also an unknown or invalid one. The node stores no entry. The names in the response are
-/// reported to their owners as reads.
+/// Every entry gets a row, also an unknown or invalid one. The node stores no entry. The names in
+/// the response are reported to their owners as reads.
 #[utoipa::path(
     post, path = "/v1/aeo/check", operation_id = "check_list", tag = "aeo", params(CheckParams), request_body = CheckForm,
     responses(
@@ -208,7 +215,8 @@ pub(crate) async fn check(
     let texts: Vec<String> = texts.collect();
     if let Some(format) = params.proof {
         check_provable(&reader, &results, &inquiry)?;
-        // Even without a name in the proof, a match by a private record discloses whose record that is.
+        // Even without a name in the proof, a match by a private record discloses whose record that
+        // is.
         let has_names = params.names && format != ProofParam::Bare;
         let private = results
             .iter()
@@ -267,7 +275,8 @@ fn check_provable(reader: &Reader, results: &[Checked], inquiry: &Inquiry) -> Re
     Ok(())
 }
 
-/// The row of a proof, the operators that its subjects' aliases mean, and the deciding authorization.
+/// The row of a proof, the operators that its subjects' aliases mean, and the deciding
+/// authorization.
 type ToProve = (ListRow, Vec<Hash>, Option<(String, String)>);
 
 fn to_prove((entry, checked): (String, Checked), register: &Register) -> ToProve {

@@ -39,8 +39,8 @@ const MAX_FINDINGS: usize = 5;
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct DeclarationsParams {
-    /// `true`: add own and partners' recent serious findings to each declaration. They never change a status or an eligibility,
-    /// and are reported to their owners as reads.
+    /// `true`: add own and partners' recent serious findings to each declaration. They never change
+    /// a status or an eligibility, and are reported to their owners as reads.
     #[serde(default)]
     findings: bool,
 }
@@ -50,7 +50,8 @@ pub(crate) struct DeclarationsParams {
 struct MatchedFinding {
     #[serde(flatten)]
     result: FindingAnswer,
-    /// The parts of the declaration that the result has too: `exporter`, `importer`, `container` and `subheading`.
+    /// The parts of the declaration that the result has too: `exporter`, `importer`, `container`
+    /// and `subheading`.
     matched: Vec<&'static str>,
 }
 
@@ -78,8 +79,9 @@ struct DeclarationEligibility {
     effective_ms: Option<u64>,
     /// One result for each operator of the declaration, in its order.
     operators: Vec<OperatorEligibility>,
-    /// With `findings=true`: up to five serious findings, of the last 90 days on its exporter or importer, or of the last
-    /// 30 days in its container. Those with the same HS subheading come first, then the newest.
+    /// With `findings=true`: up to five serious findings, of the last 90 days on its exporter or
+    /// importer, or of the last 30 days in its container. Those with the same HS subheading come
+    /// first, then the newest.
     #[serde(skip_serializing_if = "Option::is_none")]
     findings: Option<Vec<MatchedFinding>>,
     /// With `findings=true`: the number of such findings, including those beyond five.
@@ -88,7 +90,8 @@ struct DeclarationEligibility {
     /// The validation errors of a refused declaration.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     faults: Vec<FaultAnswer>,
-    /// The invalid values of a declaration that was checked nevertheless. An invalid identifier matches nothing.
+    /// The invalid values of a declaration that was checked nevertheless. An invalid identifier
+    /// matches nothing.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     warnings: Vec<FaultAnswer>,
@@ -99,8 +102,8 @@ struct DeclarationEligibility {
 struct OperatorEligibility {
     /// The operator's role in the declaration.
     role: String,
-    /// The supply chain role that was checked. Absent for a seller, buyer, consignor or consignee, whom no
-    /// authorization covers as such.
+    /// The supply chain role that was checked. Absent for a seller, buyer, consignor or consignee,
+    /// whom no authorization covers as such.
     #[serde(skip_serializing_if = "Option::is_none")]
     checked_as: Option<&'static str>,
     /// The result; absent if the operator was not checked.
@@ -118,10 +121,11 @@ fn results(declared: &[Result<Declared, Vec<Fault>>]) -> impl Iterator<Item = &C
 
 /// Checks the MRA eligibility of every operator in declarations, at the time of their acceptance.
 ///
-/// The body is that of `/v1/analytics/score`, and no model is needed. The scheme `tin` also takes a national tax number
-/// with its country in front, and the scheme `aeo` an authorization number. A declarant is checked as a broker, and a
-/// courier as a parcel operator. An invalid identifier or code gives only `warnings`. Any other invalid declaration
-/// gets `faults` in a list, and is refused with `invalid-field` alone. The node stores no declaration.
+/// The body is that of `/v1/analytics/score`, and no model is needed. The scheme `tin` also takes a
+/// national tax number with its country in front, and the scheme `aeo` an authorization number. A
+/// declarant is checked as a broker, and a courier as a parcel operator. An invalid identifier or
+/// code gives only `warnings`. Any other invalid declaration gets `faults` in a list, and is
+/// refused with `invalid-field` alone. The node stores no declaration.
 #[utoipa::path(
     post, path = "/v1/aeo/eligibility", operation_id = "check_declarations", tag = "aeo", params(DeclarationsParams), request_body = ScoreForm,
     responses((status = 200, description = "The results", body = DeclarationsEligibility)),
@@ -217,7 +221,8 @@ pub(crate) async fn check(
     }))
 }
 
-/// Reads a declaration, and returns it with the invalid values on which no other operator's result depends.
+/// Reads a declaration, and returns it with the invalid values on which no other operator's result
+/// depends.
 fn read(text: &str) -> (Result<Value, Vec<Fault>>, Vec<Fault>) {
     use precinto_records::Fault::{CheckDigit, EntryTwice, TooLong, UnknownCode, WrongForm};
     let is_local = |it: &Fault| {
@@ -253,7 +258,8 @@ async fn matches(
     read.await
 }
 
-/// Checks the operators of a valid declaration for a party, with everything that was recorded by `recorded_ms`.
+/// Checks the operators of a valid declaration for a party, with everything that was recorded by
+/// `recorded_ms`.
 fn check_one(
     checker: &Checker<'_>,
     declaration: &Value,

@@ -22,7 +22,8 @@ use crate::{
     watching::Watch,
 };
 
-/// The changes that the caller has seen. A later change of the same authorization is announced again.
+/// The changes that the caller has seen. A later change of the same authorization is announced
+/// again.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct DismissForm {
@@ -43,8 +44,9 @@ pub(crate) struct DismissForm {
     /// Partners' withholdings and liftings. `until_ms` never dismisses them.
     #[serde(default)]
     withholdings: Vec<DismissedWithholding>,
-    /// Dismiss every change up to this ledger time: `time_ms` of the response that the caller has seen. Without `findings`,
-    /// also every entry of the response's `findings` that was recorded by then; `results` keeps those entries.
+    /// Dismiss every change up to this ledger time: `time_ms` of the response that the caller has
+    /// seen. Without `findings`, also every entry of the response's `findings` that was recorded by
+    /// then; `results` keeps those entries.
     until_ms: Option<u64>,
 }
 
@@ -56,7 +58,8 @@ struct DismissedChange {
     member: String,
     /// Authorization number.
     number: String,
-    /// The cause of the change. Without it, the authorization's earlier changes of other causes are dismissed too.
+    /// The cause of the change. Without it, the authorization's earlier changes of other causes are
+    /// dismissed too.
     cause: Option<String>,
     /// Time of the change, Unix time in milliseconds.
     changed_ms: u64,
@@ -84,7 +87,8 @@ struct DismissedFinding {
     id: String,
     /// Time at which the ledger recorded the version, Unix time in milliseconds.
     recorded_ms: u64,
-    /// Whether the document was awaited. The result is then announced again when the document arrives.
+    /// Whether the document was awaited. The result is then announced again when the document
+    /// arrives.
     #[serde(default)]
     awaited: bool,
 }
@@ -101,7 +105,8 @@ struct DismissedAgreement {
     changed_ms: u64,
 }
 
-/// A partner's decision, as `/v1/aeo/changes` returned it. The partner's next decision is announced again.
+/// A partner's decision, as `/v1/aeo/changes` returned it. The partner's next decision is announced
+/// again.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct DismissedWithholding {

@@ -63,13 +63,15 @@ pub(crate) struct FirmsAnswer {
 struct LinkedIdentifier {
     /// Position in the request, starting at 0.
     index: usize,
-    /// A value that all linked identifiers of the firm have. A declaration or a retirement of an alias may change it.
+    /// A value that all linked identifiers of the firm have. A declaration or a retirement of an
+    /// alias may change it.
     firm: String,
 }
 
 /// Returns which identifiers are one firm through declared aliases.
 ///
-/// Risk models pool the results of such identifiers. Only the aliases in force for the node's member count.
+/// Risk models pool the results of such identifiers. Only the aliases in force for the node's
+/// member count.
 #[utoipa::path(
     post, path = "/v1/aeo/firms", operation_id = "link_firms", tag = "aeo", request_body = FirmsForm,
     responses((status = 200, description = "The linked identifiers", body = FirmsAnswer)),
@@ -99,8 +101,8 @@ pub(crate) async fn link(
     Ok(Json(FirmsAnswer { linked }))
 }
 
-/// Returns the identifiers under which a search finds the control results of some firms, and whether the firms have
-/// further identifiers that the node does not know.
+/// Returns the identifiers under which a search finds the control results of some firms, and
+/// whether the firms have further identifiers that the node does not know.
 pub(in crate::routes) async fn searched(
     state: &AppState,
     caller: &Caller,
@@ -128,7 +130,8 @@ pub(in crate::routes) async fn searched(
     Ok((all.into_iter().collect(), firms.iter().any(Firm::has_unknown_identifier)))
 }
 
-/// Returns the authorizations that a search lists for some identifiers, and whether the names were available.
+/// Returns the authorizations that a search lists for some identifiers, and whether the names were
+/// available.
 pub(in crate::routes) async fn authorizations(
     state: &AppState,
     caller: &Caller,
@@ -144,7 +147,8 @@ pub(in crate::routes) async fn authorizations(
     Ok((found.concat(), reader.names.is_some()))
 }
 
-/// Returns the different firms that a person's request means: those of its `operators`, and those with its name.
+/// Returns the different firms that a person's request means: those of its `operators`, and those
+/// with its name.
 pub(in crate::routes) async fn mentioned(
     state: &AppState,
     caller: &Caller,

@@ -30,7 +30,8 @@ pub(in crate::routes) struct Identified {
     pub(in crate::routes) matched: Match,
     /// Empty if the identifier names no single operator.
     pub(in crate::routes) found: Vec<Found>,
-    /// The identifier of the head office, if the asked one is that of a branch which the head office covers.
+    /// The identifier of the head office, if the asked one is that of a branch which the head
+    /// office covers.
     pub(in crate::routes) head_office: Option<String>,
     /// All arrangements.
     pub(in crate::routes) mras: Vec<Mra>,
@@ -77,7 +78,8 @@ impl Identified {
         self.found.iter().flat_map(|it| &it.authorizations)
     }
 
-    /// Whether only a private record has the identifier. The answer then discloses that record, whatever it shows.
+    /// Whether only a private record has the identifier. The answer then discloses that record,
+    /// whatever it shows.
     pub(in crate::routes) fn is_private(&self) -> bool {
         self.matched == Match::OtherIdentifier
     }

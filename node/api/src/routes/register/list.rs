@@ -60,8 +60,8 @@ enum SortParam {
 pub(crate) struct RegisterParams {
     /// Only authorizations that this member granted.
     member: Option<String>,
-    /// Only authorizations with this status at the effective time: `not-yet-valid`, `valid`, `suspended`, `expired`,
-    /// `revoked`, `withdrawn`, `annulled` or `issuer-left`.
+    /// Only authorizations with this status at the effective time: `not-yet-valid`, `valid`,
+    /// `suspended`, `expired`, `revoked`, `withdrawn`, `annulled` or `issuer-left`.
     standing: Option<String>,
     /// Only authorizations of this type: `AEOC` or `AEOS`.
     #[serde(rename = "type")]
@@ -70,27 +70,30 @@ pub(crate) struct RegisterParams {
     role: Option<String>,
     /// Only authorizations of a kind that this mutual recognition arrangement recognizes.
     mra: Option<String>,
-    /// Only authorizations whose last day (UTC) of validity is the effective date, or at most this number of days later.
+    /// Only authorizations whose last day (UTC) of validity is the effective date, or at most this
+    /// number of days later.
     ends_within_days: Option<u32>,
-    /// Only the authorizations of the operator with this lookup tag, and of the operators to which aliases resolve it.
+    /// Only the authorizations of the operator with this lookup tag, and of the operators to which
+    /// aliases resolve it.
     operator: Option<String>,
     /// `true`: only operators on the caller's watch list.
     #[serde(default)]
     watched: bool,
-    /// Effective time: a date (its last millisecond in UTC), an RFC 3339 time or Unix time in milliseconds. Default: the
-    /// value of `known`, or now if `known` is also absent.
+    /// Effective time: a date (its last millisecond in UTC), an RFC 3339 time or Unix time in
+    /// milliseconds. Default: the value of `known`, or now if `known` is also absent.
     effective: Option<String>,
     /// Recorded time, in the same formats. Default: all recorded data.
     known: Option<String>,
-    /// The column to sort by; default `name`. Ties, and the authorizations without a name, which come last, are sorted by
-    /// issuer and number.
+    /// The column to sort by; default `name`. Ties, and the authorizations without a name, which
+    /// come last, are sorted by issuer and number.
     #[serde(default)]
     #[param(inline)]
     sort: SortParam,
     /// `true`: the greatest value comes first.
     #[serde(default)]
     descending: bool,
-    /// Pagination cursor: `next` from the previous page. Repeat the other parameters. All pages have the times of the first.
+    /// Pagination cursor: `next` from the previous page. Repeat the other parameters. All pages
+    /// have the times of the first.
     cursor: Option<String>,
     /// Maximum page size: up to 1000, default 50.
     limit: Option<u32>,
@@ -112,7 +115,8 @@ pub(crate) struct RegisterAnswer {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     loading: Vec<LoadProgress>,
-    /// The next time at which any authorization changes without a transaction, Unix time in milliseconds.
+    /// The next time at which any authorization changes without a transaction, Unix time in
+    /// milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     changes_ms: Option<u64>,
     #[serde(flatten)]

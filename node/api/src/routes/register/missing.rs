@@ -38,7 +38,8 @@ pub(crate) struct MissingForm {
     /// Number of the other rows. If there are any, nothing is suspended.
     #[serde(default)]
     unread_rows: usize,
-    /// Whether the file has only additions or changes, as `partial` of its preview says. Then nothing is suspended.
+    /// Whether the file has only additions or changes, as `partial` of its preview says. Then
+    /// nothing is suspended.
     #[serde(default)]
     partial: bool,
     /// Return the requests that suspend the missing authorizations, with this reason class.
@@ -50,12 +51,13 @@ pub(crate) struct MissingForm {
 /// The authorizations that a list lacks.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct MissingAnswer {
-    /// The member's valid, not yet valid and suspended authorizations that the list lacks, by number. The first 1000 have
-    /// their names.
+    /// The member's valid, not yet valid and suspended authorizations that the list lacks, by
+    /// number. The first 1000 have their names.
     authorizations: Vec<MissingRow>,
     /// Number of the member's authorizations that are valid or not yet valid.
     in_force: usize,
-    /// The reason why no row has a request in spite of `suspend_missing`: `truncated-list`, `unread-rows` or `partial-list`.
+    /// The reason why no row has a request in spite of `suspend_missing`: `truncated-list`,
+    /// `unread-rows` or `partial-list`.
     #[serde(skip_serializing_if = "Option::is_none")]
     problem: Option<ImportProblemAnswer>,
 }
@@ -73,8 +75,8 @@ struct MissingRow {
 
 /// Lists the authorizations of the caller's member that a list lacks.
 ///
-/// The request changes nothing. A list seems truncated if it lacks more than half of the authorizations in force, or more
-/// than three and more than a tenth.
+/// The request changes nothing. A list seems truncated if it lacks more than half of the
+/// authorizations in force, or more than three and more than a tenth.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/missing", operation_id = "missing_authorizations", tag = "imports",
     request_body = MissingForm,

@@ -47,7 +47,8 @@ use crate::{
     state::AppState,
 };
 
-/// The register and the names at one state of the ledger. Both wait for this to be dropped before they follow the ledger.
+/// The register and the names at one state of the ledger. Both wait for this to be dropped before
+/// they follow the ledger.
 struct Reader {
     node: Arc<dyn NodePort>,
     register: Held<Register>,
@@ -96,7 +97,8 @@ impl Reader {
         work(&Checker { register, names, removals, members, countries, tag: &tag, country })
     }
 
-    /// Whether the identifiers of some results reveal a new link that a withholding may follow. The caller must then ask again.
+    /// Whether the identifiers of some results reveal a new link that a withholding may follow. The
+    /// caller must then ask again.
     async fn learns(&self, state: &AppState, results: Vec<&Checked>) -> bool {
         let learn = |extensions: &mut Extensions| {
             self.with_checker(|checker| extensions.learn(checker, results.into_iter()))
@@ -104,10 +106,11 @@ impl Reader {
         state.extender.learn(learn).await
     }
 
-    /// Runs `check` on each item, and returns the results with the reader of a possibly later state. `check` must therefore
-    /// query a fixed recorded time.
+    /// Runs `check` on each item, and returns the results with the reader of a possibly later
+    /// state. `check` must therefore query a fixed recorded time.
     ///
-    /// Between slices of the work, the indexes follow the ledger, other requests run, and an ended request is dropped.
+    /// Between slices of the work, the indexes follow the ledger, other requests run, and an ended
+    /// request is dropped.
     async fn check_all<I, T>(
         mut self,
         state: &AppState,
@@ -132,7 +135,8 @@ impl Reader {
         Ok((self, results))
     }
 
-    /// Releases the register, and returns the names of the authorizations that a response shows, with the removals.
+    /// Releases the register, and returns the names of the authorizations that a response shows,
+    /// with the removals.
     fn finish<'a>(
         self,
         shown: impl Iterator<Item = &'a StandingAuthorization>,

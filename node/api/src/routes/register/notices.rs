@@ -30,7 +30,8 @@ pub(super) fn agreement_key(agreement: &str, partner: &str) -> String {
     format!("agreement:{agreement}/{partner}")
 }
 
-/// Returns the time up to which an account has dismissed an authorization's changes of any of some causes.
+/// Returns the time up to which an account has dismissed an authorization's changes of any of some
+/// causes.
 fn dismissed_ms(watch: &Watch, change: &Change<'_>, causes: &[&Cause]) -> u64 {
     let of = &change.authorization.authorization;
     let all = key(&of.member, &of.number);
@@ -39,15 +40,16 @@ fn dismissed_ms(watch: &Watch, change: &Change<'_>, causes: &[&Cause]) -> u64 {
     times.chain(watch.seen_ms).max().unwrap_or(0)
 }
 
-/// Returns an authorization's past losses since the account last dismissed a change that listed them. A
-/// later change replaces a notice, and must not hide what the earlier one asked the account to review.
+/// Returns an authorization's past losses since the account last dismissed a change that listed
+/// them. A later change replaces a notice, and must not hide what the earlier one asked the account
+/// to review.
 pub(super) fn open_losses(view: &View<'_>, watch: &Watch, change: &Change<'_>) -> Vec<PastLoss> {
     let after_ms = dismissed_ms(watch, change, &[&Cause::Status, &Cause::Backdated]);
     view.past_losses(change, after_ms)
 }
 
-/// Returns the changes of partners' authorizations and of watched ones: losses first, then those of watched operators,
-/// then the newest.
+/// Returns the changes of partners' authorizations and of watched ones: losses first, then those of
+/// watched operators, then the newest.
 pub(super) fn open_changes<'a>(view: &View<'a>, watch: &Watch) -> Vec<Change<'a>> {
     let watched = watch::operators(watch);
     let after_ms = watch.seen_ms.unwrap_or_default();
@@ -76,8 +78,8 @@ pub(super) fn open_arrangements(view: &View<'_>, watch: &Watch) -> Vec<Arrangeme
     open
 }
 
-/// Returns the partners' logs of decisions on own AEOs whose last decision is not dismissed: withholdings first, then the
-/// newest.
+/// Returns the partners' logs of decisions on own AEOs whose last decision is not dismissed:
+/// withholdings first, then the newest.
 pub(super) fn open_withholdings<'a>(
     view: &View<'a>,
     watch: &Watch,
@@ -123,7 +125,8 @@ pub(super) struct AgreementNotice {
     changed_ms: u64,
 }
 
-/// Returns the partners' recent suspensions of the member's agreements and departures from them, the newest first.
+/// Returns the partners' recent suspensions of the member's agreements and departures from them,
+/// the newest first.
 pub(super) fn open_agreements(
     signed: &[Agreement],
     view: &View<'_>,

@@ -1,4 +1,5 @@
-//! The release of an operator from an extension, and the refusal of a proof that lacks an extension.
+//! The release of an operator from an extension, and the refusal of a proof that lacks an
+//! extension.
 
 use std::{sync::Arc, time::Duration};
 
@@ -25,7 +26,8 @@ use crate::{
 /// How far back a supervisor's call may reach, with a day's margin for its way to the ledger.
 const MAX_BACKDATING_MS: u64 = 365 * DAY_MS;
 
-/// Decisions on one operator after which a contract before [`EXTENDING_REVISION`] refuses a lifting.
+/// Decisions on one operator after which a contract before [`EXTENDING_REVISION`] refuses a
+/// lifting.
 const OLD_MAX_DECISIONS: usize = 64;
 
 /// Longest wait for the recording of an extension before its lifting.
@@ -46,8 +48,9 @@ pub(in crate::routes) fn not_recorded(of: &StandingAuthorization) -> ApiError {
     ApiError::new(codes::WITHHOLDING_NOT_RECORDED, detail)
 }
 
-/// Prepares the lifting of an operator's withholding, and returns its effective time. Only a recorded extension can be lifted,
-/// so this records an implied one in the supervisor's name, from the very time at which the lifting ends it.
+/// Prepares the lifting of an operator's withholding, and returns its effective time. Only a
+/// recorded extension can be lifted, so this records an implied one in the supervisor's name, from
+/// the very time at which the lifting ends it.
 pub(super) async fn prepare_lifting(
     state: &AppState,
     supervisor: OnBehalf,
@@ -102,7 +105,8 @@ pub(super) async fn prepare_lifting(
     }
 }
 
-/// Releases the operators that only the operator of a committed `lifting` linked with a withheld one, on the same grounds.
+/// Releases the operators that only the operator of a committed `lifting` linked with a withheld
+/// one, on the same grounds.
 pub(super) async fn release_dependent(
     state: &AppState,
     supervisor: OnBehalf,

@@ -49,8 +49,8 @@ pub(super) struct ResultNotice {
     version: u32,
     /// Time at which the ledger recorded that version, Unix time in milliseconds.
     recorded_ms: u64,
-    /// `new`; `corrected`; `moved`, if a correction names other firms; `cleared`, if a correction has no irregularity;
-    /// `withdrawn`.
+    /// `new`; `corrected`; `moved`, if a correction names other firms; `cleared`, if a correction
+    /// has no irregularity; `withdrawn`.
     #[schema(example = "new")]
     change: &'static str,
     /// The reason for a withdrawal.
@@ -58,9 +58,9 @@ pub(super) struct ResultNotice {
     withdrawn: Option<&'static str>,
     /// Whether the document of a correction is shared, and has not arrived yet.
     awaited: bool,
-    /// Why the result comes first. `route`: the route names this member's country. `own-aeo` and `watched`: the result names
-    /// such a firm. `answer`: an own result prompted the control. `measure`: the member has suspended or withheld a firm of
-    /// the replaced finding.
+    /// Why the result comes first. `route`: the route names this member's country. `own-aeo` and
+    /// `watched`: the result names such a firm. `answer`: an own result prompted the control.
+    /// `measure`: the member has suspended or withheld a firm of the replaced finding.
     concerns: Vec<&'static str>,
     /// The finding that holds now; absent if the result is cleared or withdrawn.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -70,13 +70,14 @@ pub(super) struct ResultNotice {
     before: Option<NoticedFinding>,
     /// The authorizations whose holders the result names or named.
     operators: Vec<NamedHolder>,
-    /// Present if the node cannot read the firms of a replaced finding, for example after an erasure, and this member has taken measures since.
+    /// Present if the node cannot read the firms of a replaced finding, for example after an
+    /// erasure, and this member has taken measures since.
     #[serde(skip_serializing_if = "Option::is_none")]
     unlinked_measures: Option<UnlinkedMeasures>,
 }
 
-/// This member's standing suspensions, revocations, annulments and withholdings since a result was first recorded. The node
-/// cannot tell whether the result named any of these firms.
+/// This member's standing suspensions, revocations, annulments and withholdings since a result was
+/// first recorded. The node cannot tell whether the result named any of these firms.
 #[derive(Clone, Serialize, ToSchema)]
 struct UnlinkedMeasures {
     /// Number of the authorizations.
@@ -116,8 +117,8 @@ struct NoticedFinding {
     /// The owner's reference, unless it is withheld.
     #[serde(skip_serializing_if = "Option::is_none")]
     reference: Option<String>,
-    /// The content of the version. If it is absent, the node may not read the document, and does not know whether the finding
-    /// is serious.
+    /// The content of the version. If it is absent, the node may not read the document, and does
+    /// not know whether the finding is serious.
     #[serde(skip_serializing_if = "Option::is_none")]
     subject: Option<ControlSubject>,
     /// Id of this member's result that prompted the control.
@@ -227,7 +228,8 @@ pub(super) struct OpenResults {
     pub(super) first: Vec<OpenResult>,
     /// The newest version of every one, and whether its document is awaited.
     pub(super) all: Vec<(Arc<Finding>, bool)>,
-    /// The findings among them that name an own AEO or a watched authorization: serious ones first, then the newest.
+    /// The findings among them that name an own AEO or a watched authorization: serious ones first,
+    /// then the newest.
     pub(super) on_authorizations: Vec<(Arc<Finding>, Vec<Named>)>,
     /// For a supervisor: the member's own findings on eligible partner operators.
     pub(super) own: Vec<(Arc<Finding>, Vec<Named>)>,
@@ -251,8 +253,8 @@ pub(super) fn finding_key(finding: &Finding) -> String {
     key(&finding.key.0, &finding.key.1.to_string())
 }
 
-/// Returns the key of a dismissal that applies only to the list `findings`. A client that dismisses by time, and does not know
-/// `results`, must not hide a result that it never showed.
+/// Returns the key of a dismissal that applies only to the list `findings`. A client that dismisses
+/// by time, and does not know `results`, must not hide a result that it never showed.
 pub(super) fn listed_key(finding: &Finding) -> String {
     format!("findings:{}", finding_key(finding))
 }
@@ -262,7 +264,8 @@ fn read_key(key: &str) -> Option<FindingKey> {
     Some((member.into(), id.parse::<RecordId>().ok()?))
 }
 
-/// Returns an account's open results, the first `limit` of them in detail. Returns `None` while the node cannot list them.
+/// Returns an account's open results, the first `limit` of them in detail. Returns `None` while the
+/// node cannot list them.
 pub(super) async fn open_results(
     state: &AppState,
     caller: &Caller,
@@ -319,7 +322,8 @@ pub(super) async fn open_results(
     read.await.ok()
 }
 
-/// Reports findings that an account is shown as reads, and notes them, so that the account is told of their end.
+/// Reports findings that an account is shown as reads, and notes them, so that the account is told
+/// of their end.
 pub(super) async fn show(
     state: &AppState,
     caller: &Caller,

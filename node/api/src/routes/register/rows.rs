@@ -28,7 +28,8 @@ pub(crate) struct AuthorizationRow {
     number: String,
     /// Lookup tag of the operator.
     operator: String,
-    /// Status: `not-yet-valid`, `valid`, `suspended`, `expired`, `revoked`, `withdrawn`, `annulled` or `issuer-left`.
+    /// Status: `not-yet-valid`, `valid`, `suspended`, `expired`, `revoked`, `withdrawn`, `annulled`
+    /// or `issuer-left`.
     standing: &'static str,
     /// Time since which the authorization had this status, Unix time in milliseconds.
     since_ms: u64,
@@ -58,11 +59,12 @@ pub(crate) struct AuthorizationRow {
 pub(crate) struct DecisionAnswer {
     /// Whether benefits are due under at least one arrangement.
     eligible: bool,
-    /// A reason code of `/v1/aeo/benefit`, such as `due`, `suspended` or `withheld`; `own-authorization` if this node's
-    /// member is the issuer; `no-arrangement` if it has no arrangement with the issuer. An entry that names no single operator
-    /// has `similar`, `ambiguous`, `not-found`, `wrong-check-digit`, `damaged-identifier`, `empty` or `too-long`. If a part
-    /// contradicts the others: `identifier-differs`, `number-differs`, `name-differs` or `country-differs`. A name
-    /// beside an unreadable country has `country-unreadable`.
+    /// A reason code of `/v1/aeo/benefit`, such as `due`, `suspended` or `withheld`;
+    /// `own-authorization` if this node's member is the issuer; `no-arrangement` if it has no
+    /// arrangement with the issuer. An entry that names no single operator has `similar`,
+    /// `ambiguous`, `not-found`, `wrong-check-digit`, `damaged-identifier`, `empty` or `too-long`.
+    /// If a part contradicts the others: `identifier-differs`, `number-differs`, `name-differs` or
+    /// `country-differs`. A name beside an unreadable country has `country-unreadable`.
     #[schema(example = "due")]
     reason: &'static str,
     /// The result under each arrangement with the issuer, closest to eligibility first.
@@ -70,7 +72,8 @@ pub(crate) struct DecisionAnswer {
     /// This member's withholding of the operator's benefits, if one is in force.
     #[serde(skip_serializing_if = "Option::is_none")]
     withheld: Option<WithholdingAnswer>,
-    /// For an own authorization: the partners' withholdings of its holder's benefits that are in force.
+    /// For an own authorization: the partners' withholdings of its holder's benefits that are in
+    /// force.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     withheld_by: Vec<WithholdingAnswer>,
@@ -90,9 +93,9 @@ pub(crate) struct FlawAnswer {
 /// The result for an identifier, an authorization number or a name.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct CheckedAnswer {
-    /// How the entry names an operator. With a decision: `identifier`, `number`, `other-identifier` (only the issuer's
-    /// private record lists it) or `name` (the legal name with its legal form, or a confirmed spelling). Never eligible:
-    /// `similar`, `ambiguous`, `none` and `invalid`.
+    /// How the entry names an operator. With a decision: `identifier`, `number`, `other-identifier`
+    /// (only the issuer's private record lists it) or `name` (the legal name with its legal form,
+    /// or a confirmed spelling). Never eligible: `similar`, `ambiguous`, `none` and `invalid`.
     #[serde(rename = "match")]
     #[schema(example = "identifier")]
     matched: &'static str,
@@ -102,25 +105,29 @@ pub(crate) struct CheckedAnswer {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(deprecated)]
     firm_withheld: Option<WithholdingAnswer>,
-    /// With a decision, the parts of the entry that fit the operator: `identifier`, `branch` (the identifier of a branch,
-    /// which led to the head office), `number`, `name` and `country`. A part that the node cannot compare is absent.
+    /// With a decision, the parts of the entry that fit the operator: `identifier`, `branch` (the
+    /// identifier of a branch, which led to the head office), `number`, `name` and `country`. A
+    /// part that the node cannot compare is absent.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     evidence: Vec<&'static str>,
-    /// Whether the row has a country that is no known name or code, and that was therefore not compared.
+    /// Whether the row has a country that is no known name or code, and that was therefore not
+    /// compared.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     unreadable_country: bool,
     /// The identifier as which the entry was read.
     #[serde(skip_serializing_if = "Option::is_none")]
     read_as: Option<IdentifierAnswer>,
-    /// The authorization that decides: the one with the entry's number, or the operator's one that comes closest to
-    /// eligibility. Absent unless the entry names one operator.
+    /// The authorization that decides: the one with the entry's number, or the operator's one that
+    /// comes closest to eligibility. Absent unless the entry names one operator.
     #[serde(skip_serializing_if = "Option::is_none")]
     authorization: Option<AuthorizationRow>,
-    /// The operator's other authorizations, or the candidates for a similar or ambiguous entry: up to 10, valid ones first.
+    /// The operator's other authorizations, or the candidates for a similar or ambiguous entry: up
+    /// to 10, valid ones first.
     others: Vec<AuthorizationRow>,
-    /// The reason why the entry is invalid. With the match `none`, the reason why it may be mistyped.
+    /// The reason why the entry is invalid. With the match `none`, the reason why it may be
+    /// mistyped.
     #[serde(skip_serializing_if = "Option::is_none")]
     flaw: Option<FlawAnswer>,
 }

@@ -51,9 +51,10 @@ pub(crate) async fn list(
 
 /// Confirms that a similar or ambiguous name means one of its candidates.
 ///
-/// Later checks of all accounts at this node apply the decision to rows with this name and country, until the operator's
-/// legal name changes or is erased. The request fails with `not-newest` if the spelling is confirmed for another operator.
-/// A channel has up to 5,000 decisions. Requires the role `officer`. The audit trail records the change without the name.
+/// Later checks of all accounts at this node apply the decision to rows with this name and country,
+/// until the operator's legal name changes or is erased. The request fails with `not-newest` if the
+/// spelling is confirmed for another operator. A channel has up to 5,000 decisions. Requires the
+/// role `officer`. The audit trail records the change without the name.
 #[utoipa::path(
     post, path = "/v1/aeo/spellings", operation_id = "confirm_spelling", tag = "aeo", request_body = ConfirmSpellingForm,
     responses((status = 200, description = "The decision, which may be an earlier one for the same operator", body = ConfirmedSpelling)),
@@ -74,7 +75,8 @@ pub(crate) async fn confirm(
             let open = checker.check(entry, None, &inquiry);
             let stored = read_decision(checker, &open, &form, &inquiry, &caller)?;
             let decision = stored.decision.clone();
-            // An earlier decision gives way if checks no longer apply it, as after a renewal under another name.
+            // An earlier decision gives way if checks no longer apply it, as after a renewal under
+            // another name.
             let applies = |it: &&ConfirmedSpelling| {
                 checker.confirmed(&open, &it.member, &it.number, &inquiry).is_some()
             };
@@ -179,7 +181,8 @@ fn read_decision(
     Ok(Stored { decision, name_hash: name_hash.to_hex() })
 }
 
-/// Writes a change into the audit trail. The id stays out, because a holder of the lookup key could test names against it.
+/// Writes a change into the audit trail. The id stays out, because a holder of the lookup key could
+/// test names against it.
 fn record(
     state: &AppState,
     parts: &Parts,
@@ -190,8 +193,8 @@ fn record(
     Ok(state.trail.record(Act { asked, ..act(parts, caller, Kind::Account) })?)
 }
 
-/// Replaces the results of confirmed spellings, and returns each result's decision. A list without an open name does not
-/// read the decisions.
+/// Replaces the results of confirmed spellings, and returns each result's decision. A list without
+/// an open name does not read the decisions.
 pub(super) async fn apply(
     state: &AppState,
     reader: Reader,

@@ -42,7 +42,8 @@ pub(crate) struct WatchForm {
 /// A watch list.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct WatchAnswer {
-    /// Lookup tags of the watched operators. `/v1/aeo/register?watched=true` lists their authorizations.
+    /// Lookup tags of the watched operators. `/v1/aeo/register?watched=true` lists their
+    /// authorizations.
     operators: Vec<String>,
     /// The operators that were added by their identifier.
     #[schema(required = false)]
@@ -54,8 +55,8 @@ pub(crate) struct WatchAnswer {
 struct WatchedFirm {
     /// Lookup tag of the firm.
     operator: String,
-    /// The scheme and the identifier, such as `duns 804700300`. A branch is watched as its head office. Absent if this node
-    /// lacks the key with which it was stored.
+    /// The scheme and the identifier, such as `duns 804700300`. A branch is watched as its head
+    /// office. Absent if this node lacks the key with which it was stored.
     #[serde(skip_serializing_if = "Option::is_none")]
     identifier: Option<String>,
 }
@@ -74,7 +75,8 @@ pub(crate) async fn show(
 
 /// Adds operators to the caller's watch list, and removes others.
 ///
-/// The list has up to 20,000 operators, 1,000 of them by identifier, and covers their later authorizations too. Only this node stores the list.
+/// The list has up to 20,000 operators, 1,000 of them by identifier, and covers their later
+/// authorizations too. Only this node stores the list.
 #[utoipa::path(
     post, path = "/v1/aeo/watch", operation_id = "change_watch_list", tag = "aeo", request_body = WatchForm,
     responses((status = 200, description = "The changed watch list", body = WatchAnswer)),
@@ -140,7 +142,8 @@ fn check_firms(count: usize) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Returns the tag that every spelling of a firm's identifier leads to, and that identifier as text.
+/// Returns the tag that every spelling of a firm's identifier leads to, and that identifier as
+/// text.
 fn read_firm(state: &AppState, firm: &IdentifierForm) -> Result<(Hash, String), ApiError> {
     let typed = firm.read(&*state.node)?;
     let (scheme, identifier) = canonical(typed.scheme, &typed.identifier);

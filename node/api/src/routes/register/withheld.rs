@@ -46,7 +46,8 @@ pub(crate) struct WithholdingsParams {
     party: Option<String>,
     /// Only the decisions on the operator with this lookup tag.
     operator: Option<String>,
-    /// Only this member's decisions on the other operators that a withholding links with this lookup tag.
+    /// Only this member's decisions on the other operators that a withholding links with this
+    /// lookup tag.
     same_firm: Option<String>,
     /// `true`: also the withholdings that were lifted.
     #[serde(default)]
@@ -149,8 +150,8 @@ pub fn answer(entry: &RecordedWithholding) -> WithholdingAnswer {
     }
 }
 
-/// Returns the withholding in force at `party` for the holder of an authorization, or for the `asked` tags and the other
-/// operators that they `reached`.
+/// Returns the withholding in force at `party` for the holder of an authorization, or for the
+/// `asked` tags and the other operators that they `reached`.
 pub(in crate::routes) fn in_force(
     removals: &Removals,
     of: &StandingAuthorization,
@@ -164,7 +165,8 @@ pub(in crate::routes) fn in_force(
     governing.filter(|it| it.decision.is_withheld && of.authorization.member != party).map(answer)
 }
 
-/// Returns the withholdings in force for the holder of an authorization, by all parties except its issuer.
+/// Returns the withholdings in force for the holder of an authorization, by all parties except its
+/// issuer.
 pub(in crate::routes) fn by_partners(
     removals: &Removals,
     of: &StandingAuthorization,

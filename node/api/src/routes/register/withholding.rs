@@ -56,11 +56,12 @@ const OUTCOME_WAIT: Duration = Duration::from_secs(60);
 
 /// Withholds a partner operator's benefits at the border of the caller's member.
 ///
-/// Every answer of this member then has the reason `withheld`, under all arrangements and also after a renewal. The node
-/// extends the withholding to every operator that it knows or learns to be of the same firm. The
-/// authorization's status and other parties' eligibility do not change. **Every member, auditor and recipient of the operator's
-/// proofs permanently learns the operator's lookup tag, the party and the times.** Only this node stores `class`, `reference` and
-/// `result`. Requires the role `supervisor`.
+/// Every answer of this member then has the reason `withheld`, under all arrangements and also
+/// after a renewal. The node extends the withholding to every operator that it knows or learns to
+/// be of the same firm. The authorization's status and other parties' eligibility do not change.
+/// **Every member, auditor and recipient of the operator's proofs permanently learns the operator's
+/// lookup tag, the party and the times.** Only this node stores `class`, `reference` and `result`.
+/// Requires the role `supervisor`.
 #[utoipa::path(
     post, path = "/v1/aeo/withholdings", operation_id = "withhold_benefits", tag = "aeo", params(WaitParams), request_body = WithholdingForm,
     responses(
@@ -79,8 +80,9 @@ pub(crate) async fn withhold(
 
 /// Lifts a withholding of the caller's member.
 ///
-/// Lifting a supervisor's withholding lifts its extensions too. Lifting an extension releases that operator and those that only it
-/// links, by default from the extension's start. An operator stays withheld if it is linked with another withheld one. Requires the role `supervisor`.
+/// Lifting a supervisor's withholding lifts its extensions too. Lifting an extension releases that
+/// operator and those that only it links, by default from the extension's start. An operator stays
+/// withheld if it is linked with another withheld one. Requires the role `supervisor`.
 #[utoipa::path(
     post, path = "/v1/aeo/withholdings/lift", operation_id = "lift_withholding", tag = "aeo", params(WaitParams), request_body = WithholdingForm,
     responses(
@@ -159,7 +161,8 @@ async fn decide(
     Ok(answer)
 }
 
-/// Does what follows from the outcome of a decision, whether or not the client waits for that. A lifting has its grounds.
+/// Does what follows from the outcome of a decision, whether or not the client waits for that. A
+/// lifting has its grounds.
 async fn complete(
     state: AppState,
     (id, supervisor): (TransactionId, OnBehalf),
@@ -185,8 +188,9 @@ async fn complete(
 
 /// Erases the grounds of the member's decisions on an operator's benefits.
 ///
-/// The node erases the reasons, the references and the links to control results for good. The decisions stay in force. Erase the
-/// grounds at the node that recorded them. Requires the role `supervisor`. The audit trail records the erasure.
+/// The node erases the reasons, the references and the links to control results for good. The
+/// decisions stay in force. Erase the grounds at the node that recorded them. Requires the role
+/// `supervisor`. The audit trail records the erasure.
 #[utoipa::path(
     post, path = "/v1/aeo/withholdings/erase-grounds", operation_id = "erase_withholding_grounds", tag = "aeo", request_body = GroundsForm,
     responses((status = 200, description = "The numbers of erased and permanent grounds", body = GroundsErased)),
@@ -214,7 +218,8 @@ pub(crate) async fn erase_grounds(
     Ok(Json(GroundsErased { erased: count(Place::Private), permanent: count(Place::Ledger) }))
 }
 
-/// Reads the id of a control result that the node's member has filed and not withdrawn, and that names an operator's firm.
+/// Reads the id of a control result that the node's member has filed and not withdrawn, and that
+/// names an operator's firm.
 async fn own_result(
     state: &AppState,
     caller: &Caller,
@@ -243,7 +248,8 @@ async fn own_result(
     }
 }
 
-/// Returns the holder of a partner's authorization, and an arrangement with its issuer that `party` has accepted.
+/// Returns the holder of a partner's authorization, and an arrangement with its issuer that `party`
+/// has accepted.
 fn operator(
     register: &Register,
     party: &str,

@@ -51,7 +51,8 @@ impl FakeNode {
         nonce: Nonce,
         call: OfficerCall,
     ) -> Result<TransactionId, NodeError> {
-        // The node that executes a call may not be the one that signed it, so each attempt has another id.
+        // The node that executes a call may not be the one that signed it, so each attempt has
+        // another id.
         let attempt = self.seen().calls.len() as u128;
         let id = self.call(officer, attempt.to_be_bytes(), call)?;
         let outcome = self.view(id).outcome.map(|it| it.outcome);

@@ -26,12 +26,13 @@ pub enum AliasCommand {
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         pair: Pair,
-        /// Kind of alias. receiver: you translate a partner's identifier, for your own use only; sender: you translate
-        /// your identifier into a partner's; adopted: you adopted an identifier from a partner; common: both members
-        /// use the identifier
+        /// Kind of alias. receiver: you translate a partner's identifier, for your own use only;
+        /// sender: you translate your identifier into a partner's; adopted: you adopted an
+        /// identifier from a partner; common: both members use the identifier
         #[arg(long, value_parser = Named(AliasMode::ALL, AliasMode::name))]
         mode: AliasMode,
-        /// Write the alias to the ledger in plaintext; use this if your law makes the identifier public
+        /// Write the alias to the ledger in plaintext; use this if your law makes the identifier
+        /// public
         #[arg(long)]
         publish: bool,
     },
@@ -46,7 +47,8 @@ pub enum AliasCommand {
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         operator: Operator,
-        /// Check with a quorum first, so that the result includes everything committed before the query
+        /// Check with a quorum first, so that the result includes everything committed before the
+        /// query
         #[arg(long)]
         linearizable: bool,
     },

@@ -91,7 +91,8 @@ pub struct Existing {
 }
 
 impl Existing {
-    /// Returns scheme, identifier and number. The first two are empty if only the number was specified.
+    /// Returns scheme, identifier and number. The first two are empty if only the number was
+    /// specified.
     pub fn parts(&self) -> Result<(String, String, String), Failure> {
         match (&self.first, self.identifier.clone().zip(self.number.clone())) {
             (SchemeOrNumber::Number(number), None) => {
@@ -122,11 +123,12 @@ pub fn wrong_arguments(expected: &str) -> Failure {
 /// As of when, and how fresh.
 #[derive(Debug, Args)]
 pub struct Times {
-    /// Show the status at this effective time: a date (end of that day in UTC) or a time such as 2026-11-22T10:00:00Z;
-    /// default: now
+    /// Show the status at this effective time: a date (end of that day in UTC) or a time such as
+    /// 2026-11-22T10:00:00Z; default: now
     #[arg(long, alias = "date", value_name = "TIME")]
     effective: Option<String>,
-    /// Use only data recorded up to this time: a date (end of that day in UTC) or a time; default: now
+    /// Use only data recorded up to this time: a date (end of that day in UTC) or a time; default:
+    /// now
     #[arg(long, value_name = "TIME")]
     known: Option<String>,
     /// Check with a quorum first, so that the result includes everything committed before the query

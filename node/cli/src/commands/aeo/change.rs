@@ -46,13 +46,15 @@ pub struct Certify {
     /// Record that the holder consents to benefits abroad
     #[arg(long)]
     consent: bool,
-    /// Write the identifier to the ledger in plaintext; use this if your law makes the identifier public
+    /// Write the identifier to the ledger in plaintext; use this if your law makes the identifier
+    /// public
     #[arg(long)]
     publish: bool,
     /// Commitment of the private record: 64 hexadecimal characters
     #[arg(long, value_name = "HASH")]
     record: Option<String>,
-    /// Accept a Mexican RFC whose check digit does not fit; compare the RFC with the tax register first
+    /// Accept a Mexican RFC whose check digit does not fit; compare the RFC with the tax register
+    /// first
     #[arg(long)]
     accept_irregular_rfc: bool,
 }
@@ -94,16 +96,19 @@ pub struct Amend {
     /// Roles in the supply chain, separated by +
     #[arg(long, value_delimiter = '+', value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
     roles: Vec<SupplyChainRole>,
-    /// Last day (UTC) of validity, YYYY-MM-DD. An expired authorization is extended from its old last day. Days over 366 days ago keep their status
+    /// Last day (UTC) of validity, YYYY-MM-DD. An expired authorization is extended from its old
+    /// last day. Days over 366 days ago keep their status
     #[arg(long, value_name = "DATE", group = "last_day")]
     until: Option<String>,
     /// Remove the end date
     #[arg(long, group = "last_day")]
     no_until: bool,
-    /// Renew the authorization: first day (UTC) of a new period, which needs --until or --no-until. Earlier days keep their status
+    /// Renew the authorization: first day (UTC) of a new period, which needs --until or --no-until.
+    /// Earlier days keep their status
     #[arg(long, value_name = "DATE", requires = "last_day", conflicts_with_all = ["correct_from", "effective"])]
     renew_from: Option<String>,
-    /// Correct a mistyped first day (UTC). The days between the wrong and the right one change their status
+    /// Correct a mistyped first day (UTC). The days between the wrong and the right one change
+    /// their status
     #[arg(long, value_name = "DATE", conflicts_with = "effective")]
     correct_from: Option<String>,
     /// Whether the holder consents to benefits abroad; can be withdrawn in every status
@@ -115,7 +120,8 @@ pub struct Amend {
     /// Commitment of the private record: 64 hexadecimal characters
     #[arg(long, value_name = "HASH")]
     record: Option<String>,
-    /// Effective time of the change: a date (start of that day in UTC) or a time such as 2026-11-22T10:00:00Z; default: now
+    /// Effective time of the change: a date (start of that day in UTC) or a time such as
+    /// 2026-11-22T10:00:00Z; default: now
     #[arg(long, value_name = "TIME")]
     effective: Option<String>,
     /// Fail unless the authorization still has this version; `aeo history` prints the versions
@@ -133,7 +139,8 @@ impl Amend {
         announced(client, number, self.write(client, number), json).await.map(drop)
     }
 
-    /// Reads the terms and writes them back as the next version, so that a colleague's change is never undone.
+    /// Reads the terms and writes them back as the next version, so that a colleague's change is
+    /// never undone.
     async fn write(
         &self,
         client: &Client,
@@ -173,7 +180,8 @@ impl Amend {
         }
     }
 
-    /// Returns the terms that the options name. Their values also replace those of later amendments.
+    /// Returns the terms that the options name. Their values also replace those of later
+    /// amendments.
     fn named_terms(&self) -> Vec<String> {
         let named = [
             (Term::Types, !self.types.is_empty()),
@@ -216,7 +224,8 @@ pub struct Change {
     /// Your own reference for the decision; must not contain personal data
     #[arg(long, default_value = "", hide_default_value = true)]
     reference: String,
-    /// Effective time of the change: a date (start of that day in UTC) or a time such as 2026-11-22T10:00:00Z; default: now
+    /// Effective time of the change: a date (start of that day in UTC) or a time such as
+    /// 2026-11-22T10:00:00Z; default: now
     #[arg(long, value_name = "TIME")]
     effective: Option<String>,
     /// Fail unless the authorization still has this version; `aeo history` prints the versions
@@ -282,7 +291,8 @@ fn explain_proposal(request: &ChangeRequest, proposal: &TransactionAnswer) {
 pub struct Decide {
     /// Authorization number
     number: String,
-    /// Id of the transaction that made the proposal; ensures that you decide on the proposal that you reviewed
+    /// Id of the transaction that made the proposal; ensures that you decide on the proposal that
+    /// you reviewed
     #[arg(long, value_name = "TRANSACTION")]
     proposal: TransactionId,
 }

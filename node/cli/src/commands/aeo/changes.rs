@@ -26,7 +26,8 @@ use crate::{
 /// `aeo changes`.
 #[derive(Debug, Args)]
 pub struct Changes {
-    /// Maximum number of changes, of withholdings and of partners' results to list; losses come first, then the changes of watched operators
+    /// Maximum number of changes, of withholdings and of partners' results to list; losses come
+    /// first, then the changes of watched operators
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1000))]
     limit: u32,
     /// Dismiss what is listed, so that it is not listed for your account again
@@ -133,7 +134,8 @@ async fn dismiss_further(client: &Client, further: &Further) -> anyhow::Result<(
     Ok(client.call(Request::Post(&form), &["v1", "aeo", "changes", "dismiss"], &()).await?)
 }
 
-/// Returns the partners whose results a response's findings leave out, because no agreement permits alerts.
+/// Returns the partners whose results a response's findings leave out, because no agreement permits
+/// alerts.
 pub(super) fn unpermitted(response: &Value) -> Option<String> {
     let partners = response["findings_not_permitted"].as_array()?.iter().filter_map(Value::as_str);
     Some(Vec::from_iter(partners).join(", "))

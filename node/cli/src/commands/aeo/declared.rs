@@ -25,7 +25,8 @@ use crate::{
     },
 };
 
-/// Checks the declarations of a file. Invalid ones are reported, and make the command end with status 1.
+/// Checks the declarations of a file. Invalid ones are reported, and make the command end with
+/// status 1.
 pub(super) async fn run(
     file: &Path,
     findings: bool,
@@ -36,7 +37,8 @@ pub(super) async fn run(
     let mut checked = Received::list();
     let mut unpermitted = json!({});
     for batch in batches(&documents) {
-        // A text that is not JSON cannot be part of a request. The node refuses the null in its place.
+        // A text that is not JSON cannot be part of a request. The node refuses the null in its
+        // place.
         let text = |it: &Document| {
             RawValue::from_string(if is_fit(&it.text) { it.text.clone() } else { "null".into() })
         };

@@ -53,7 +53,8 @@ pub struct Export {
     /// Include expired, revoked, withdrawn and annulled authorizations
     #[arg(long)]
     all: bool,
-    /// Output format; default: xlsx for a file named *.xlsx, jsonl for standard output with --json, otherwise csv
+    /// Output format; default: xlsx for a file named *.xlsx, jsonl for standard output with --json,
+    /// otherwise csv
     #[arg(long, value_enum)]
     format: Option<Format>,
     /// For --format wco: two-letter code of the country that receives the message
@@ -73,7 +74,8 @@ enum Format {
     Jsonl,
     /// Excel workbook, with every value as text
     Xlsx,
-    /// XML that follows the structure of the WCO's AEO Master Data package, with only the holders who consent
+    /// XML that follows the structure of the WCO's AEO Master Data package, with only the holders
+    /// who consent
     Wco,
 }
 
@@ -156,7 +158,8 @@ impl Export {
         Ok(())
     }
 
-    /// Reads the private details, which only a member's own export has. A table is still useful without them.
+    /// Reads the private details, which only a member's own export has. A table is still useful
+    /// without them.
     async fn holders(
         &self,
         client: &Client,

@@ -34,8 +34,8 @@ const MAX_MATCHES: u32 = 50;
 /// `aeo find`.
 #[derive(Debug, Args)]
 pub struct Find {
-    /// Beginnings of words in a name (accents and case are ignored), an identifier, or an authorization number.
-    /// Similar names are listed separately
+    /// Beginnings of words in a name (accents and case are ignored), an identifier, or an
+    /// authorization number. Similar names are listed separately
     #[arg(required = true)]
     text: Vec<String>,
     /// Maximum number of authorizations to list
@@ -127,8 +127,8 @@ fn print_suggestions(search: &Received<DetailedSearch>) {
 /// `aeo eligibility`.
 #[derive(Debug, Args)]
 pub struct Eligibility {
-    /// An authorization number, an identifier, or enough of a name to match one operator. A similar name is only
-    /// suggested
+    /// An authorization number, an identifier, or enough of a name to match one operator. A similar
+    /// name is only suggested
     #[arg(required = true)]
     text: Vec<String>,
     /// Only authorizations that this member issued
@@ -233,7 +233,8 @@ impl Eligibility {
     }
 }
 
-/// Returns the list check's result for a text, if that names one operator or is an identifier without any.
+/// Returns the list check's result for a text, if that names one operator or is an identifier
+/// without any.
 async fn checked(
     client: &Client,
     text: &str,
@@ -251,7 +252,8 @@ async fn checked(
     Ok(row.map(|value| Received { value, json: answer.json["rows"][0].take() }))
 }
 
-/// Returns the matching authorizations, or lists them and fails if they belong to several operators.
+/// Returns the matching authorizations, or lists them and fails if they belong to several
+/// operators.
 async fn of_one_operator(
     client: &Client,
     (text, search): (&str, &Received<DetailedSearch>),

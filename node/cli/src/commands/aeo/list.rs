@@ -137,7 +137,8 @@ impl List {
     }
 }
 
-/// Prints up to `limit` rows of the register, with their total. With `json`, the output is that object with the rows added.
+/// Prints up to `limit` rows of the register, with their total. With `json`, the output is that
+/// object with the rows added.
 pub(super) async fn print_register(
     client: &Client,
     mut query: RegisterQuery,

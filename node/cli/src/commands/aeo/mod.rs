@@ -32,22 +32,27 @@ pub enum AeoCommand {
     Show(show::Show),
     /// Find authorizations by part of a name, an identifier without its scheme, or a number
     Find(find::Find),
-    /// Check whether an operator is eligible for benefits under each arrangement with the member that authorized it
+    /// Check whether an operator is eligible for benefits under each arrangement with the member
+    /// that authorized it
     Eligibility(find::Eligibility),
-    /// Check the status and the eligibility of a list of operators, or of the operators in declarations
+    /// Check the status and the eligibility of a list of operators, or of the operators in
+    /// declarations
     Check(check::Check),
-    /// Manage confirmed spellings: similar or ambiguous names that list checks take for one operator
+    /// Manage confirmed spellings: similar or ambiguous names that list checks take for one
+    /// operator
     #[command(subcommand)]
     Spelling(check::SpellingCommand),
-    /// List the losses and gains of status and eligibility, partners' seizures and other findings with their corrections, and
-    /// partners' withholdings and changes of agreements, until you dismiss them
+    /// List the losses and gains of status and eligibility, partners' seizures and other findings
+    /// with their corrections, and partners' withholdings and changes of agreements, until you
+    /// dismiss them
     Changes(changes::Changes),
     /// Manage your watch list: the firms whose changes and findings come first
     #[command(subcommand)]
     Watch(watch::WatchCommand),
     /// Show the history of an operator: which member recorded each change, and when
     History(show::History),
-    /// Check whether an operator is eligible for benefits under a mutual recognition arrangement, and show the reason
+    /// Check whether an operator is eligible for benefits under a mutual recognition arrangement,
+    /// and show the reason
     Benefit(show::Benefit),
     /// List the authorizations that match all filters
     List(list::List),
@@ -63,19 +68,23 @@ pub enum AeoCommand {
     Cancel(scheduled::Cancel),
     /// Permanently end an authorization that its holder has given up
     Withdraw(change::Change),
-    /// Propose to revoke an authorization permanently; another person must approve (four-eyes approval)
+    /// Propose to revoke an authorization permanently; another person must approve (four-eyes
+    /// approval)
     Revoke(change::Change),
-    /// Propose to declare an authorization void from the start; another person must approve (four-eyes approval)
+    /// Propose to declare an authorization void from the start; another person must approve
+    /// (four-eyes approval)
     Annul(change::Change),
-    /// Withhold the benefits of a partner's operator, and of the operators that your node knows to be linked with it, at your own border; needs the role supervisor
+    /// Withhold the benefits of a partner's operator, and of the operators that your node knows to
+    /// be linked with it, at your own border; needs the role supervisor
     #[command(after_help = withholding::DISCLOSURE)]
     Withhold(withholding::Decision),
-    /// Lift your member's withholding with its extensions, or release one operator from an extension; needs the role supervisor
+    /// Lift your member's withholding with its extensions, or release one operator from an
+    /// extension; needs the role supervisor
     Lift(withholding::Decision),
     /// List the operators whose benefits a member withholds
     Withholdings(withholding::List),
-    /// Erase the reasons, references and results of your member's withholdings of an operator's benefits, permanently. The
-    /// decisions stay in force. Needs the role supervisor
+    /// Erase the reasons, references and results of your member's withholdings of an operator's
+    /// benefits, permanently. The decisions stay in force. Needs the role supervisor
     EraseGrounds(withholding::EraseGrounds),
     /// List your member's proposals that are waiting for approval by another person
     Pending,
@@ -98,7 +107,8 @@ pub enum AeoCommand {
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         options: import::Options,
     },
-    /// Export a member's authorizations as CSV, XLSX, JSON Lines or XML, with their status; days are UTC
+    /// Export a member's authorizations as CSV, XLSX, JSON Lines or XML, with their status; days
+    /// are UTC
     Export(export::Export),
 }
 

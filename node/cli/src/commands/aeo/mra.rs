@@ -62,7 +62,8 @@ pub struct Propose {
     /// Require the holder's consent for benefits
     #[arg(long)]
     needs_consent: bool,
-    /// First day (UTC) in force, YYYY-MM-DD; once accepted, the arrangement applies from this day, even if the day is past
+    /// First day (UTC) in force, YYYY-MM-DD; once accepted, the arrangement applies from this day,
+    /// even if the day is past
     #[arg(long, value_name = "DATE")]
     from: String,
     /// Last day (UTC) in force, YYYY-MM-DD; default: no end date

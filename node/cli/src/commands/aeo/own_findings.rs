@@ -1,4 +1,5 @@
-//! The member's own serious findings on eligible partner operators, which `aeo changes` lists for a supervisor.
+//! The member's own serious findings on eligible partner operators, which `aeo changes` lists for a
+//! supervisor.
 
 use precinto_client::types::FindingNotice;
 

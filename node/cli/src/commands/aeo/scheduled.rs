@@ -122,8 +122,8 @@ pub fn describe_kept(kept: &KeptStatus) -> String {
     )
 }
 
-/// Whether `new` schedules all that `old` did. An amendment of the present terms records a scheduled renewal again, with
-/// other previous values.
+/// Whether `new` schedules all that `old` did. An amendment of the present terms records a
+/// scheduled renewal again, with other previous values.
 fn restates(new: &AuthorizationVersion, old: &AuthorizationVersion) -> bool {
     let keeps_values = old
         .changes
@@ -141,7 +141,8 @@ fn dated(change: &AuthorizationVersion) -> String {
     )
 }
 
-/// Runs a change of one of the member's authorizations, and reports its result with its effect on the schedule.
+/// Runs a change of one of the member's authorizations, and reports its result with its effect on
+/// the schedule.
 pub async fn announced(
     client: &Client,
     number: &str,
@@ -149,7 +150,8 @@ pub async fn announced(
     json: bool,
 ) -> anyhow::Result<Received<TransactionAnswer>> {
     let member = client.status().await?.member;
-    // The write reports what is wrong with the number, and a failed read must not hide the write's result.
+    // The write reports what is wrong with the number, and a failed read must not hide the write's
+    // result.
     let before = Schedule::known(client, &member, number, None).await;
     let mut done = write.await?;
     let after = Schedule::known(client, &member, number, None).await;

@@ -196,7 +196,8 @@ fn authorizations(answer: &DetailedFound) -> impl Iterator<Item = &Detailed> {
     answer.operators.iter().flat_map(|it| &it.authorizations)
 }
 
-/// Returns the identifier of the head office if a response is about a branch, and says so unless the output is JSON.
+/// Returns the identifier of the head office if a response is about a branch, and says so unless
+/// the output is JSON.
 fn company(response: &serde_json::Value, json: bool) -> Option<&str> {
     let head_office = response["head_office"].as_str()?;
     if !json {
@@ -250,7 +251,8 @@ fn print_withholdings(authorizations: &serde_json::Value) {
     }
 }
 
-/// Returns a table of authorizations. `is_withheld` says of each position whether to mark its status.
+/// Returns a table of authorizations. `is_withheld` says of each position whether to mark its
+/// status.
 pub fn standings<'a>(
     all: impl Iterator<Item = &'a Detailed>,
     is_withheld: impl Fn(usize) -> bool,
@@ -434,11 +436,12 @@ pub struct Benefit {
     /// Member that would grant the benefit; default: the target node's member
     #[arg(long)]
     member: Option<String>,
-    /// Check eligibility at this effective time: a date (end of that day in UTC) or a time such as 2026-11-22T10:00:00Z;
-    /// default: now
+    /// Check eligibility at this effective time: a date (end of that day in UTC) or a time such as
+    /// 2026-11-22T10:00:00Z; default: now
     #[arg(long = "effective", alias = "date", value_name = "TIME")]
     date: Option<String>,
-    /// Use only data recorded up to this time: a date (end of that day in UTC) or a time; default: now
+    /// Use only data recorded up to this time: a date (end of that day in UTC) or a time; default:
+    /// now
     #[arg(long, value_name = "TIME")]
     known: Option<String>,
     /// Check with a quorum first, so that the result includes everything committed before the query

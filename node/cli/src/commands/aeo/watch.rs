@@ -32,8 +32,8 @@ pub enum WatchCommand {
 /// The operators to add or remove.
 #[derive(Debug, Args)]
 pub struct Operators {
-    /// An identifier, an authorization number or a legal name in quotes, for each operator. A firm without an authorization
-    /// needs the scheme and the identifier, such as "duns 804700300"
+    /// An identifier, an authorization number or a legal name in quotes, for each operator. A firm
+    /// without an authorization needs the scheme and the identifier, such as "duns 804700300"
     #[arg(required = true, value_name = "ENTRY")]
     entries: Vec<String>,
 }
@@ -54,7 +54,8 @@ fn identifier(entry: &str) -> Option<Value> {
 }
 
 impl Operators {
-    /// Returns the operators, or fails if an entry is neither a single authorized operator nor a full identifier.
+    /// Returns the operators, or fails if an entry is neither a single authorized operator nor a
+    /// full identifier.
     async fn read(self, client: &Client) -> anyhow::Result<Named> {
         let checked =
             OPERATORS.shown(client, client.aeo_check(&ListCheck::new(self.entries))).await?;

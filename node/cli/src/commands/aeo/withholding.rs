@@ -1,4 +1,5 @@
-//! `aeo withhold`, `aeo lift` and `aeo withholdings`: a party's decisions on operators' benefits at its own border.
+//! `aeo withhold`, `aeo lift` and `aeo withholdings`: a party's decisions on operators' benefits at
+//! its own border.
 
 use clap::Args;
 use precinto_client::{Client, Request, types::TransactionAnswer};
@@ -45,8 +46,8 @@ pub struct Decision {
     /// Id of your control result on which the decision rests; it must name the operator's firm
     #[arg(long, value_name = "ID")]
     result: Option<String>,
-    /// Effective time, up to 366 days ago: a date (start of that day in UTC) or a time; default: now, or for the lifting of
-    /// an extension its start
+    /// Effective time, up to 366 days ago: a date (start of that day in UTC) or a time; default:
+    /// now, or for the lifting of an extension its start
     #[arg(long, value_name = "TIME")]
     effective: Option<String>,
 }
@@ -281,13 +282,15 @@ pub(crate) fn describe(it: &WithholdingAnswer) -> String {
     format!("{} {verb} from {since} UTC ({grounds})", it.party)
 }
 
-/// Returns the time since which `party` withholds the benefits of an authorization's holder, from the authorization's JSON.
+/// Returns the time since which `party` withholds the benefits of an authorization's holder, from
+/// the authorization's JSON.
 pub(super) fn withheld_ms(authorization: &Value, party: &str) -> Option<u64> {
     let all = authorization["withheld_by"].as_array()?;
     all.iter().find(|it| it["party"] == party)?["effective_ms"].as_u64()
 }
 
-/// Returns the issuer's status for a list, with a mark if this node's member withholds the benefits.
+/// Returns the issuer's status for a list, with a mark if this node's member withholds the
+/// benefits.
 pub(super) fn marked_status(standing: &str, is_withheld: bool) -> String {
     if is_withheld { format!("{standing}, BENEFITS WITHHELD") } else { standing.into() }
 }

@@ -34,15 +34,16 @@ const UNSIGNED_FILE: &str = "summary.json";
 /// Which ledger, and where to.
 #[derive(Debug, Args)]
 pub struct LedgerArgs {
-    /// Source of the ledger: the address of a node (https://host:port; first log in there as an auditor, or specify
-    /// --token-file), or the directory of a stopped node
+    /// Source of the ledger: the address of a node (https://host:port; first log in there as an
+    /// auditor, or specify --token-file), or the directory of a stopped node
     #[arg(long, value_name = "URL|DIR", required_unless_present = "check")]
     from: Option<String>,
-    /// The network's genesis.cbor, from a source that you trust; the audit verifies everything else against this file
+    /// The network's genesis.cbor, from a source that you trust; the audit verifies everything else
+    /// against this file
     #[arg(long, value_name = "FILE", required_unless_present = "check")]
     genesis: Option<PathBuf>,
-    /// Working directory of the audit; use the same directory to resume an interrupted audit or to continue with new
-    /// blocks
+    /// Working directory of the audit; use the same directory to resume an interrupted audit or to
+    /// continue with new blocks
     #[arg(
         long = "output",
         short = 'o',
@@ -51,8 +52,8 @@ pub struct LedgerArgs {
         required_unless_present = "check"
     )]
     to: Option<PathBuf>,
-    /// Auditor's key file, from `precinto identity enrol --new-key`, for signing the summary as summary.note in the audit's
-    /// directory; without a key, the audit writes summary.json
+    /// Auditor's key file, from `precinto identity enrol --new-key`, for signing the summary as
+    /// summary.note in the audit's directory; without a key, the audit writes summary.json
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
     /// Verify the signature of an audit summary and show the summary, without running an audit
@@ -60,8 +61,8 @@ pub struct LedgerArgs {
     check: Option<PathBuf>,
 }
 
-/// Audits a ledger, or checks a summary. Ends with 0 if nothing differs, 1 if something does, 3 if no
-/// majority of the members has signed the newest blocks yet.
+/// Audits a ledger, or checks a summary. Ends with 0 if nothing differs, 1 if something does, 3 if
+/// no majority of the members has signed the newest blocks yet.
 pub async fn run(args: LedgerArgs, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
     if let Some(file) = &args.check {
         let summary = Summary::read(file)?;

@@ -1,4 +1,5 @@
-//! `precinto audit`: re-executes a ledger to check what its members signed, or inspects a node's audit trail.
+//! `precinto audit`: re-executes a ledger to check what its members signed, or inspects a node's
+//! audit trail.
 
 pub mod ledger;
 pub mod trail;

@@ -1,4 +1,5 @@
-//! Reports which channels have a change. Each channel has its own ledger, and a node knows only its own channels.
+//! Reports which channels have a change. Each channel has its own ledger, and a node knows only its
+//! own channels.
 
 use std::path::Path;
 
@@ -13,7 +14,8 @@ use precinto_server::node_config::MAIN_CHANNEL;
 
 use crate::{output, target::Target};
 
-/// Returns the channels in which a member-wide change acts: the target channel and, if that is `main`, the node's others.
+/// Returns the channels in which a member-wide change acts: the target channel and, if that is
+/// `main`, the node's others.
 pub(crate) async fn channels(target: &Target) -> anyhow::Result<Vec<String>> {
     let mut names = vec![target.channel().to_owned()];
     if target.channel() == MAIN_CHANNEL {
@@ -89,8 +91,9 @@ pub(crate) fn all_succeeded(
     Err(last.context(format!("channel {channel}")))
 }
 
-/// Warns of channels that the replacement of node `old` may stop permanently, and that the target node cannot check. They are
-/// found in the directory of the successor, and in that of the old node beside it.
+/// Warns of channels that the replacement of node `old` may stop permanently, and that the target
+/// node cannot check. They are found in the directory of the successor, and in that of the old node
+/// beside it.
 pub(crate) async fn unchecked(
     client: &Client,
     successor: &Path,

@@ -18,19 +18,22 @@ use crate::{
 /// The subcommands of `precinto contract`.
 #[derive(Debug, Subcommand)]
 pub enum ContractCommand {
-    /// Replay the last blocks with a proposal's modules, and show what would have differed; the exit code is 0 even if
-    /// there are differences. Needs the role auditor; the default account is auditor
+    /// Replay the last blocks with a proposal's modules, and show what would have differed; the
+    /// exit code is 0 even if there are differences. Needs the role auditor; the default account is
+    /// auditor
     DryRun {
         /// Number of the proposal
         proposal: u64,
-        /// Working directory, in which the ledger is audited up to the first replayed block; later dry runs continue there
+        /// Working directory, in which the ledger is audited up to the first replayed block; later
+        /// dry runs continue there
         #[arg(long, value_name = "DIR")]
         audit: PathBuf,
         /// Number of blocks to replay, at most 10000
         #[arg(long, default_value_t = 1000, value_parser = value_parser!(u64).range(1..=10_000))]
         blocks: u64,
     },
-    /// Compare built modules with a proposal: hash, contract id and methods. The exit code is 1 if they differ
+    /// Compare built modules with a proposal: hash, contract id and methods. The exit code is 1 if
+    /// they differ
     Check {
         /// Number of the proposal
         proposal: u64,
@@ -38,7 +41,8 @@ pub enum ContractCommand {
         #[arg(long, value_name = "DIR")]
         contracts: PathBuf,
     },
-    /// Write the contract modules of this binary and their manifests to a directory, for --install and --contracts
+    /// Write the contract modules of this binary and their manifests to a directory, for --install
+    /// and --contracts
     Export {
         /// Directory for the files; a file with other content is not overwritten
         #[arg(long = "output", short = 'o', alias = "to", value_name = "DIR")]
@@ -51,7 +55,8 @@ pub async fn run(command: ContractCommand, mut args: TargetArgs, json: bool) -> 
     match command {
         ContractCommand::DryRun { proposal, audit, blocks } => {
             let mut target = Target::from_args(&args)?;
-            // Only auditors may read whole blocks, so the usual default account would always be refused.
+            // Only auditors may read whole blocks, so the usual default account would always be
+            // refused.
             if args.account.is_none() && args.url.is_none() && !session_file(target.url())?.exists()
             {
                 args.account = Some("auditor".into());

@@ -29,10 +29,12 @@ pub struct Move {
     /// Date on the voucher, YYYY-MM-DD
     #[arg(long, value_name = "DATE", value_parser = day)]
     day: Date,
-    /// Goods that crossed, as ITEM:PIECES; 1:3,2:1 means three pieces of item 1 and one piece of item 2
+    /// Goods that crossed, as ITEM:PIECES; 1:3,2:1 means three pieces of item 1 and one piece of
+    /// item 2
     #[arg(long, required = true, value_name = "ITEM:PIECES", value_delimiter = ',', value_parser = goods)]
     goods: Vec<Goods>,
-    /// Number on the voucher; required for a crossing with the same type, date and goods as an earlier one
+    /// Number on the voucher; required for a crossing with the same type, date and goods as an
+    /// earlier one
     #[arg(long, value_name = "NUMBER")]
     voucher: Option<u32>,
 }

@@ -38,8 +38,8 @@ pub struct Issue {
     /// For an ATA carnet: number of pieces of item 1, item 2 and so on, such as 3,1,20
     #[arg(long, value_name = "PIECES", value_delimiter = ',')]
     items: Vec<u32>,
-    /// For a title, such as a bill of lading: key file of the first holder. If you do not have that key, use a key of
-    /// your own, then `offer` the title to the holder
+    /// For a title, such as a bill of lading: key file of the first holder. If you do not have that
+    /// key, use a key of your own, then `offer` the title to the holder
     #[arg(long, value_name = "FILE")]
     holder_key: Option<PathBuf>,
     /// Earlier document of your member that the new document replaces

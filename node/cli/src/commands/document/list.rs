@@ -21,9 +21,11 @@ use crate::{
 /// `document list`. All that is given must fit.
 #[derive(Debug, Args)]
 pub struct List {
-    /// Document number or words to search for; finds only documents whose record (`record file document`) your node has
+    /// Document number or words to search for; finds only documents whose record
+    /// (`record file document`) your node has
     text: Vec<String>,
-    /// Only documents issued by this member; default: your own member, unless you specify --holder or a search text
+    /// Only documents issued by this member; default: your own member, unless you specify --holder
+    /// or a search text
     #[arg(long)]
     issuer: Option<String>,
     /// Only titles held by this public key

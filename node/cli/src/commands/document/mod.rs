@@ -1,4 +1,5 @@
-//! `precinto document`: documents that are presented at a border, such as certificates, carnets and bills of lading.
+//! `precinto document`: documents that are presented at a border, such as certificates, carnets and
+//! bills of lading.
 
 pub mod file;
 pub(crate) mod goods;
@@ -19,8 +20,8 @@ use crate::{
     target::{Target, TargetArgs},
 };
 
-/// Documents that are shown at a border. The ledger knows a document by the SHA-256 of its file, which is computed
-/// here: the file never leaves this machine.
+/// Documents that are shown at a border. The ledger knows a document by the SHA-256 of its file,
+/// which is computed here: the file never leaves this machine.
 #[derive(Debug, Subcommand)]
 pub enum DocumentCommand {
     /// Issue a document in the name of your member
@@ -40,7 +41,8 @@ pub enum DocumentCommand {
     },
     /// Transfer a title when you have the key files of both holders
     Transfer(title::Transfer),
-    /// Offer a title to a new holder whose key file you do not have; prints the offer for `document accept`
+    /// Offer a title to a new holder whose key file you do not have; prints the offer for
+    /// `document accept`
     Offer(title::Offer),
     /// Accept a title that was offered
     Accept(title::Accept),

@@ -20,7 +20,8 @@ use crate::{
 pub struct Verify {
     #[command(flatten)]
     document: FileArg,
-    /// Show the status at this time: a date (end of that day in UTC) or a time such as 2026-11-22T10:00:00Z; default: now
+    /// Show the status at this time: a date (end of that day in UTC) or a time such as
+    /// 2026-11-22T10:00:00Z; default: now
     #[arg(long = "effective", alias = "date", value_name = "TIME")]
     date: Option<String>,
     /// Check with a quorum first, so that the result includes everything committed before the query
@@ -70,7 +71,8 @@ fn print_unknown(digest: Hash) {
     ));
 }
 
-/// Prints a document. `dated`: whether its status is that of another time, unlike the location of its goods.
+/// Prints a document. `dated`: whether its status is that of another time, unlike the location of
+/// its goods.
 fn print(found: &DetailedDocument, dated: bool) {
     let DetailedDocument { document, later_status, movements, .. } = found;
     let issued = output::time(document.issued_ms);

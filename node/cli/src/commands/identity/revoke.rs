@@ -1,4 +1,5 @@
-//! `precinto identity revoke`: revokes a key. A revocation in `main` is repeated in the node's other channels.
+//! `precinto identity revoke`: revokes a key. A revocation in `main` is repeated in the node's
+//! other channels.
 
 use std::collections::BTreeMap;
 
@@ -23,8 +24,8 @@ use crate::{
 /// Codes of channels where there is nothing to revoke.
 const NOTHING_TO_DO: [&str; 2] = ["unknown-identity", "already-revoked"];
 
-/// Revokes a key of the member `own` in the channel that was asked for; if that is `main`, in all others of the node
-/// as well. One that fails does not keep the rest from being done.
+/// Revokes a key of the member `own` in the channel that was asked for; if that is `main`, in all
+/// others of the node as well. One that fails does not keep the rest from being done.
 pub(super) async fn revoke(
     target: &Target,
     own: &str,

@@ -26,9 +26,11 @@ const INDEXED_WITHIN: Duration = Duration::from_secs(60);
 /// The X-ray library of your administration and its partners (docs/using/XRAY.md).
 #[derive(Debug, Subcommand)]
 pub enum LibraryCommand {
-    /// Count the images by threat, member, scanner, nature, review state and label, and show the annotators' agreement
+    /// Count the images by threat, member, scanner, nature, review state and label, and show the
+    /// annotators' agreement
     Report {
-        /// Deprecated: in JSON, mark a label as a gap if you have fewer images than this and your partners have more than you
+        /// Deprecated: in JSON, mark a label as a gap if you have fewer images than this and your
+        /// partners have more than you
         #[arg(long, hide = crate::help::hides_deprecated(), value_name = "N", default_value_t = 20, value_parser = value_parser!(u32).range(1..=1_000_000))]
         few: u32,
     },
@@ -45,7 +47,8 @@ pub struct List {
     /// Only scans of this nature
     #[arg(long, value_parser = ["real", "staged", "synthetic"])]
     nature: Option<String>,
-    /// Only scans with a threat of this category, such as narcotics; none for clean scans, and unknown for the other scans without a threat
+    /// Only scans with a threat of this category, such as narcotics; none for clean scans, and
+    /// unknown for the other scans without a threat
     #[arg(long, value_name = "CATEGORY")]
     threat: Option<String>,
     /// Only scans with an annotation of this label, named as in `library report`

@@ -1,4 +1,5 @@
-//! Image classifiers in the registry: their cards in words, and the present state of their training records.
+//! Image classifiers in the registry: their cards in words, and the present state of their training
+//! records.
 
 use std::collections::BTreeMap;
 

@@ -140,8 +140,8 @@ async fn aliases(
     Ok(linked)
 }
 
-/// Returns the node's exchange rates and HS correlations, and the aliases of the operators of results and of declarations.
-/// An older node has none.
+/// Returns the node's exchange rates and HS correlations, and the aliases of the operators of
+/// results and of declarations. An older node has none.
 pub(super) async fn references(
     client: &Client,
     inputs: &[Input],
@@ -190,7 +190,8 @@ pub(crate) fn history(inputs: &[Input], references: Arc<References>) -> History 
     history
 }
 
-/// Computes the rows of the training set of the node's member, which may be evaluated on `declarations`.
+/// Computes the rows of the training set of the node's member, which may be evaluated on
+/// `declarations`.
 pub(super) async fn training_set(
     client: &Client,
     inputs: Vec<Input>,
@@ -266,7 +267,8 @@ impl Changes {
         Ok(Changes::against(records, |it| usable.get(&(it.owner.clone(), it.id)).copied()))
     }
 
-    /// Counts the changes. `usable` returns the commitment of a record's newest version, if training may use it.
+    /// Counts the changes. `usable` returns the commitment of a record's newest version, if
+    /// training may use it.
     pub(super) fn against(
         records: &[TrainingRecord],
         usable: impl Fn(&TrainingRecord) -> Option<Hash>,

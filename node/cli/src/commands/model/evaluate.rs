@@ -29,7 +29,8 @@ pub struct Evaluate {
     /// Last day of the controls, YYYY-MM-DD
     #[arg(long, value_name = "DATE", value_parser = input::day)]
     until: Option<Date>,
-    /// Take the scores of an external model from this table, with the columns reference and score; nothing is stored
+    /// Take the scores of an external model from this table, with the columns reference and score;
+    /// nothing is stored
     #[arg(long, value_name = "FILE", requires = "model")]
     scores: Option<std::path::PathBuf>,
 }

@@ -1,4 +1,5 @@
-//! External models: their registration, and their cards in words. The node checks the right to train on each record.
+//! External models: their registration, and their cards in words. The node checks the right to
+//! train on each record.
 
 use std::{fs::File, io::Cursor, path::PathBuf};
 
@@ -33,10 +34,12 @@ const MAX_RECORDS_BYTES: usize = 1 << 30;
 #[command(next_help_heading = "External models")]
 #[group(requires_all = ["external", "records", "engine"])]
 pub(super) struct Options {
-    /// Register this file, in any format, as a model that your own system runs; the node never parses it
+    /// Register this file, in any format, as a model that your own system runs; the node never
+    /// parses it
     #[arg(long, value_name = "FILE", required = false)]
     external: PathBuf,
-    /// All records that the model has seen: JSON Lines with member, id, version and commitment, or a training set's manifest.jsonl
+    /// All records that the model has seen: JSON Lines with member, id, version and commitment, or
+    /// a training set's manifest.jsonl
     #[arg(long, value_name = "FILE", required = false)]
     records: PathBuf,
     /// Software and format of the model, such as "LightGBM 4.7"

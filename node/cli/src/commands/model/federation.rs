@@ -13,7 +13,8 @@ use crate::{
 
 const IN_FORCE: &str = "in-force";
 
-/// Returns the node's status of the run's agreement, or `no-agreement` if that agreement is about another run.
+/// Returns the node's status of the run's agreement, or `no-agreement` if that agreement is about
+/// another run.
 pub(super) async fn status(client: &Client, run: &Federation) -> anyhow::Result<String> {
     let agreement = client.agreement(&run.agreement).received().await?;
     let parties = agreement.value.parties.iter().map(|it| &it.member);
@@ -35,7 +36,8 @@ pub(super) async fn check_approved(client: &Client, run: &Federation) -> anyhow:
     Ok(())
 }
 
-/// Refuses a manifest that is not the member's contribution, because its proofs of absence would be wrong.
+/// Refuses a manifest that is not the member's contribution, because its proofs of absence would be
+/// wrong.
 pub(super) fn check_manifest(
     run: &Federation,
     member: &str,
@@ -81,7 +83,8 @@ pub(super) fn print(run: &Federation) {
     output::table(&table);
 }
 
-/// Prints the changes to the member's own scans. The node does not know which scans the `partners` contributed.
+/// Prints the changes to the member's own scans. The node does not know which scans the `partners`
+/// contributed.
 pub(super) fn print_changes(own: Option<Changes>, partners: &[String]) {
     if let Some(Changes { unusable, corrected }) = own {
         output::line(format_args!(

@@ -9,7 +9,8 @@ use precinto_client::{
 use super::registry::Registered;
 use crate::output::{self, loading::CONTROL_RESULTS};
 
-/// Returns the health of a risk model that is not withdrawn. If the node refuses, a notice says why.
+/// Returns the health of a risk model that is not withdrawn. If the node refuses, a notice says
+/// why.
 pub(crate) async fn of(client: &Client, model: &Registered) -> anyhow::Result<Option<ModelHealth>> {
     if model.status == "withdrawn" || matches!(model.card, AnyCard::Classifier(_)) {
         return Ok(None);

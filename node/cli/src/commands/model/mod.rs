@@ -1,4 +1,5 @@
-//! `precinto model`: training and the registry. Training runs in this process, as a client of a node.
+//! `precinto model`: training and the registry. Training runs in this process, as a client of a
+//! node.
 
 mod card;
 mod classifier;
@@ -28,17 +29,19 @@ use precinto_client::Client;
 
 use crate::{exit::Failure, input};
 
-/// Risk models (docs/using/ANALYTICS.md) and image classifiers (docs/using/XRAY.md) of your administration.
+/// Risk models (docs/using/ANALYTICS.md) and image classifiers (docs/using/XRAY.md) of your
+/// administration.
 #[derive(Debug, Subcommand)]
 pub enum ModelCommand {
-    /// Train a model on your own and your partners' control results, and register it as a candidate.
-    /// Needs the role `analyst`
+    /// Train a model on your own and your partners' control results, and register it as a
+    /// candidate. Needs the role `analyst`
     Train(train::Train),
     /// List the registered models
     List,
     /// Show a model's card and status history
     Show(show::Show),
-    /// Test a risk model on your control results since its training, or compare two models on the same cases
+    /// Test a risk model on your control results since its training, or compare two models on the
+    /// same cases
     Evaluate(evaluate::Evaluate),
     /// Write the feature table, to train a model with other software
     Table {
@@ -53,19 +56,22 @@ pub enum ModelCommand {
     },
     /// Register an XGBoost model that was trained on a feature table. Needs the role `analyst`
     Import(import::Import),
-    /// Register an image classifier that `python -m precinto.training train` wrote, or any --external model. Needs the role `analyst`
+    /// Register an image classifier that `python -m precinto.training train` wrote, or any
+    /// --external model. Needs the role `analyst`
     Register(register::Register),
-    /// Approve a risk model for scoring, and retire the previous model. Needs the role `supervisor`; the approver must not
-    /// be the model's author
+    /// Approve a risk model for scoring, and retire the previous model. Needs the role
+    /// `supervisor`; the approver must not be the model's author
     Activate {
         /// Name of the model, such as risk/1
         model: String,
-        /// Record this reason in the model's history: one line of at most 500 characters. Only your administration can
-        /// read it. It cannot be changed or erased, so do not enter personal data
+        /// Record this reason in the model's history: one line of at most 500 characters. Only your
+        /// administration can read it. It cannot be changed or erased, so do not enter personal
+        /// data
         #[arg(long, value_name = "TEXT")]
         reason: Option<String>,
     },
-    /// Approve an external model; the active model stays. Needs the role `supervisor`; the approver must not be the model's author
+    /// Approve an external model; the active model stays. Needs the role `supervisor`; the approver
+    /// must not be the model's author
     Approve {
         /// Name of the model, such as lgbm/1
         model: String,

@@ -55,7 +55,8 @@ pub(super) fn importance(features: &[Importance]) -> Markup {
     })
 }
 
-/// Plots how often the cases of each origin are irregular, and how often they are selected, as multiples of the averages.
+/// Plots how often the cases of each origin are irregular, and how often they are selected, as
+/// multiples of the averages.
 pub(super) fn origins(
     origins: &[&Segment],
     Evaluation { cases, findings, .. }: &Evaluation,

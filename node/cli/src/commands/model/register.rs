@@ -1,4 +1,5 @@
-//! `precinto model register`: registering an image classifier that the Python SDK trained, or an [`external`] model.
+//! `precinto model register`: registering an image classifier that the Python SDK trained, or an
+//! [`external`] model.
 
 use std::{
     collections::BTreeMap,
@@ -189,7 +190,8 @@ fn check_weights(file: &[u8]) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Returns the listed records in the order of a manifest. The header of a training set, and a repeated line, are skipped.
+/// Returns the listed records in the order of a manifest. The header of a training set, and a
+/// repeated line, are skipped.
 pub(super) fn read_records(file: &[u8]) -> anyhow::Result<Vec<TrainingRecord>> {
     #[derive(Deserialize)]
     struct Line {
@@ -224,8 +226,8 @@ pub(super) fn read_records(file: &[u8]) -> anyhow::Result<Vec<TrainingRecord>> {
     Ok(records)
 }
 
-/// Files a card under the next name of a family, after `store` has uploaded its files. If a model that `is_same` has the
-/// same records and is not withdrawn, prints that one, and returns `None`.
+/// Files a card under the next name of a family, after `store` has uploaded its files. If a model
+/// that `is_same` has the same records and is not withdrawn, prints that one, and returns `None`.
 pub(super) async fn register_once(
     client: &Client,
     (family, unnamed, manifest): (&str, &Value, &Manifest),
@@ -233,7 +235,8 @@ pub(super) async fn register_once(
     store: impl AsyncFn() -> anyhow::Result<()>,
     json: bool,
 ) -> anyhow::Result<Option<Registered<Value>>> {
-    // A concurrent registration of the same model takes one of these names, and the next attempt finds that model.
+    // A concurrent registration of the same model takes one of these names, and the next attempt
+    // finds that model.
     for (attempt, name) in registry::next_names(client, family).await?.into_iter().enumerate() {
         for model in registry::all(client).await? {
             // The manifests' digests differ in any case, because each has a random seed.

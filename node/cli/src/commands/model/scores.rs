@@ -1,4 +1,5 @@
-//! `precinto model evaluate --scores`: the test of an external model whose scores are in a file. Nothing is stored.
+//! `precinto model evaluate --scores`: the test of an external model whose scores are in a file.
+//! Nothing is stored.
 
 use std::{collections::BTreeMap, path::Path};
 

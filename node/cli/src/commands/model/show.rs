@@ -31,10 +31,12 @@ pub struct Show {
     /// Write a risk model's card as a self-contained HTML page with plots
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
-    /// Write the model file: a risk model's trees as XGBoost JSON, a classifier's weights as safetensors, or an external model
+    /// Write the model file: a risk model's trees as XGBoost JSON, a classifier's weights as
+    /// safetensors, or an external model
     #[arg(long, value_name = "FILE")]
     model_file: Option<PathBuf>,
-    /// Write a proof of the registration, which discloses the model's name, the digest of its file, and its federated run
+    /// Write a proof of the registration, which discloses the model's name, the digest of its file,
+    /// and its federated run
     #[arg(long, value_name = "FILE")]
     proof: Option<PathBuf>,
 }
@@ -43,17 +45,19 @@ pub struct Show {
 #[derive(Serialize)]
 pub(super) struct Life {
     history: Vec<StatusChange>,
-    /// `None` for a withdrawn model, whose manifest is no longer served, and for a classifier if the account may not
-    /// read reference data.
+    /// `None` for a withdrawn model, whose manifest is no longer served, and for a classifier if
+    /// the account may not read reference data.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) changes: Option<Changes>,
     /// `None` for a withdrawn model and for a classifier.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) health: Option<ModelHealth>,
-    /// For a federated model that is not withdrawn: `in-force`, or why its agreement does not bind all participants.
+    /// For a federated model that is not withdrawn: `in-force`, or why its agreement does not bind
+    /// all participants.
     #[serde(skip_serializing_if = "Option::is_none")]
     agreement: Option<String>,
-    /// The other participants of a federated model. Only they know the changes to their scans, which `changes` omits.
+    /// The other participants of a federated model. Only they know the changes to their scans,
+    /// which `changes` omits.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     changes_unknown: Vec<String>,
 }

@@ -52,7 +52,8 @@ pub(crate) const SCANS: DataKind = DataKind {
 pub struct Trace {
     /// Name of the model, such as risk/1
     model: String,
-    /// Id or reference of the record: a control result for a risk model, a scan for an image classifier
+    /// Id or reference of the record: a control result for a risk model, a scan for an image
+    /// classifier
     record: String,
     /// Owner of the record; default: your own member
     #[arg(long)]
@@ -67,7 +68,8 @@ impl Trace {
         let model = registry::find(client, Some(&self.model)).await?;
         let owner = self.member.as_deref().unwrap_or(&model.member);
         let manifest = model.manifest(client, json).await?;
-        // A federated model's manifest lacks the partners' scans, so a proof of absence would be wrong.
+        // A federated model's manifest lacks the partners' scans, so a proof of absence would be
+        // wrong.
         if let AnyCard::Classifier(card) = &model.card
             && owner != model.member
             && card.classifier.sources.iter().any(|it| it.member == owner)

@@ -48,11 +48,12 @@ pub struct Train {
     /// Learning rate, from 0.0001 to 1
     #[arg(long, default_value_t = Parameters::default().learning_rate, value_parser = learning_rate)]
     learning_rate: f32,
-    /// Use only the results that were known on this day (UTC), YYYY-MM-DD, to backtest the model on later declarations
+    /// Use only the results that were known on this day (UTC), YYYY-MM-DD, to backtest the model on
+    /// later declarations
     #[arg(long, value_name = "DATE", value_parser = input::day)]
     until: Option<Date>,
-    /// Evaluate on all declarations in this `precinto sample` directory, whose true outcomes are known, instead of on
-    /// control results
+    /// Evaluate on all declarations in this `precinto sample` directory, whose true outcomes are
+    /// known, instead of on control results
     #[arg(long, value_name = "DIR")]
     truth: Option<PathBuf>,
     /// Write the model to this file instead of registering it
@@ -109,7 +110,8 @@ impl Train {
         // East of Greenwich, a control of the next day can be entered on this day in UTC.
         let last = |it: ControlResult| Date::of_ms(it.known_ms()).max(it.consignment().day());
         inputs.retain(|it| self.until.is_none_or(|day| last(it.result.unpack()) <= day));
-        // The agreements at the start too: one that ended during the read left its results incomplete.
+        // The agreements at the start too: one that ended during the read left its results
+        // incomplete.
         let before = coverage.sources.iter().map(|it| (it.member.clone(), it.agreement.clone()));
         let read = inputs.iter().map(|it| (it.record.owner.clone(), it.agreement.clone()));
         let mut used = BTreeSet::from_iter(before);

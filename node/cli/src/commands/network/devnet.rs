@@ -27,7 +27,8 @@ use crate::{
     target::Target,
 };
 
-/// How long the nodes may take to elect a leader and answer, on a busy machine. A node that exits is reported immediately.
+/// How long the nodes may take to elect a leader and answer, on a busy machine. A node that exits
+/// is reported immediately.
 const READY_WITHIN: Duration = Duration::from_secs(180);
 
 /// How often a starting node is asked whether it is ready.
@@ -41,8 +42,8 @@ const STOP_WITHIN: Duration = Duration::from_secs(10);
 pub struct RunArgs {
     #[command(flatten)]
     sources: Sources,
-    /// When creating the network, load synthetic operators, records, documents, tables and agreements, and create accounts
-    /// whose passwords are written to samples/logins.json
+    /// When creating the network, load synthetic operators, records, documents, tables and
+    /// agreements, and create accounts whose passwords are written to samples/logins.json
     #[arg(long)]
     samples: bool,
 }
@@ -71,8 +72,8 @@ pub async fn run(args: &RunArgs, dir: &Path) -> anyhow::Result<()> {
     served
 }
 
-/// Compiles the contracts once for all nodes. Each would do it when it first starts, which takes many seconds of
-/// every processor.
+/// Compiles the contracts once for all nodes. Each would do it when it first starts, which takes
+/// many seconds of every processor.
 fn share_compiled_contracts(dir: &Path, nodes: &[Node]) -> anyhow::Result<()> {
     let modules = ModuleCache::open(Arc::new(Engine::new()?), &module_directory(dir))?;
     for contract in fs::read_dir(dir.join("code"))? {
@@ -217,7 +218,8 @@ async fn present(network: Network<'_>) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Prints the address of each member's explorer, with the sample logins of its officer and supervisor.
+/// Prints the address of each member's explorer, with the sample logins of its officer and
+/// supervisor.
 fn print_explorer(nodes: &[Node], dir: &Path) -> anyhow::Result<()> {
     // A damaged file must not stop the network.
     let logins = logins::read(dir).unwrap_or_else(|error| {

@@ -1,4 +1,5 @@
-//! `precinto network draft`, `join`, `request`, `sign` and `welcome`: founding a network together, and joining it later.
+//! `precinto network draft`, `join`, `request`, `sign` and `welcome`: founding a network together,
+//! and joining it later.
 
 use std::path::Path;
 
@@ -125,7 +126,8 @@ fn print_terms(terms: &str, json: bool) {
     }
 }
 
-/// Describes the entry of a draft that awaits its signatures. Both machines print this, so that the signer can compare.
+/// Describes the entry of a draft that awaits its signatures. Both machines print this, so that the
+/// signer can compare.
 fn unsigned(draft: &Draft) -> anyhow::Result<String> {
     let (member, nodes) = draft.unsigned()?;
     let nodes =

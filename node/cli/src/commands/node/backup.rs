@@ -31,11 +31,12 @@ pub struct BackupArgs {
     /// Create the backup in this directory, with the node's number and the time in its name
     #[arg(long, value_name = "DIR")]
     into: Option<PathBuf>,
-    /// After a good backup, keep only the newest backup of each of this many days in --into, also of the member's retired nodes
+    /// After a good backup, keep only the newest backup of each of this many days in --into, also
+    /// of the member's retired nodes
     #[arg(long, value_name = "DAYS", conflicts_with = "to")]
     keep: Option<NonZeroUsize>,
-    /// Read the backup back and decrypt every record, in temporary space in TMPDIR; needs no secret age key. Only a backup
-    /// with --check and --ledger ends the problem backup-overdue
+    /// Read the backup back and decrypt every record, in temporary space in TMPDIR; needs no secret
+    /// age key. Only a backup with --check and --ledger ends the problem backup-overdue
     #[arg(long)]
     check: bool,
     /// Encrypt the backup to this age public key (age1...); may be repeated
@@ -76,8 +77,8 @@ pub(crate) struct VaultKeyArgs {
     /// File with a vault key that the node got from a variable or a program; may be repeated
     #[arg(long, value_name = "FILE")]
     vault_key: Vec<PathBuf>,
-    /// Source of the key that encrypts the node's keys, or of a vault key: "variable NAME" or "program PATH ARGUMENT...";
-    /// may be repeated
+    /// Source of the key that encrypts the node's keys, or of a vault key: "variable NAME" or
+    /// "program PATH ARGUMENT..."; may be repeated
     #[arg(long, value_name = "SOURCE")]
     key_source: Vec<KeySource>,
 }

@@ -21,10 +21,12 @@ pub struct ExportArgs {
     identity: Option<PathBuf>,
     #[command(flatten)]
     keys: VaultKeyArgs,
-    /// Use the ledger of this stopped node or ledger archive, of any member, if the source has none or an older one
+    /// Use the ledger of this stopped node or ledger archive, of any member, if the source has none
+    /// or an older one
     #[arg(long, value_name = "DIR")]
     ledger_from: Option<PathBuf>,
-    /// Export even without a ledger. Withdrawn records then cannot be distinguished from current records
+    /// Export even without a ledger. Withdrawn records then cannot be distinguished from current
+    /// records
     #[arg(long)]
     unverified: bool,
 }

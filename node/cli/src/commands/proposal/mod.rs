@@ -32,7 +32,8 @@ use crate::{
 /// What to do with proposals.
 #[derive(Debug, Subcommand)]
 pub enum ProposalCommand {
-    /// Propose changes, which take effect together when enough members have voted yes. Proposing is not a ballot
+    /// Propose changes, which take effect together when enough members have voted yes. Proposing is
+    /// not a ballot
     New(Box<new::NewArgs>),
     /// List the proposals, newest first
     List {
@@ -80,7 +81,8 @@ pub enum Choice {
 /// Who signs a call.
 #[derive(Debug, Args)]
 pub struct Author {
-    /// Sign with this key of an admin, a file or a PKCS#11 URI; default: the node signs for the account, which needs the role admin
+    /// Sign with this key of an admin, a file or a PKCS#11 URI; default: the node signs for the
+    /// account, which needs the role admin
     #[arg(long, value_name = "KEY")]
     admin_key: Option<PathBuf>,
 }
@@ -100,7 +102,8 @@ pub async fn run(command: ProposalCommand, target: &Target, json: bool) -> anyho
         }
         ProposalCommand::Vote { proposal, vote, force, author } => {
             let approve = vote == Choice::Yes;
-            // Read first, because the deciding ballot closes the proposal. The ballot itself reports an unknown one.
+            // Read first, because the deciding ballot closes the proposal. The ballot itself
+            // reports an unknown one.
             let before = client.proposal_cautions(proposal).await;
             let answer = match &author.admin_key {
                 None => client.vote(proposal, approve, force).received().await?,
@@ -200,13 +203,15 @@ async fn require_enabled(client: &Client) -> anyhow::Result<()> {
     Err(refusal(codes::GOVERNANCE_NOT_ENABLED, detail))
 }
 
-/// Refuses a change that has warnings. The error names all of them, because `--force` overrides all.
+/// Refuses a change that has warnings. The error names all of them, because `--force` overrides
+/// all.
 pub(crate) fn refuse_warnings(warnings: &[ProposalWarning]) -> anyhow::Result<()> {
     let messages: Vec<&str> = warnings.iter().map(|it| it.message.as_str()).collect();
     warnings.first().map_or(Ok(()), |it| Err(refusal(&it.code, &messages.join(". Also, "))))
 }
 
-/// Returns the error that the node would give, so that codes and exit codes do not depend on who signs.
+/// Returns the error that the node would give, so that codes and exit codes do not depend on who
+/// signs.
 fn refusal(error_code: &str, detail: &str) -> anyhow::Error {
     let info = codes::lookup(error_code);
     let problem = Problem {

@@ -50,24 +50,26 @@ pub struct NewArgs {
     /// Set the policy of a method; may be repeated
     #[arg(long, value_name = "CONTRACT.METHOD=POLICY", group = "changes", value_parser = parse_policy)]
     policy: Vec<Action>,
-    /// Install or upgrade a contract, with the manifest (.toml) beside its module; may be repeated. Existing methods keep
-    /// their policies. The upload needs an account with the role admin
+    /// Install or upgrade a contract, with the manifest (.toml) beside its module; may be repeated.
+    /// Existing methods keep their policies. The upload needs an account with the role admin
     #[arg(long, value_name = "MODULE.wasm", group = "changes")]
     install: Vec<PathBuf>,
     /// Activate the next protocol version
     #[arg(long, value_name = "N", group = "changes")]
     protocol: Option<u32>,
-    /// Cancel a pending proposal, even an accepted one, with the quorum of that proposal; may be repeated
+    /// Cancel a pending proposal, even an accepted one, with the quorum of that proposal; may be
+    /// repeated
     #[arg(long, value_name = "PROPOSAL", group = "changes")]
     cancel: Vec<u64>,
     /// Number of days after which the proposal expires
     #[arg(long, value_name = "DAYS", default_value_t = 30, value_parser = clap::value_parser!(u32).range(1..=365))]
     expires_days: u32,
-    /// Time at which the proposal expires: a date (its end, UTC), an RFC 3339 time, or Unix time in milliseconds
+    /// Time at which the proposal expires: a date (its end, UTC), an RFC 3339 time, or Unix time in
+    /// milliseconds
     #[arg(long, value_name = "TIME", conflicts_with = "expires_days", value_parser = read_time)]
     expires: Option<u64>,
-    /// Earliest time at which the proposal takes effect: a date (its start, UTC), an RFC 3339 time, or Unix time in
-    /// milliseconds
+    /// Earliest time at which the proposal takes effect: a date (its start, UTC), an RFC 3339 time,
+    /// or Unix time in milliseconds
     #[arg(long, value_name = "TIME", value_parser = start_time)]
     not_before: Option<u64>,
     /// Earliest height at which the proposal takes effect
@@ -104,7 +106,8 @@ fn start_time(text: &str) -> Result<u64, String> {
 }
 
 impl NewArgs {
-    /// Returns the actions and the modules to upload. The order lets an action refer to what an earlier one creates.
+    /// Returns the actions and the modules to upload. The order lets an action refer to what an
+    /// earlier one creates.
     async fn actions(&self, client: &Client) -> anyhow::Result<(Vec<Action>, Vec<Vec<u8>>)> {
         let mut actions: Vec<Action> =
             self.protocol.map(Action::ActivateProtocol).into_iter().collect();

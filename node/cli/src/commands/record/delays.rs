@@ -1,4 +1,5 @@
-//! `record delays`: the time from a control until its record was entered, and until it was on the ledger.
+//! `record delays`: the time from a control until its record was entered, and until it was on the
+//! ledger.
 
 use clap::Args;
 use futures::{StreamExt, TryStreamExt, stream};

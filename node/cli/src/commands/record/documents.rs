@@ -16,12 +16,14 @@ pub(crate) struct Document {
     pub(crate) text: String,
 }
 
-/// Reads the documents of `file`: one that may span lines, an array of documents, or one on each line.
+/// Reads the documents of `file`: one that may span lines, an array of documents, or one on each
+/// line.
 ///
 /// The file is read whole, so that all its errors are known before anything is filed.
 ///
 /// # Errors
-/// If the file cannot be read, is a table, has a syntax error outside JSON Lines, or holds no documents.
+/// If the file cannot be read, is a table, has a syntax error outside JSON Lines, or holds no
+/// documents.
 pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<Document>> {
     let name = file.display();
     let bytes = input::lines(file, usize::try_from(MAX_FILE_BYTES)?, MAX_DOCUMENT_BYTES)?;
@@ -48,7 +50,8 @@ pub(crate) fn placed(file: &Path, documents: Vec<(u64, String)>) -> anyhow::Resu
     Ok((1..).zip(documents).map(document).collect())
 }
 
-/// Returns what sets a version apart from a current one, after a comma. `sent` is the node's JSON of the version.
+/// Returns what sets a version apart from a current one, after a comma. `sent` is the node's JSON
+/// of the version.
 pub(super) fn marks(record: &KeptRecord, sent: &Value) -> String {
     let withdrawn = record.withdrawn.as_ref().map(|it| format!(", withdrawn: {it}"));
     let state = match sent["state"].as_str() {
@@ -61,7 +64,8 @@ pub(super) fn marks(record: &KeptRecord, sent: &Value) -> String {
     withdrawn.unwrap_or_default() + state
 }
 
-/// Says that a partner's record is partial or no longer covered, where the output does not show that.
+/// Says that a partner's record is partial or no longer covered, where the output does not show
+/// that.
 pub(super) fn note_terms(record: &KeptRecord) {
     if record.sharing.as_ref().is_some_and(|it| it.agreements.is_empty()) {
         crate::output::notice(format_args!("note: no agreement in force covers this record"));

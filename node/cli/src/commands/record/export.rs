@@ -1,4 +1,5 @@
-//! `record export`: a whole record with its proof, as one JSON file (docs/assurance/FORMATS.md, "Exported record").
+//! `record export`: a whole record with its proof, as one JSON file (docs/assurance/FORMATS.md,
+//! "Exported record").
 
 use std::path::PathBuf;
 

@@ -31,7 +31,8 @@ use crate::{
     output::{self, progress::Progress},
 };
 
-/// Documents of one request: so few that it stays below what a node reads, and that progress is seen.
+/// Documents of one request: so few that it stays below what a node reads, and that progress is
+/// seen.
 pub(super) const BATCH: usize = 250;
 
 /// Bytes of their documents: a node reads 4 MiB of a request.
@@ -112,7 +113,8 @@ pub(super) fn check(record_type: RecordType, file: &Path, json: bool) -> anyhow:
     if refused.is_empty() { Ok(()) } else { Err(Found.into()) }
 }
 
-/// Replaces each line of `record find --export` by its document. Removes and returns those that `member` must not file.
+/// Replaces each line of `record find --export` by its document. Removes and returns those that
+/// `member` must not file.
 fn unwrap_exported(documents: &mut Vec<documents::Document>, member: Option<&str>) -> Vec<Refused> {
     let mut refused = Vec::new();
     documents.retain_mut(|document| {
@@ -178,8 +180,8 @@ impl File {
         File { record_type, file, skip_bad: false, follows: None, restore: false }
     }
 
-    /// Files the documents, once the node has checked all of them: it knows codes and schemas that this program may
-    /// not.
+    /// Files the documents, once the node has checked all of them: it knows codes and schemas that
+    /// this program may not.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let began = Instant::now();
         let mut documents = documents::read(&self.file)?;
@@ -304,7 +306,8 @@ pub(crate) fn is_fit(text: &str) -> bool {
     text.len() <= MAX_RECORD_BYTES && serde_json::from_str::<&RawValue>(text).is_ok()
 }
 
-/// Whether a node before release 0.5 reports a change as filed, although its transaction is not committed.
+/// Whether a node before release 0.5 reports a change as filed, although its transaction is not
+/// committed.
 pub(super) fn is_pending(filing: &Filing) -> bool {
     filing.outcome == "filed" && filing.transaction.as_ref().is_some_and(|it| it.height.is_none())
 }

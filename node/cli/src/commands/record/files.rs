@@ -124,7 +124,8 @@ impl ListedFile {
     }
 }
 
-/// Writes all files of a record to a directory, each as `<sha256>.<format>`; those that are there stay.
+/// Writes all files of a record to a directory, each as `<sha256>.<format>`; those that are there
+/// stay.
 pub(super) async fn fetch(
     client: &Client,
     (record_type, id, member): (RecordType, &str, Option<&str>),

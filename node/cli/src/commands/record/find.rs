@@ -38,18 +38,19 @@ pub(super) struct Filter {
     /// Type of the records
     #[arg(value_parser = Named(&FILED, RecordType::name))]
     record_type: RecordType,
-    /// Words to search for in descriptions and remarks. In control results, the names of countries, drugs, irregularities,
-    /// methods of concealment and modes of transport match too, in English, Spanish, French or Portuguese
+    /// Words to search for in descriptions and remarks. In control results, the names of countries,
+    /// drugs, irregularities, methods of concealment and modes of transport match too, in English,
+    /// Spanish, French or Portuguese
     text: Vec<String>,
-    /// Only records of the member with this id; default: all records at your node, including those received from
-    /// partners
+    /// Only records of the member with this id; default: all records at your node, including those
+    /// received from partners
     #[arg(long)]
     member: Option<String>,
     /// Only records with this reference (the administration's own reference)
     #[arg(long)]
     reference: Option<String>,
-    /// Identifier of a consignment, such as "container CSQU3054383" (also mrn, ucr, parcel), or of an operator, such as
-    /// "eori NL555000111"; separate several operators with commas
+    /// Identifier of a consignment, such as "container CSQU3054383" (also mrn, ucr, parcel), or of
+    /// an operator, such as "eori NL555000111"; separate several operators with commas
     #[arg(long, value_name = "KIND NUMBER")]
     identifier: Option<String>,
     /// Commodity code: 2, 4 or 6 digits
@@ -107,26 +108,31 @@ pub struct Find {
     /// Maximum number of records to list
     #[arg(long, default_value_t = 50)]
     limit: usize,
-    /// Write all matching records as JSON Lines: each document with its record id, version and transaction
+    /// Write all matching records as JSON Lines: each document with its record id, version and
+    /// transaction
     #[arg(long, conflicts_with = "limit")]
     export: bool,
-    /// Export your own records with all their fields to this .xlsx or .csv file, as a table that `record import` reads
+    /// Export your own records with all their fields to this .xlsx or .csv file, as a table that
+    /// `record import` reads
     #[arg(long, short, value_name = "FILE", requires = "export", conflicts_with_all = ["receipts", "member", "limit"])]
     output: Option<PathBuf>,
-    /// Add to each record the node's receipt that proves the transaction is in the log (a COSE statement in
-    /// hexadecimal)
+    /// Add to each record the node's receipt that proves the transaction is in the log (a COSE
+    /// statement in hexadecimal)
     #[arg(long, requires = "export")]
     receipts: bool,
-    /// Only your own records, and partners' records that an agreement in force shares for this purpose
+    /// Only your own records, and partners' records that an agreement in force shares for this
+    /// purpose
     #[arg(long, value_parser = Named(Purpose::ALL, Purpose::name))]
     purpose: Option<Purpose>,
-    /// Also list withdrawn records, which --finding, --irregularity, --category, --drug and --concealment omit by default
+    /// Also list withdrawn records, which --finding, --irregularity, --category, --drug and
+    /// --concealment omit by default
     #[arg(long, conflicts_with = "purpose")]
     withdrawn: bool,
     /// Deprecated: use the feed. Only records that changed since this date, time or resume point
     #[arg(long, value_name = "POINT", hide = crate::help::hides_deprecated())]
     changed_since: Option<String>,
-    /// Export even if some partners' records have not arrived yet; by default the export waits for those records
+    /// Export even if some partners' records have not arrived yet; by default the export waits for
+    /// those records
     #[arg(long, requires = "export")]
     incomplete: bool,
 }

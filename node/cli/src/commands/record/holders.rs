@@ -5,7 +5,8 @@ use serde_json::Value;
 
 use crate::output::{self, Table};
 
-/// Describes a node's erasure of the replaced versions, if the owner has ordered one. `sent` is the holder's JSON.
+/// Describes a node's erasure of the replaced versions, if the owner has ordered one. `sent` is the
+/// holder's JSON.
 pub(super) fn replaced(sent: &Value) -> Option<String> {
     let before = sent["replaced"]["before"].as_u64()?;
     Some(match sent["replaced"]["destroyed_ms"].as_u64() {

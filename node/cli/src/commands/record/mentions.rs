@@ -32,22 +32,27 @@ const MAX_MENTIONS: usize = 20_000;
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("subject").args(["text", "identifier"]).required(true).multiple(true))]
 pub struct Mentions {
-    /// Words of a name, an address or a number plate. A document matches if it has all of them, in any fields
+    /// Words of a name, an address or a number plate. A document matches if it has all of them, in
+    /// any fields
     text: Vec<String>,
-    /// Identifier of an operator, such as "duns 271828182"; separate several with commas. A document matches if it has
-    /// any of them, with or without the words
+    /// Identifier of an operator, such as "duns 271828182"; separate several with commas. A
+    /// document matches if it has any of them, with or without the words
     #[arg(long, value_name = "SCHEME NUMBER")]
     identifier: Option<String>,
-    /// Do not add the firm with this identifier, which only has a similar name; separate several with commas
+    /// Do not add the firm with this identifier, which only has a similar name; separate several
+    /// with commas
     #[arg(long, value_name = "SCHEME NUMBER")]
     exclude: Option<String>,
-    /// Write the answer to this .xlsx or .csv file: your own documents, their holders and the reads, one fact in each row
+    /// Write the answer to this .xlsx or .csv file: your own documents, their holders and the
+    /// reads, one fact in each row
     #[arg(long, short, value_name = "FILE")]
     output: Option<PathBuf>,
-    /// Add this partner's records to the answer, after the partner has consented; separate several with commas
+    /// Add this partner's records to the answer, after the partner has consented; separate several
+    /// with commas
     #[arg(long, value_name = "MEMBER", requires = "output")]
     include_owner: Option<String>,
-    /// Add the reasons for which consignments were selected, and the grounds of withholdings, to the answer
+    /// Add the reasons for which consignments were selected, and the grounds of withholdings, to
+    /// the answer
     #[arg(long, requires = "output")]
     include_selection: bool,
 }

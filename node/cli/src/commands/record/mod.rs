@@ -1,4 +1,5 @@
-//! `precinto record`: private records, which the member's node stores and notarizes. `file` writes and `find` searches.
+//! `precinto record`: private records, which the member's node stores and notarizes. `file` writes
+//! and `find` searches.
 
 mod approval;
 mod codes;
@@ -38,11 +39,13 @@ use crate::{
     target::{Target, TargetArgs},
 };
 
-/// Control results, reference data, reference tables, what documents say, and who authorized operators are. They stay at the
-/// own administration's node; the ledger has their commitments. docs/using/RECORDS.md says what is in them.
+/// Control results, reference data, reference tables, what documents say, and who authorized
+/// operators are. They stay at the own administration's node; the ledger has their commitments.
+/// docs/using/RECORDS.md says what is in them.
 #[derive(Debug, Subcommand)]
 pub enum RecordCommand {
-    /// Print an example record to use as a template, or the schema that defines its fields; needs no node
+    /// Print an example record to use as a template, or the schema that defines its fields; needs
+    /// no node
     Example {
         /// Type of the record
         #[arg(value_parser = Named(&FILED, RecordType::name))]
@@ -65,8 +68,9 @@ pub enum RecordCommand {
         /// File with one JSON document, or with one document per line; - for standard input
         file: PathBuf,
     },
-    /// Store and notarize documents as records. A document with a known reference becomes a new version. Filing the
-    /// same document again changes nothing (idempotent), so you can repeat an interrupted run
+    /// Store and notarize documents as records. A document with a known reference becomes a new
+    /// version. Filing the same document again changes nothing (idempotent), so you can repeat an
+    /// interrupted run
     File(File),
     /// File the rows of a table (CSV, XLSX, XLS, ODS or JSON) as records
     #[command(after_help = import::HELP)]
@@ -90,18 +94,20 @@ pub enum RecordCommand {
         /// Print only the document
         #[arg(long)]
         document: bool,
-        /// Field to disclose in the proof, as a JSON pointer such as /result or /lines/0/hs; all other fields stay
-        /// hidden (selective disclosure). May be repeated
+        /// Field to disclose in the proof, as a JSON pointer such as /result or /lines/0/hs; all
+        /// other fields stay hidden (selective disclosure). May be repeated
         #[arg(long = "field", value_name = "POINTER", requires = "proof")]
         fields: Vec<String>,
         /// Where a proof goes
         #[command(flatten)]
         proof: ProofArgs,
     },
-    /// Write a complete record of your member and its proof to one JSON file, which `precinto verify` checks offline
+    /// Write a complete record of your member and its proof to one JSON file, which
+    /// `precinto verify` checks offline
     #[command(disable_version_flag = true)]
     Export(export::Export),
-    /// Show all versions of a record, with the author, the method and the changed fields of each version
+    /// Show all versions of a record, with the author, the method and the changed fields of each
+    /// version
     History {
         /// Type of the record
         #[arg(value_parser = Named(&FILED, RecordType::name))]
@@ -112,11 +118,11 @@ pub enum RecordCommand {
         #[arg(long)]
         member: Option<String>,
     },
-    /// Show reporting delays: the time from a control until its record was entered, and until the record was on the
-    /// ledger, where other members can see it
+    /// Show reporting delays: the time from a control until its record was entered, and until the
+    /// record was on the ledger, where other members can see it
     Delays(delays::Delays),
-    /// List your member's proposed records that are waiting for four-eyes approval, if your node requires it
-    /// (`records.approval`)
+    /// List your member's proposed records that are waiting for four-eyes approval, if your node
+    /// requires it (`records.approval`)
     Pending {
         /// Type of the records
         #[arg(value_parser = Named(&FILED, RecordType::name))]
@@ -128,20 +134,23 @@ pub enum RecordCommand {
     Approve(approval::Decision),
     /// Decline records that you or other people proposed, and discard their documents
     Decline(approval::Decision),
-    /// Upload files that your records list, such as X-ray images or tables; partners fetch the files from your node.
-    /// Run the command again to resume an interrupted upload. A file that no record lists is erased after seven days
+    /// Upload files that your records list, such as X-ray images or tables; partners fetch the
+    /// files from your node. Run the command again to resume an interrupted upload. A file that no
+    /// record lists is erased after seven days
     Attach {
         /// Files to upload
         #[arg(required = true)]
         files: Vec<PathBuf>,
     },
-    /// List the uploaded files that no record or table names; the node erases them after seven days. Needs the role `admin`
+    /// List the uploaded files that no record or table names; the node erases them after seven
+    /// days. Needs the role `admin`
     Uploads {
         /// Erase this upload now; may be repeated
         #[arg(long, value_name = "SHA256")]
         remove: Vec<precinto_protocol::hash::Hash>,
     },
-    /// Download the files that a record lists to a directory, from your node or from the owner's node
+    /// Download the files that a record lists to a directory, from your node or from the owner's
+    /// node
     Fetch {
         /// Type of the record
         #[arg(value_parser = Named(&FILED, RecordType::name))]
@@ -155,7 +164,8 @@ pub enum RecordCommand {
         #[arg(long = "output", short = 'o', alias = "to", value_name = "DIR")]
         to: PathBuf,
     },
-    /// Declare that you agree with the current annotations of another member's images. Needs the role `annotator`
+    /// Declare that you agree with the current annotations of another member's images. Needs the
+    /// role `annotator`
     Agree {
         /// Id of the record
         id: String,
@@ -163,7 +173,8 @@ pub enum RecordCommand {
         #[arg(long)]
         member: String,
     },
-    /// Show which members received a record, who read it at those members, and which members have erased it
+    /// Show which members received a record, who read it at those members, and which members have
+    /// erased it
     Holders {
         /// Type of the record
         #[arg(value_parser = Named(&FILED, RecordType::name))]
@@ -171,14 +182,14 @@ pub enum RecordCommand {
         /// Id of the record
         id: String,
     },
-    /// Show a partner node's complete access report for one period, as notarized in a transaction that `record holders`
-    /// lists. With --json, also print the proof for third parties
+    /// Show a partner node's complete access report for one period, as notarized in a transaction
+    /// that `record holders` lists. With --json, also print the proof for third parties
     Reading {
         /// Id of the transaction
         transaction: String,
     },
-    /// Withdraw a record permanently: the record is no longer valid, but stays visible. With the reason `rights`, every
-    /// holder also erases the document. Needs the role `supervisor`
+    /// Withdraw a record permanently: the record is no longer valid, but stays visible. With the
+    /// reason `rights`, every holder also erases the document. Needs the role `supervisor`
     Withdraw {
         /// Type of the record
         #[arg(value_parser = Named(&NOTARIZED, RecordType::name))]
@@ -192,13 +203,15 @@ pub enum RecordCommand {
         #[arg(long, value_name = "VERSION")]
         follows: Option<u32>,
     },
-    /// List every record and version at this node that mentions a person or a firm, with its holders and their reads, to
-    /// answer a request for access. Needs the role `supervisor` or `auditor`
+    /// List every record and version at this node that mentions a person or a firm, with its
+    /// holders and their reads, to answer a request for access. Needs the role `supervisor` or
+    /// `auditor`
     Mentions(mentions::Mentions),
-    /// Erase the replaced versions of your record permanently, at your member and at all partners. The newest version
-    /// stays. Needs the role `supervisor`
+    /// Erase the replaced versions of your record permanently, at your member and at all partners.
+    /// The newest version stays. Needs the role `supervisor`
     EraseReplaced(erase::Replaced),
-    /// Erase your member's copies of another member's records permanently. Needs the role `supervisor`
+    /// Erase your member's copies of another member's records permanently. Needs the role
+    /// `supervisor`
     EraseCopies(erase::Copies),
 }
 

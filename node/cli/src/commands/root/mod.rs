@@ -29,8 +29,8 @@ use crate::{
 /// A step of a procedure that needs root keys.
 #[derive(Debug, Subcommand)]
 pub enum RootCommand {
-    /// Draft the statement that enables governance on a network whose governance contract has no proposals, and upload the
-    /// module to the target node; needs the role admin
+    /// Draft the statement that enables governance on a network whose governance contract has no
+    /// proposals, and upload the module to the target node; needs the role admin
     Enable {
         /// The new governance module; its manifest (.toml) must be beside it
         #[arg(long, value_name = "MODULE.wasm")]
@@ -39,17 +39,19 @@ pub enum RootCommand {
         #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
-    /// Draft the statement that replaces a broken governance module, and upload the module to the target node; needs the
-    /// role admin
+    /// Draft the statement that replaces a broken governance module, and upload the module to the
+    /// target node; needs the role admin
     Repair {
-        /// The working governance module (see `precinto contract export`); its manifest (.toml) must be beside it
+        /// The working governance module (see `precinto contract export`); its manifest (.toml)
+        /// must be beside it
         #[arg(long, value_name = "MODULE.wasm")]
         install: PathBuf,
         /// Statement file to create
         #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
-    /// Create a new root key for the target node's member, and draft the statement that puts it in place of the lost one
+    /// Create a new root key for the target node's member, and draft the statement that puts it in
+    /// place of the lost one
     ReplaceKey {
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
@@ -58,23 +60,28 @@ pub enum RootCommand {
         #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
-    /// Draft the seal that `precinto status` reports as stuck, so that members can complete it with their root keys
+    /// Draft the seal that `precinto status` reports as stuck, so that members can complete it with
+    /// their root keys
     Seal {
         /// Seal file to create
         #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
-    /// Draft a recovery from the loss of a majority of the voters; all nodes that are not named are retired
+    /// Draft a recovery from the loss of a majority of the voters; all nodes that are not named are
+    /// retired
     Recover {
-        /// Directory of the stopped survivor with the longest ledger; if all nodes are lost, that of an archive
+        /// Directory of the stopped survivor with the longest ledger; if all nodes are lost, that
+        /// of an archive
         node_dir: PathBuf,
-        /// Surviving node that becomes a voter, or successor that starts from the archive; may be repeated
+        /// Surviving node that becomes a voter, or successor that starts from the archive; may be
+        /// repeated
         #[arg(long, value_name = "NODE", required = true)]
         voter: Vec<NodeId>,
         /// Surviving node that becomes a learner; may be repeated
         #[arg(long, value_name = "NODE")]
         learner: Vec<NodeId>,
-        /// The replace-node.cbor of a node that replaces a lost one (see `precinto node restore`); may be repeated
+        /// The replace-node.cbor of a node that replaces a lost one (see `precinto node restore`);
+        /// may be repeated
         #[arg(long, value_name = "FILE")]
         successor: Vec<PathBuf>,
         /// Statement file to create
@@ -93,16 +100,20 @@ pub enum RootCommand {
         /// Your member's root key: a file or a PKCS#11 URI
         #[arg(long, value_name = "KEY")]
         root_key: PathBuf,
-        /// Verify a recovery or a seal first, with the working directory of an audit (its --output) or that of a stopped node
+        /// Verify a recovery or a seal first, with the working directory of an audit (its --output)
+        /// or that of a stopped node
         #[arg(long, value_name = "DIR")]
         against: Option<PathBuf>,
-        /// Sign a recovery or a seal without verifying it, which trusts the drafting member with the history and the state
+        /// Sign a recovery or a seal without verifying it, which trusts the drafting member with
+        /// the history and the state
         #[arg(long, conflicts_with = "against")]
         unverified: bool,
     },
-    /// Submit a signed statement, a seal or a root call through the target node; needs the role admin
+    /// Submit a signed statement, a seal or a root call through the target node; needs the role
+    /// admin
     Submit {
-        /// The statement or root call; the calls for additional channels beside it (FILE.NAME) are submitted too
+        /// The statement or root call; the calls for additional channels beside it (FILE.NAME) are
+        /// submitted too
         file: PathBuf,
     },
     /// Apply a signed recovery to a stopped survivor or to a successor
@@ -111,13 +122,16 @@ pub enum RootCommand {
         file: PathBuf,
         /// Directory of the node
         node_dir: PathBuf,
-        /// Directory of the archive from which the statement was drafted; a successor that was named with --voter needs it
+        /// Directory of the archive from which the statement was drafted; a successor that was
+        /// named with --voter needs it
         #[arg(long, value_name = "DIR")]
         archive: Option<PathBuf>,
     },
-    /// Create a new root key and the root call that makes it your member's, offline; submit the call within 7 days
+    /// Create a new root key and the root call that makes it your member's, offline; submit the
+    /// call within 7 days
     Rotate(CallArgs),
-    /// Create a new admin key and the root call that enrols it, offline; submit the call within 7 days
+    /// Create a new admin key and the root call that enrols it, offline; submit the call within 7
+    /// days
     EnrolAdmin {
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
@@ -131,8 +145,8 @@ pub enum RootCommand {
 /// The arguments of a root call.
 #[derive(Debug, Args)]
 pub struct CallArgs {
-    /// The network's genesis.cbor; repeat with that of each additional channel. The channels of the member's nodes in the
-    /// directory of the first file are included automatically
+    /// The network's genesis.cbor; repeat with that of each additional channel. The channels of the
+    /// member's nodes in the directory of the first file are included automatically
     #[arg(long, value_name = "FILE", required = true)]
     genesis: Vec<PathBuf>,
     /// Your member's id

@@ -9,7 +9,8 @@ use serde_json::json;
 
 use crate::output;
 
-/// Prints text from another member's file. Control characters could hide from a signer what the file decides.
+/// Prints text from another member's file. Control characters could hide from a signer what the
+/// file decides.
 fn line(text: &str) {
     output::line(format_args!("{}", text.replace(char::is_control, "\u{fffd}")));
 }

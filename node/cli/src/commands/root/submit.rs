@@ -90,7 +90,8 @@ pub(super) async fn submit(file: &Path, target: &TargetArgs, json: bool) -> anyh
     Ok(())
 }
 
-/// Submits a call and, in `main`, those of the other channels. One that fails does not stop the rest.
+/// Submits a call and, in `main`, those of the other channels. One that fails does not stop the
+/// rest.
 async fn calls(file: &Path, first: &RootCall, target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
     let request = &first.request;

@@ -30,7 +30,8 @@ struct Agreement {
     state: State,
 }
 
-/// The tour expects that uy-dna and br-rfb exchange control results under `pool` only, and no images.
+/// The tour expects that uy-dna and br-rfb exchange control results under `pool` only, and no
+/// images.
 const AGREEMENTS: [Agreement; 7] = [
     Agreement {
         id: "pool",
@@ -83,7 +84,8 @@ const AGREEMENTS: [Agreement; 7] = [
     },
 ];
 
-/// Id, parties starting with the proposer, recognized types, first day relative to today, and state.
+/// Id, parties starting with the proposer, recognized types, first day relative to today, and
+/// state.
 type Arrangement = (&'static str, &'static [&'static str], &'static [&'static str], i32, State);
 
 const ARRANGEMENTS: [Arrangement; 3] = [
@@ -92,8 +94,8 @@ const ARRANGEMENTS: [Arrangement; 3] = [
     ("br-pe", &["pe-sunat", "br-rfb"], &["AEOC", "AEOS"], 0, State::Proposed),
 ];
 
-/// Returns the members with these ids, or all members for no ids. Returns `None` if the network lacks one of
-/// them, or has only one member.
+/// Returns the members with these ids, or all members for no ids. Returns `None` if the network
+/// lacks one of them, or has only one member.
 fn parties<'a>(members: &'a [Member], ids: &[&str]) -> Option<Vec<&'a Member>> {
     if ids.is_empty() {
         return (members.len() > 1).then(|| members.iter().collect());

@@ -20,8 +20,8 @@ use crate::{
     commands::{record::attach, tx},
 };
 
-/// Writes a member's documents to `samples/documents`, issues them, and revokes the first one. With `details`,
-/// also files their records and uploads their files.
+/// Writes a member's documents to `samples/documents`, issues them, and revokes the first one. With
+/// `details`, also files their records and uploads their files.
 pub(super) async fn issue(member: &Member, network: &Path, details: bool) -> anyhow::Result<()> {
     let officer = &member.staff.officer;
     let folder = network.join("samples/documents");
@@ -41,8 +41,8 @@ pub(super) async fn issue(member: &Member, network: &Path, details: bool) -> any
     Ok(())
 }
 
-/// Issues a document and returns its digest. A bill of lading gets a holder, whose key is written beside the
-/// file. The goods of an ATA carnet are exported.
+/// Issues a document and returns its digest. A bill of lading gets a holder, whose key is written
+/// beside the file. The goods of an ATA carnet are exported.
 async fn issue_one(member: &Member, document: &TradeDocument, path: &Path) -> anyhow::Result<Hash> {
     let officer = &member.staff.officer;
     fs::write(path, &document.file)

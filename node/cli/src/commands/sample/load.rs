@@ -44,8 +44,8 @@ impl Member {
     }
 }
 
-/// Loads the demo data into a new network whose nodes are ready, and waits until all nodes have the data.
-/// Data is left out if the network lacks its contract or one of its members.
+/// Loads the demo data into a new network whose nodes are ready, and waits until all nodes have the
+/// data. Data is left out if the network lacks its contract or one of its members.
 ///
 /// # Errors
 /// If a file cannot be written, a node refuses a request, or replication does not finish in time.
@@ -156,8 +156,8 @@ async fn same_height(nodes: &[Client]) -> anyhow::Result<()> {
     poll("the replication of the ledger", is_replicated).await
 }
 
-/// Repeats an idempotent `attempt` until it returns a value or a permanent error. `what` names the work in the
-/// error after a timeout.
+/// Repeats an idempotent `attempt` until it returns a value or a permanent error. `what` names the
+/// work in the error after a timeout.
 pub(super) async fn poll<T>(
     what: &str,
     attempt: impl AsyncFn() -> anyhow::Result<Option<T>>,

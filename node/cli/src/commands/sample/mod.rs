@@ -1,4 +1,5 @@
-//! Synthetic data: the command `precinto sample`, and the demo data of `network run --samples` ([`load()`]).
+//! Synthetic data: the command `precinto sample`, and the demo data of `network run --samples`
+//! ([`load()`]).
 
 mod agreements;
 mod documents;
@@ -28,8 +29,8 @@ const OPERATORS: &str = "operators.jsonl";
 /// The value of `--shape` that selects every shape.
 const ALL_SHAPES: &str = "all";
 
-/// Make up operators, declarations, control results and X-ray images of an administration. The same options give the
-/// same files; nothing in them is of a real operator, container or person
+/// Make up operators, declarations, control results and X-ray images of an administration. The same
+/// options give the same files; nothing in them is of a real operator, container or person
 #[derive(Debug, Args)]
 pub struct SampleArgs {
     /// Output directory for the JSON Lines files and the images; must be new or empty
@@ -55,8 +56,8 @@ pub struct SampleArgs {
     /// Day after the last day; default: today
     #[arg(long, value_parser = day)]
     until: Option<Date>,
-    /// Add a shape of real data; repeatable. Specify the same shapes for all members: unequal-hit-rates differs by
-    /// member, and details-with-findings affects only Uruguay
+    /// Add a shape of real data; repeatable. Specify the same shapes for all members:
+    /// unequal-hit-rates differs by member, and details-with-findings affects only Uruguay
     #[arg(long = "shape", value_name = "NAME", value_parser = shape_names())]
     shapes: Vec<String>,
 }
@@ -109,7 +110,8 @@ pub fn folder(network: &Path, member: &str) -> PathBuf {
     network.join("samples").join(member)
 }
 
-/// An operator that the sample of a member authorizes, as scheme and identifier, and the authorization's number.
+/// An operator that the sample of a member authorizes, as scheme and identifier, and the
+/// authorization's number.
 pub fn first_operator(network: &Path, member: &str) -> Option<(String, String)> {
     import::first(&folder(network, member).join(OPERATORS))
 }

@@ -5,10 +5,12 @@ use precinto_client::types::{TrainingOptions, TrainingStatus};
 
 use super::load::{Member, poll};
 
-/// Number of members that start with a model: Uruguay and Brazil in the development network. Each lengthens the start.
+/// Number of members that start with a model: Uruguay and Brazil in the development network. Each
+/// lengthens the start.
 pub(super) const MEMBERS: usize = 2;
 
-/// Has the member's node train a candidate. Its name leaves `risk/1` to the first model that a user trains.
+/// Has the member's node train a candidate. Its name leaves `risk/1` to the first model that a user
+/// trains.
 pub(super) async fn train(member: &Member) -> anyhow::Result<()> {
     let analyst = &member.staff.analyst;
     let mut options = TrainingOptions::default();

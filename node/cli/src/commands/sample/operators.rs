@@ -1,7 +1,7 @@
 //! Authorizations of the demo data, with their histories.
 //!
-//! The operators of `operators.jsonl` are only suspended and reinstated, so that importing that file again
-//! changes nothing. Additional operators show expiry, amendment and the permanent ends.
+//! The operators of `operators.jsonl` are only suspended and reinstated, so that importing that
+//! file again changes nothing. Additional operators show expiry, amendment and the permanent ends.
 
 use anyhow::{Context, bail, ensure};
 use precinto_client::types::{
@@ -33,8 +33,8 @@ enum Step {
 /// Number of rows of `operators.jsonl`.
 const LISTED: usize = 50;
 
-/// Additional authorizations, numbered from 51: first and last day relative to today, and whether the identifier
-/// is published.
+/// Additional authorizations, numbered from 51: first and last day relative to today, and whether
+/// the identifier is published.
 const ADDITIONAL: [(i32, Option<i32>, bool); 11] = [
     (-730, Some(-200), true),
     (-775, Some(-45), true),
@@ -49,8 +49,8 @@ const ADDITIONAL: [(i32, Option<i32>, bool); 11] = [
     (-540, None, true),
 ];
 
-/// Histories by authorization number, with each step's effective day relative to today. The contract accepts at
-/// most 366 days into the past. The tour needs the numbers 1 to 5 unchanged.
+/// Histories by authorization number, with each step's effective day relative to today. The
+/// contract accepts at most 366 days into the past. The tour needs the numbers 1 to 5 unchanged.
 const HISTORIES: [(usize, &[(i32, Step)]); 10] = [
     (7, &[(-21, Suspend("examination"))]),
     (12, &[(-330, Suspend("solvency")), (-270, Reinstate)]),
@@ -73,7 +73,8 @@ const HISTORIES: [(usize, &[(i32, Step)]); 10] = [
     (PENDING, &[(-40, Suspend("infringement"))]),
 ];
 
-/// Number of the suspended authorization whose revocation awaits approval at the members of [`PENDING_AT`].
+/// Number of the suspended authorization whose revocation awaits approval at the members of
+/// [`PENDING_AT`].
 const PENDING: usize = 61;
 const PENDING_AT: [&str; 2] = ["uy-dna", "br-rfb"];
 

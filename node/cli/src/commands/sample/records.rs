@@ -19,8 +19,8 @@ use crate::{
 /// Records in one request: few enough that a busy machine responds in time.
 const BATCH: usize = 100;
 
-/// Files JSON documents, and returns the ids of their records. Filing is idempotent, so a batch is sent again
-/// after a timeout or an election.
+/// Files JSON documents, and returns the ids of their records. Filing is idempotent, so a batch is
+/// sent again after a timeout or an election.
 pub(super) async fn file(
     client: &Client,
     record_type: RecordType,
@@ -66,8 +66,9 @@ pub(super) async fn file_images(member: &Member) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Files a member's control results, their corrections, and a duplicate of one result under another reference.
-/// Returns the id of the duplicate, whose withdrawal leaves the training data as the sample has it.
+/// Files a member's control results, their corrections, and a duplicate of one result under another
+/// reference. Returns the id of the duplicate, whose withdrawal leaves the training data as the
+/// sample has it.
 pub(super) async fn file_controls(member: &Member) -> anyhow::Result<String> {
     let inspector = &member.staff.inspector;
     let results = read(member, "control-results.jsonl")?;

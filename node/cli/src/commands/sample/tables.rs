@@ -22,8 +22,8 @@ tool.drill,Drill
 weapon.pistol,Pistol
 ";
 
-/// Versions of each member's table of duties: label, first day relative to today, and file. The second version
-/// adds, removes and changes rows.
+/// Versions of each member's table of duties: label, first day relative to today, and file. The
+/// second version adds, removes and changes rows.
 const DUTIES: [(&str, i32, &str); 2] = [
     (
         "1",
@@ -43,7 +43,8 @@ const DUTIES: [(&str, i32, &str); 2] = [
 pub(super) async fn publish(members: &[Member]) -> anyhow::Result<()> {
     try_join_all(members.iter().map(async |member| {
         let officer = &member.staff.officer;
-        // The sample scans follow immediately, and a busy node may not have fetched the table by then.
+        // The sample scans follow immediately, and a busy node may not have fetched the table by
+        // then.
         upload(&mut Cursor::new(LABELS), officer, true).await?;
         for (label, from, file) in DUTIES {
             upload(&mut Cursor::new(file), officer, true).await?;

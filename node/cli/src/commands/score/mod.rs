@@ -1,4 +1,5 @@
-//! `precinto score`: scoring declarations at the node, or locally with a model file or as a backtest.
+//! `precinto score`: scoring declarations at the node, or locally with a model file or as a
+//! backtest.
 
 mod local;
 mod outcome;
@@ -35,18 +36,18 @@ const IN_FLIGHT: usize = 3;
 /// Options of `precinto score`.
 #[derive(Debug, Args)]
 pub struct ScoreArgs {
-    /// JSON file with one declaration (schemas/declaration/1.json) or with one on each line, or a table (CSV, XLSX, XLS,
-    /// ODS) with a row for each line of a declaration; - for standard input
+    /// JSON file with one declaration (schemas/declaration/1.json) or with one on each line, or a
+    /// table (CSV, XLSX, XLS, ODS) with a row for each line of a declaration; - for standard input
     file: PathBuf,
     /// Name of a registered model; default: the active model
     #[arg(long, value_name = "NAME")]
     model: Option<String>,
-    /// Score locally with this model file, for a network without a model registry. No declaration is selected for a
-    /// random control
+    /// Score locally with this model file, for a network without a model registry. No declaration
+    /// is selected for a random control
     #[arg(long, value_name = "FILE", conflicts_with_all = ["model", "random_share"])]
     model_file: Option<PathBuf>,
-    /// Score each declaration with only the results that were known before the day on which it was accepted, and print the
-    /// model's figures on your control results of these days
+    /// Score each declaration with only the results that were known before the day on which it was
+    /// accepted, and print the model's figures on your control results of these days
     #[arg(long, conflicts_with = "random_share")]
     backtest: bool,
     /// Number of reasons for each score, at most 20. Scoring without reasons is much faster
@@ -58,7 +59,8 @@ pub struct ScoreArgs {
     /// Print only this number of declarations with the highest scores, highest first
     #[arg(long, value_name = "NUMBER")]
     top: Option<usize>,
-    /// Rank the top declarations by a threat's score or by the money at stake, instead of the overall score
+    /// Rank the top declarations by a threat's score or by the money at stake, instead of the
+    /// overall score
     #[arg(long, requires = "top", value_name = "SCORE", value_parser = PossibleValuesParser::new(Threat::ALL.map(Threat::name).into_iter().chain([AT_STAKE])))]
     by: Option<String>,
     /// Print the features of every line as CSV instead of scores
@@ -67,7 +69,8 @@ pub struct ScoreArgs {
     /// Print the features of this version; default: that of the active model, or else the newest
     #[arg(long, requires = "features", value_name = "NUMBER", value_parser = RangedU64ValueParser::<u64>::new().range(1..=FEATURE_VERSION))]
     feature_version: Option<u64>,
-    /// Write the scores or the features to this file as a table: XLSX if the name ends in .xlsx, otherwise CSV
+    /// Write the scores or the features to this file as a table: XLSX if the name ends in .xlsx,
+    /// otherwise CSV
     #[arg(long, short, value_name = "FILE")]
     output: Option<PathBuf>,
     #[command(flatten)]
@@ -198,7 +201,8 @@ impl ScoreArgs {
         reasons: usize,
         json: bool,
     ) -> anyhow::Result<Scored> {
-        // Begins with the first response: until then the node may be loading, which has its own bar.
+        // Begins with the first response: until then the node may be loading, which has its own
+        // bar.
         let mut progress = None;
         let start = || Progress::new("Scoring", Some(documents.len()), !json);
         let mut batches = batches(documents).into_iter();
@@ -212,7 +216,8 @@ impl ScoreArgs {
             progress.get_or_insert_with(start).add(scored.outcomes.len());
             all.extend(scored);
         };
-        // The first response names the model for all others, even if a supervisor activates another one meanwhile.
+        // The first response names the model for all others, even if a supervisor activates another
+        // one meanwhile.
         for batch in batches.by_ref() {
             let scored = send(client, batch, &options).await?;
             let named = || scored.outcomes.iter().find_map(|it| it.model.clone());

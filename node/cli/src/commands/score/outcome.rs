@@ -173,7 +173,8 @@ pub(super) fn keep_top(
     Ok(())
 }
 
-/// Writes a row for each declaration, including the refused ones. Each row has the warnings, which a reader of the file never saw.
+/// Writes a row for each declaration, including the refused ones. Each row has the warnings, which
+/// a reader of the file never saw.
 pub(super) fn write_table(
     outcomes: &[Outcome],
     warnings: &[ModelWarning],

@@ -19,7 +19,8 @@ const MAX_LIST_BYTES: usize = 16 * 1024 * 1024;
 /// `table correlate`.
 #[derive(Debug, Args)]
 pub struct Correlate {
-    /// HS codes, with or without dots, spaces and `ex`; - reads the codes from standard input, one per line
+    /// HS codes, with or without dots, spaces and `ex`; - reads the codes from standard input, one
+    /// per line
     #[arg(required = true)]
     codes: Vec<String>,
     /// HS edition to convert from, such as 2017
@@ -28,7 +29,8 @@ pub struct Correlate {
     /// HS edition to convert to, such as 2022; may be the older edition
     #[arg(long, value_name = "YEAR")]
     to: u16,
-    /// Correlation table, which lists every code that changed; default for these two editions: common/hs-2017-2022
+    /// Correlation table, which lists every code that changed; default for these two editions:
+    /// common/hs-2017-2022
     #[arg(long, value_name = "OWNER/NAME", value_parser = named)]
     table: Option<(String, String)>,
 }

@@ -25,8 +25,8 @@ pub struct Diff {
     /// Use only data recorded up to this time: a date (end of that day) or a time; default: now
     #[arg(long, value_name = "TIME")]
     known: Option<String>,
-    /// Column that identifies a row, or several columns separated by commas; default: the code, or else the first column
-    /// with unique values
+    /// Column that identifies a row, or several columns separated by commas; default: the code, or
+    /// else the first column with unique values
     #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
     key: Vec<String>,
     #[command(flatten)]
@@ -130,7 +130,8 @@ fn words(version: &TableVersion) -> String {
     format!("{} (in force from {})", version.label, version.effective)
 }
 
-/// Removes the rows without a code if no key tells them apart, as in a tariff. Returns their numbers.
+/// Removes the rows without a code if no key tells them apart, as in a tariff. Returns their
+/// numbers.
 fn drop_subtitles(mut versions: [&mut Rows; 2], key: &[String]) -> [usize; 2] {
     let mut collide = false;
     for rows in &mut versions {

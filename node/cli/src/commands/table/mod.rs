@@ -23,8 +23,8 @@ use crate::{
     target::Target,
 };
 
-/// Reference tables: nomenclatures, rates, codes and schemas. The ledger has the SHA-256 of each version; the files lie at the
-/// nodes of those who have them.
+/// Reference tables: nomenclatures, rates, codes and schemas. The ledger has the SHA-256 of each
+/// version; the files lie at the nodes of those who have them.
 #[derive(Debug, Subcommand)]
 pub enum TableCommand {
     /// Publish a version of a table
@@ -61,7 +61,8 @@ pub enum TableCommand {
         /// Reason for the withdrawal, as free text
         #[arg(long)]
         reason: String,
-        /// Treat the table as common to all members; needs the role `supervisor` and the consent of another member
+        /// Treat the table as common to all members; needs the role `supervisor` and the consent of
+        /// another member
         #[arg(long)]
         common: bool,
     },

@@ -1,4 +1,5 @@
-//! `table publish`: checks a table's file, stores it at the node, notarizes its digest and names its receivers.
+//! `table publish`: checks a table's file, stores it at the node, notarizes its digest and names
+//! its receivers.
 
 use std::{io::Cursor, path::PathBuf};
 
@@ -44,23 +45,27 @@ pub struct Publish {
     /// Kind of table; must be the same for all versions
     #[arg(long, value_parser = Named(TableKind::ALL, TableKind::name))]
     kind: TableKind,
-    /// Your label for this version; for the table `hs`, it must name the edition, such as 2022 or HS2022
+    /// Your label for this version; for the table `hs`, it must name the edition, such as 2022 or
+    /// HS2022
     #[arg(long)]
     label: String,
-    /// First day in force (UTC), YYYY-MM-DD; the version stays in force until a later version starts
+    /// First day in force (UTC), YYYY-MM-DD; the version stays in force until a later version
+    /// starts
     #[arg(long, value_name = "DATE", value_parser = day)]
     from: Date,
-    /// Treat the table as common to all members; needs the role `supervisor` and the consent of another member
+    /// Treat the table as common to all members; needs the role `supervisor` and the consent of
+    /// another member
     #[arg(long)]
     common: bool,
     /// Source and licence of the table
     #[arg(long, default_value = "", hide_default_value = true)]
     source: String,
-    /// Heading or number (from 1) of the column with the codes; for a correlation table, pass the column of the older
-    /// edition and then that of the newer [default: detected]
+    /// Heading or number (from 1) of the column with the codes; for a correlation table, pass the
+    /// column of the older edition and then that of the newer [default: detected]
     #[arg(long, value_name = "NAME")]
     column: Vec<String>,
-    /// Publish the file as it is although it has bad rows: they admit no code, and the table's layout records that
+    /// Publish the file as it is although it has bad rows: they admit no code, and the table's
+    /// layout records that
     #[arg(long)]
     skip_bad: bool,
     /// Deprecated: use --skip-bad. Accept the bad row on this line; may be repeated

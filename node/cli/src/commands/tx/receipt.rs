@@ -133,7 +133,8 @@ fn signer(node: &Node) -> Option<Signer> {
     Some(Signer { node: node.id, member: node.member.clone(), key })
 }
 
-/// Verifies every receipt by one of `signers`. Returns these, and the number of receipts by other keys.
+/// Verifies every receipt by one of `signers`. Returns these, and the number of receipts by other
+/// keys.
 fn check(
     file: &TransparentStatement,
     signers: &[Signer],

@@ -1,4 +1,5 @@
-//! The aliases in a proof: declarations that an identifier means an operator with another identifier.
+//! The aliases in a proof: declarations that an identifier means an operator with another
+//! identifier.
 
 use precinto_protocol::{
     aeo::{Alias, AsOf, Period},

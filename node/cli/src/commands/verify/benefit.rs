@@ -24,16 +24,19 @@ pub(super) struct BenefitArgs {
     /// Arrangement that the proof must be about
     #[arg(long, value_name = "ID")]
     mra: Option<String>,
-    /// Member that would grant the benefit; default: as in the stored question, or else each party other than the issuer
+    /// Member that would grant the benefit; default: as in the stored question, or else each party
+    /// other than the issuer
     #[arg(long, value_name = "MEMBER")]
     party: Option<String>,
-    /// Member whose authorizations count for the benefit; default: as in the stored question, or else any
+    /// Member whose authorizations count for the benefit; default: as in the stored question, or
+    /// else any
     #[arg(long, value_name = "MEMBER")]
     issuer: Option<String>,
     /// Role of the operator in the consignment; default: as in the stored question, or else any
     #[arg(long, value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
     role: Option<SupplyChainRole>,
-    /// Authorization type that the benefit requires; default: as in the stored question, or else any
+    /// Authorization type that the benefit requires; default: as in the stored question, or else
+    /// any
     #[arg(long = "type", value_name = "TYPE", value_parser = Named(AeoType::ALL, AeoType::name))]
     aeo_type: Option<AeoType>,
 }
@@ -121,8 +124,8 @@ impl BenefitArgs {
         Err(Failure::failed("another-arrangement", format!("the file is not about {what}"), hint))
     }
 
-    /// Adds the eligibility of `tags` to each matching arrangement. Returns whether any is eligible, or
-    /// `None` if no arrangement matches.
+    /// Adds the eligibility of `tags` to each matching arrangement. Returns whether any is
+    /// eligible, or `None` if no arrangement matches.
     pub(super) fn decide(
         &self,
         shown: &mut [Shown],
@@ -181,7 +184,8 @@ fn result(it: Eligibility, removals: &Removals) -> ShownResult {
     }
 }
 
-/// Describes the arrangement `id` with the acceptances and departures that were recorded by `as_of`.
+/// Describes the arrangement `id` with the acceptances and departures that were recorded by
+/// `as_of`.
 pub(super) fn shown(id: String, mra: Option<Mra>, as_of: AsOf) -> Shown {
     let Some(Mra { terms, proposed_by, mut acceptances, mut departures, .. }) = mra.clone() else {
         let terms = ShownTerms::Absent { id };

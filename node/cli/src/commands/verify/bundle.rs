@@ -1,4 +1,5 @@
-//! Verifying a file with one bundle: its stored question first, then the question of the options, then all its claims.
+//! Verifying a file with one bundle: its stored question first, then the question of the options,
+//! then all its claims.
 
 use precinto_protocol::{
     aeo::{self, AsOf, Date, PublicIdentifier, Standing, proven::ProvenOperators},
@@ -70,7 +71,8 @@ impl<'a> Opened<'a> {
         shown
     }
 
-    /// Returns the tag of the operator whose issuer published or disclosed an identifier in this file.
+    /// Returns the tag of the operator whose issuer published or disclosed an identifier in this
+    /// file.
     fn tag_of(&self, identifier: &PublicIdentifier) -> Option<Hash> {
         let asked = self.file.question.as_ref().and_then(|it| operator(&it.subject));
         if self.proven.tie.is_some() && asked.is_some_and(|it| it.identifier == *identifier) {
@@ -103,7 +105,8 @@ impl<'a> Opened<'a> {
         Ok(Answered::new(question, &answer(&file, self.proven.proven.clone(), self.with)?, &shown))
     }
 
-    /// Adds the eligibility under each arrangement to `shown`, and returns whether anything that counts is in force.
+    /// Adds the eligibility under each arrangement to `shown`, and returns whether anything that
+    /// counts is in force.
     fn decide(&self, shown: &mut [Shown], asked: &Asked<'_>, as_of: AsOf) -> anyhow::Result<bool> {
         let subject = asked.subject;
         let operators = &self.operators;
@@ -120,7 +123,8 @@ impl<'a> Opened<'a> {
         }
         asked.options.refuse()?;
         if subject.is_none() && shown.iter().any(|it| matches!(it, Shown::Aliases(_))) {
-            // The proof lists all authorizations of an alias's operator, also those that the alias does not lead to.
+            // The proof lists all authorizations of an alias's operator, also those that the alias
+            // does not lead to.
             let mut reached =
                 tags.iter().flat_map(|tag| operators.authorizations(*tag, None, as_of));
             let status = |it| operators.removals().authorization(&it, as_of).0;
@@ -185,7 +189,8 @@ impl Verify {
         let about = subject.map_or(Ok(()), |subject| subject.check(&shown, has_files));
         let mut warnings = Vec::new();
         if let Some(id) = trust::unnamed_contract(trusted, bundle) {
-            // The answer may be in the records that cannot be interpreted, so "no" would be a guess.
+            // The answer may be in the records that cannot be interpreted, so "no" would be a
+            // guess.
             let is_open = stored
                 .as_ref()
                 .map_or(self.check && !shown.iter().any(Shown::has_status), |it| it.yes.is_none());
@@ -218,7 +223,8 @@ impl Verify {
         });
         let is_own = subject.is_some() || self.benefit != BenefitArgs::default();
         let mut passes = last.map_or(in_force, |it| it.yes == Some(true) && (in_force || !is_own));
-        // Whoever holds the file chooses its times, so they alone must not pass the verifier's own question.
+        // Whoever holds the file chooses its times, so they alone must not pass the verifier's own
+        // question.
         if let Some(answer) =
             last.filter(|_| passes && self.known.is_none() && (is_own || self.effective.is_some()))
         {

@@ -101,7 +101,8 @@ pub(super) fn finding(rows: &[Claimed]) -> Finding {
     }
 }
 
-/// Describes a record by the version that the file exports or discloses, or else by its newest version.
+/// Describes a record by the version that the file exports or discloses, or else by its newest
+/// version.
 fn record(all: &[ShownVersion], shown: &[Shown]) -> Claimed {
     let newest = &all[all.len() - 1];
     let is_same = |member: &String, id: &String| (member, id) == (&newest.member, &newest.id);

@@ -88,7 +88,8 @@ pub(super) fn show(
     Ok(Description { finding, json, ..Description::default() })
 }
 
-/// Verifies evidence against the signer sets that have the accused key. Keys that sign blocks are in no set.
+/// Verifies evidence against the signer sets that have the accused key. Keys that sign blocks are
+/// in no set.
 fn by_chain(evidence: &Evidence, verifier: &Verifier) -> Result<Option<Owner>, Failure> {
     let sets = verifier.signer_sets().map_err(refused_by_chain)?;
     let verify = |set: &SignerSet| evidence.verify_key(&verifier.trust.channel, set);
@@ -124,7 +125,8 @@ fn by_genesis(evidence: &mut Evidence, genesis: &Genesis) -> Result<Option<Owner
         .or(root.map(|it| Owner::RootKey(it.id.clone()))))
 }
 
-/// Removes the cosignatures that the genesis has no key for, and returns their number. The others may still be a majority.
+/// Removes the cosignatures that the genesis has no key for, and returns their number. The others
+/// may still be a majority.
 fn remove_later_cosigners(misconduct: &mut Misconduct, genesis: &Genesis) -> usize {
     let Misconduct::Outvoted { cosignatures, .. } = misconduct else { return 0 };
     let is_known = |id: NodeId| genesis.nodes.iter().any(|node| node.id == id);

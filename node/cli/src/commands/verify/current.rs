@@ -35,12 +35,12 @@ use crate::{
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("trust_file").required(true)))]
 pub struct TrustArgs {
-    /// File to write. An existing trust file keeps its pin and its required number of members, and must agree with the
-    /// node's
+    /// File to write. An existing trust file keeps its pin and its required number of members, and
+    /// must agree with the node's
     #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE", group = "trust_file")]
     to: Option<PathBuf>,
-    /// Let the pinned trust file accept this older proof or receipt, after checking that the pinned log extends the
-    /// older one; can be repeated
+    /// Let the pinned trust file accept this older proof or receipt, after checking that the pinned
+    /// log extends the older one; can be repeated
     #[arg(long, value_name = "FILE", conflicts_with = "show")]
     link: Vec<PathBuf>,
     /// Check this trust file or genesis offline, and print its trust fingerprint
@@ -105,7 +105,8 @@ impl TrustArgs {
     }
 }
 
-/// Returns the node's current trust file. Pins and requirements are the verifier's choice, never the node's.
+/// Returns the node's current trust file. Pins and requirements are the verifier's choice, never
+/// the node's.
 pub(crate) async fn fetch(client: &Client) -> anyhow::Result<TrustFile> {
     let served: TrustFile = serde_json::from_slice(&client.trust_file().await?)
         .context("cannot read the node's trust file")?;
@@ -145,7 +146,8 @@ pub(super) fn extend(old: TrustFile, new: TrustFile) -> anyhow::Result<TrustFile
         .into())
 }
 
-/// Whether a recovery cut the log below the pin. The head of its seal is the first block after the cut.
+/// Whether a recovery cut the log below the pin. The head of its seal is the first block after the
+/// cut.
 fn is_cut_off(pin: &Pin, served: &Verifier) -> bool {
     let mut epoch = 0;
     served.seals.iter().any(|DatedSeal { seal, .. }| {
@@ -154,7 +156,8 @@ fn is_cut_off(pin: &Pin, served: &Verifier) -> bool {
     })
 }
 
-/// Adds the checkpoints of an older file to `linked`, each after verifying a consistency proof to the pin.
+/// Adds the checkpoints of an older file to `linked`, each after verifying a consistency proof to
+/// the pin.
 async fn link(client: &Client, trusted: &mut TrustFile, file: &[u8]) -> anyhow::Result<()> {
     let mut unpinned = trust::parse(trusted)?;
     let Some(Pin { size, root: Some(root), .. }) = unpinned.trust.pin.take() else {

@@ -1,4 +1,5 @@
-//! The one description of a verified file, from which the terminal's text, the JSON and a report's row are rendered.
+//! The one description of a verified file, from which the terminal's text, the JSON and a report's
+//! row are rendered.
 
 use precinto_protocol::proof::Pin;
 use serde::Serialize;
@@ -84,7 +85,8 @@ impl Finding {
         }
         output::line(format_args!("  About: {}", self.subject));
         self.notes.iter().for_each(|it| output::line(format_args!("  {it}")));
-        // The text that nobody signed comes last, so that it cannot shift or imitate the proven columns.
+        // The text that nobody signed comes last, so that it cannot shift or imitate the proven
+        // columns.
         let mut table =
             Table::new(["ROW", "ANSWER", "LINK TO ENTRY", "AUTHORIZATION", "ENTRY (NOT SIGNED)"]);
         for (at, it) in (1_usize..).zip(&self.entries) {

@@ -27,7 +27,8 @@ pub(super) struct ShownDocument {
     /// `revoked`, `replaced` or `surrendered`, if that happened after the requested time.
     #[serde(skip_serializing_if = "Option::is_none")]
     later_status: Option<&'static str>,
-    /// By whom it was held, and what ended it, the oldest first; what came after the asked time, too.
+    /// By whom it was held, and what ended it, the oldest first; what came after the asked time,
+    /// too.
     changes: Vec<ShownChange>,
 }
 

@@ -1,4 +1,5 @@
-//! Verification of a file of `record export`: the document must be, field by field, what its owner notarized.
+//! Verification of a file of `record export`: the document must be, field by field, what its owner
+//! notarized.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -63,7 +64,8 @@ fn base64(name: &str, text: &str) -> Result<Vec<u8>, Failure> {
     Base64::decode_vec(text).map_err(|_| invalid(format!("the field {name} is not base64")))
 }
 
-/// Reads a JSON file as an exported record and its proof. Returns `None` for a file that is not JSON.
+/// Reads a JSON file as an exported record and its proof. Returns `None` for a file that is not
+/// JSON.
 pub(super) fn read(file: &[u8]) -> Result<Option<(ExportedRecord, ProofBundle)>, Failure> {
     let file = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file);
     if !file.trim_ascii_start().starts_with(b"{") {
@@ -78,8 +80,8 @@ pub(super) fn read(file: &[u8]) -> Result<Option<(ExportedRecord, ProofBundle)>,
     Ok(Some((exported, bundle.map_err(|error| refused(&error))?)))
 }
 
-/// Compares the document with the version that the verified proof shows. `proven` explains the bundle's claims in their order,
-/// and `contracts` are ids by name.
+/// Compares the document with the version that the verified proof shows. `proven` explains the
+/// bundle's claims in their order, and `contracts` are ids by name.
 pub(super) fn compare(
     exported: &ExportedRecord,
     (bundle, proven): (&ProofBundle, &[Shown]),
@@ -95,7 +97,8 @@ pub(super) fn compare(
     // The commitment of exactly these fields, not a disclosure's path, shows that none is left out.
     let commitment = notarized.commit(&secret).to_hex();
 
-    // An owner could notarize the same commitment in another contract, and hide a withdrawal behind it.
+    // An owner could notarize the same commitment in another contract, and hide a withdrawal behind
+    // it.
     let contract = precinto_records::contract(record_type)
         .map(|name| super::trust::contract_id(contracts, name))
         .transpose()?;

@@ -141,7 +141,8 @@ pub(super) fn again(
     Ok(ShownRow::new(row, &results.rows[0]).answer())
 }
 
-/// Returns the results of a list under the node's own trust file, to compare them with the node's response.
+/// Returns the results of a list under the node's own trust file, to compare them with the node's
+/// response.
 pub(crate) async fn rows_at_node(
     client: &Client,
     list: &ListProof,
@@ -227,7 +228,8 @@ impl ShownList<'_> {
         )
     }
 
-    /// Returns the line that reconciles the totals with the officer's, and the line about the officer's claims.
+    /// Returns the line that reconciles the totals with the officer's, and the line about the
+    /// officer's claims.
     fn notes(&self) -> impl Iterator<Item = String> {
         let absent = self.count(|it| it.proven && it.number.is_none());
         let open = self.count(|it| it.reason == "not-identified");

@@ -31,7 +31,8 @@ pub(super) struct ShownFile {
     /// The direction from which an image was taken.
     #[serde(skip_serializing_if = "Option::is_none")]
     view: Option<String>,
-    /// Whether the proof shows that this is the record's newest document, and that the record is not withdrawn.
+    /// Whether the proof shows that this is the record's newest document, and that the record is
+    /// not withdrawn.
     current: bool,
     /// Whether the file has a status of its own on the ledger, which its record does not prove.
     #[serde(skip)]
@@ -77,7 +78,8 @@ impl Revealed<'_> {
             Shown::Versions { versions } => &versions[..],
             _ => &[],
         });
-        // An owner could notarize the same commitment in another contract, and hide a withdrawal behind it.
+        // An owner could notarize the same commitment in another contract, and hide a withdrawal
+        // behind it.
         let contract = precinto_records::contract(self.record_type);
         let versions = all.filter(|it| {
             it.member == self.member && it.id == self.id && Some(it.contract.as_str()) == contract

@@ -1,4 +1,5 @@
-//! `precinto verify`: checks a proof or evidence of misconduct offline, without trusting any single node.
+//! `precinto verify`: checks a proof or evidence of misconduct offline, without trusting any single
+//! node.
 
 mod aliases;
 mod benefit;
@@ -69,12 +70,12 @@ use precinto_server::{genesis::read_genesis, keyfile};
 /// What is to be verified, and what is believed.
 #[derive(Debug, Args)]
 pub struct Verify {
-    /// File to verify: a proof or evidence (a `.precinto` file, or the text of a QR code), a file from `record export`,
-    /// the receipts from `tx receipt`, an audit summary, a signed note or a tlog-proof; - for standard input. Or a
-    /// directory of such files
+    /// File to verify: a proof or evidence (a `.precinto` file, or the text of a QR code), a file
+    /// from `record export`, the receipts from `tx receipt`, an audit summary, a signed note or a
+    /// tlog-proof; - for standard input. Or a directory of such files
     file: PathBuf,
-    /// Write a working paper with the result of each file: FILE.html, FILE.xlsx or FILE.json. The exit code is 1 if a
-    /// proof is refused, is of another network or cannot be checked
+    /// Write a working paper with the result of each file: FILE.html, FILE.xlsx or FILE.json. The
+    /// exit code is 1 if a proof is refused, is of another network or cannot be checked
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     /// Name of the person who checks the files, for the report
@@ -83,40 +84,46 @@ pub struct Verify {
     /// Genesis file of the channel; default: the genesis in the network directory
     #[arg(long, value_name = "FILE")]
     genesis: Option<PathBuf>,
-    /// Trust file to use instead of a genesis; see `precinto trust` and --remember. It must agree with --genesis
+    /// Trust file to use instead of a genesis; see `precinto trust` and --remember. It must agree
+    /// with --genesis
     #[arg(long, value_name = "FILE")]
     trust: Option<PathBuf>,
-    /// Number of members that must have signed the proof and every earlier change of signers; default: more than half
-    /// of the members
+    /// Number of members that must have signed the proof and every earlier change of signers;
+    /// default: more than half of the members
     #[arg(long, value_name = "NUMBER")]
     members: Option<usize>,
-    /// Verifier key (NAME+ID+BASE64) of a witness that must have cosigned the note or tlog-proof; can be repeated
+    /// Verifier key (NAME+ID+BASE64) of a witness that must have cosigned the note or tlog-proof;
+    /// can be repeated
     #[arg(long = "witness", value_name = "KEY", value_parser = note::witness_key)]
     witnesses: Vec<VerifierKey>,
-    /// Operator that the proof must be about; needs the channel's lookup key, unless the proof shows that identifier
+    /// Operator that the proof must be about; needs the channel's lookup key, unless the proof
+    /// shows that identifier
     #[arg(long, num_args = 2, value_names = ["SCHEME", "IDENTIFIER"])]
     operator: Option<Vec<String>>,
-    /// File with the channel's lookup key, which confirms identifiers; default: the key of the proof's
-    /// channel, beside the genesis or in the network directory
+    /// File with the channel's lookup key, which confirms identifiers; default: the key of the
+    /// proof's channel, beside the genesis or in the network directory
     #[arg(long, value_name = "FILE")]
     lookup_key: Option<PathBuf>,
-    /// File that the proof must be about, or its SHA-256: a document, or an image or photo that the record lists
+    /// File that the proof must be about, or its SHA-256: a document, or an image or photo that the
+    /// record lists
     #[arg(long, value_name = "FILE|SHA256", conflicts_with = "operator")]
     document: Option<PathBuf>,
-    /// Show the status of authorizations or documents at this effective time: a date (end of that day) or a time;
-    /// default: the time of the stored question, or else of the proof
+    /// Show the status of authorizations or documents at this effective time: a date (end of that
+    /// day) or a time; default: the time of the stored question, or else of the proof
     #[arg(long, value_name = "TIME")]
     effective: Option<String>,
-    /// Use only data recorded up to this time: a date (end of that day) or a time; default: as in the stored question, or
-    /// else all data in the proof
+    /// Use only data recorded up to this time: a date (end of that day) or a time; default: as in
+    /// the stored question, or else all data in the proof
     #[arg(long, value_name = "TIME")]
     known: Option<String>,
     #[command(flatten)]
     benefit: BenefitArgs,
-    /// Write a trust file; later verifications with that file refuse anything that contradicts this proof or is older
+    /// Write a trust file; later verifications with that file refuse anything that contradicts this
+    /// proof or is older
     #[arg(long, value_name = "FILE")]
     remember: Option<PathBuf>,
-    /// Exit with code 5 unless the answer is yes; docs/using/PROOFS.md defines that for each kind of file
+    /// Exit with code 5 unless the answer is yes; docs/using/PROOFS.md defines that for each kind
+    /// of file
     #[arg(long)]
     check: bool,
 }
@@ -136,7 +143,8 @@ struct Report<'a, T> {
     signers_replaced: Option<Replaced>,
     effective_ms: u64,
     known_ms: u64,
-    /// Lookup tag of the operator, or SHA-256 of the document, that was asked about: what else is proven is no answer.
+    /// Lookup tag of the operator, or SHA-256 of the document, that was asked about: what else is
+    /// proven is no answer.
     #[serde(skip_serializing_if = "Option::is_none")]
     about: Option<&'a str>,
     /// The answer to the question that the file stores.
@@ -323,7 +331,8 @@ impl Verify {
         Ok(it)
     }
 
-    /// What the proof must be about, if that is said. Without a lookup key, `in_file` finds an identifier's tag.
+    /// What the proof must be about, if that is said. Without a lookup key, `in_file` finds an
+    /// identifier's tag.
     fn subject(
         &self,
         target: &TargetArgs,
@@ -373,7 +382,8 @@ impl Verify {
         beside.into_iter().chain([&*target.dir]).find_map(|dir| lookup::key_of(channel, dir))
     }
 
-    /// The times that are asked about; where none is named, those of the `stored` question, or else the proof's own.
+    /// The times that are asked about; where none is named, those of the `stored` question, or else
+    /// the proof's own.
     fn as_of(&self, proven_ms: u64, stored: Option<AsOf>) -> anyhow::Result<AsOf> {
         let time = |text: &Option<String>| {
             let read = text.as_deref().map(precinto_api::read_time).transpose();

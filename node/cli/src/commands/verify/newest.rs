@@ -1,4 +1,5 @@
-//! The rule for overtaken files: each question is asked again with the newest signed data of all files (docs/assurance/FORMATS.md).
+//! The rule for overtaken files: each question is asked again with the newest signed data of all
+//! files (docs/assurance/FORMATS.md).
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -137,7 +138,8 @@ impl Newest {
         }
     }
 
-    /// Returns the records under a prefix, and the newest file that lists any part of it; `None` if no file lists all of it.
+    /// Returns the records under a prefix, and the newest file that lists any part of it; `None` if
+    /// no file lists all of it.
     fn records(&self, prefix: &StateKey) -> Option<(Vec<Record>, Rc<str>)> {
         let mut wider = StateKey::new(prefix.contract());
         let mut all = Vec::new();

@@ -1,4 +1,5 @@
-//! Verification of a signed note (`/tlog/checkpoint`) or a tlog-proof, with the cosignatures of witnesses.
+//! Verification of a signed note (`/tlog/checkpoint`) or a tlog-proof, with the cosignatures of
+//! witnesses.
 
 use base64ct::{Base64, Encoding};
 use precinto_protocol::{

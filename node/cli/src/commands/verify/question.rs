@@ -174,7 +174,8 @@ impl Answered {
         }
     }
 
-    /// States what ties the question's identifier to the answer, or else what remains the officer's claim.
+    /// States what ties the question's identifier to the answer, or else what remains the officer's
+    /// claim.
     fn link(&self, has_key: bool) -> Option<String> {
         let identifier = identifier(operator(&self.asked.subject)?);
         let claim = match (self.tie, &self.number) {

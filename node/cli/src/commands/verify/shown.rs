@@ -106,7 +106,8 @@ pub(super) struct ShownAuthorizations {
     recorded: usize,
     /// As they stood; those that were not recorded yet are left out.
     pub(super) authorizations: Vec<ShownAuthorization>,
-    /// Every party's decisions to withhold the operator's benefits or to lift that, recorded by then or later.
+    /// Every party's decisions to withhold the operator's benefits or to lift that, recorded by
+    /// then or later.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     withholdings: Vec<WithholdingAnswer>,
 }
@@ -491,7 +492,8 @@ fn print_authorizations(all: &ShownAuthorizations, operator: &str) {
     }
 }
 
-/// Of what there would be one more, if there was one: a bundle may list less than all of an operator's authorizations.
+/// Of what there would be one more, if there was one: a bundle may list less than all of an
+/// operator's authorizations.
 fn covered(ShownAuthorizations { by, number, .. }: &ShownAuthorizations) -> String {
     let number = number.as_ref().map(|number| format!(" {number}")).unwrap_or_default();
     format!("authorization{number} by {}", by.as_deref().unwrap_or("any member"))

@@ -127,8 +127,8 @@ pub(super) fn refused_signatures(error: ChainError) -> Failure {
     Failure::failed("proof-refused", format!("PROVES NOTHING: {error}"), hint)
 }
 
-/// Describes the finding of a bundle, with a warning about each issuer or party that is no longer among the trust file's
-/// newest signers.
+/// Describes the finding of a bundle, with a warning about each issuer or party that is no longer
+/// among the trust file's newest signers.
 pub(super) fn proven(
     finding: Finding,
     verifier: &Verifier,

@@ -9,8 +9,9 @@ use crate::exit::Failure;
 
 /// What is asked about.
 ///
-/// Each claim of a bundle is proven, but anybody may put claims about others beside it, and a member may declare
-/// that one identifier means another operator. So nothing but what is shown of the subject itself is the answer.
+/// Each claim of a bundle is proven, but anybody may put claims about others beside it, and a
+/// member may declare that one identifier means another operator. So nothing but what is shown of
+/// the subject itself is the answer.
 pub(super) enum Subject {
     /// An operator.
     Operator {
@@ -53,7 +54,8 @@ impl Subject {
         }
     }
 
-    /// Refuses a proof of other things. `has_files` says whether the proof reveals the digest of any record's file.
+    /// Refuses a proof of other things. `has_files` says whether the proof reveals the digest of
+    /// any record's file.
     pub(super) fn check(&self, shown: &[Shown], has_files: bool) -> Result<(), Failure> {
         if shown.iter().any(|it| self.has(it)) {
             return Ok(());

@@ -20,12 +20,14 @@ use crate::exit::Failure;
 pub(super) const CONTRACT_HINT: &str = "if members installed the contract after the genesis, use --trust with a current \
      trust file from a node that you trust (`precinto trust`, or GET /v1/trust)";
 
-/// Returns the id of a contract, without which its records cannot be told from those of another contract.
+/// Returns the id of a contract, without which its records cannot be told from those of another
+/// contract.
 pub(super) fn contract_id(contracts: &BTreeMap<String, u32>, name: &str) -> Result<u32, Failure> {
     contracts.get(name).copied().ok_or_else(|| unknown_contract(name))
 }
 
-/// Returns the id of the first contract that the bundle lists records of and `trusted` does not name.
+/// Returns the id of the first contract that the bundle lists records of and `trusted` does not
+/// name.
 pub(super) fn unnamed_contract(trusted: &TrustFile, bundle: &ProofBundle) -> Option<u32> {
     let mut listed = bundle.listings().map(|it| it.prefix.contract());
     listed.find(|id| *id != SYSTEM_CONTRACT && trusted.contracts.values().all(|it| it != id))
@@ -37,8 +39,8 @@ pub(super) fn unknown_contract(contract: &str) -> Failure {
     Failure::failed("unknown-contract", message, CONTRACT_HINT)
 }
 
-/// Reads a trust file, and refuses it if it contradicts a genesis of its channel: the one beside it, or `genesis`. A
-/// genesis that the user has named must be of that channel.
+/// Reads a trust file, and refuses it if it contradicts a genesis of its channel: the one beside
+/// it, or `genesis`. A genesis that the user has named must be of that channel.
 pub(super) fn read(file: &Path, genesis: &Path, is_named: bool) -> anyhow::Result<TrustFile> {
     let trusted = read_file(file)?;
     let verifier = parse(&trusted)?;

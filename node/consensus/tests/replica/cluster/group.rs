@@ -10,8 +10,9 @@ use precinto_protocol::{
 };
 
 /// Who is registered and who takes part, as of some entry. A transaction `@1=retired+5=joining`
-/// retires node 1 and registers node 5 in its place (`5=learner` in that of a learner), if the rules
-/// of the governance contract allow it; `@5=voter` promotes node 5, and `@5=learner` demotes it.
+/// retires node 1 and registers node 5 in its place (`5=learner` in that of a learner), if the
+/// rules of the governance contract allow it; `@5=voter` promotes node 5, and `@5=learner` demotes
+/// it.
 #[derive(Clone, PartialEq, Debug)]
 pub(crate) struct Group {
     pub(crate) membership: Membership,

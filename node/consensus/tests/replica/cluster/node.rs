@@ -138,7 +138,8 @@ impl Node {
         Ok(())
     }
 
-    /// What peers tell of who is registered. A known learner is a contact only if it is said to be a voter by now.
+    /// What peers tell of who is registered. A known learner is a contact only if it is said to be
+    /// a voter by now.
     pub(crate) fn hear_of(&mut self, registered: &[registry::Node]) {
         // A crash may undo the registration of this node in its own ledger.
         let is_contact = |it: &&registry::Node| {

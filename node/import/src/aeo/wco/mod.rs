@@ -1,8 +1,9 @@
 //! XML messages that follow the structure of the WCO Data Model's package *AEO Master Data*.
 //!
-//! No message of another system was available, so this module claims no conformance. docs/using/IMPORT.md describes the
-//! elements and the codes, which are those of UN/EDIFACT D.24A. A party has one role, and one `AdditionalDocument` is one
-//! authorization. The message has no place for consent and publication.
+//! No message of another system was available, so this module claims no conformance.
+//! docs/using/IMPORT.md describes the elements and the codes, which are those of UN/EDIFACT D.24A.
+//! A party has one role, and one `AdditionalDocument` is one authorization. The message has no
+//! place for consent and publication.
 
 mod read;
 mod write;
@@ -33,7 +34,8 @@ const ROLES: [(&str, SupplyChainRole); 10] = [
     ("TR", SupplyChainRole::TerminalOperator),
 ];
 
-/// The code of any AEO. It stands for the other roles, which an export names in the attribute `name`.
+/// The code of any AEO. It stands for the other roles, which an export names in the attribute
+/// `name`.
 const ANY_ROLE: &str = "DFW";
 
 /// Type of a registered address.
@@ -42,7 +44,8 @@ const REGISTERED: &str = "4";
 /// Characters of a party's name.
 pub(super) const MAX_NAME: usize = 70;
 
-/// Whether the sender of a message is a member: its id, its country, or the country with an agency, as in `UY-DNA`.
+/// Whether the sender of a message is a member: its id, its country, or the country with an agency,
+/// as in `UY-DNA`.
 pub fn is_sent_by(sender: &str, member: &str, country: &str) -> bool {
     let first = sender.split(|it: char| !it.is_alphabetic()).next().unwrap_or_default();
     sender.eq_ignore_ascii_case(member) || crate::country(first) == Some(country)

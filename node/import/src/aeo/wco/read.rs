@@ -16,7 +16,8 @@ use crate::{
     problem::{Examples, misread, shortened},
 };
 
-/// The columns of the rows. The status is last, because a message without statuses has no such column.
+/// The columns of the rows. The status is last, because a message without statuses has no such
+/// column.
 const HEADINGS: [&str; 11] = [
     "scheme",
     "identifier",
@@ -34,7 +35,8 @@ const ROLES_AT: usize = 3;
 const TYPES_AT: usize = 4;
 const STATUS_AT: usize = 10;
 
-/// The functions addition, change, replacement and original (list 1225), whose parties state what applies.
+/// The functions addition, change, replacement and original (list 1225), whose parties state what
+/// applies.
 const FUNCTIONS: [&str; 4] = ["2", "4", "5", "9"];
 
 /// The functions of a message that need not have all authorizations.
@@ -99,7 +101,8 @@ impl Message {
     /// Reads a message. Returns `None` if the file is not XML.
     ///
     /// # Errors
-    /// If the file is another XML document, is malformed or too large, or does not state authorizations.
+    /// If the file is another XML document, is malformed or too large, or does not state
+    /// authorizations.
     pub fn read(input: impl Read + Seek, mapping: &Mapping) -> Result<Option<Message>, Error> {
         let mut reader = Reader {
             mapping,
@@ -226,7 +229,8 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Refuses an unknown element that may be a misspelt end date or status, which the import would lose.
+    /// Refuses an unknown element that may be a misspelt end date or status, which the import would
+    /// lose.
     fn check_document(&mut self, document: &Element) -> Result<(), Error> {
         self.ignore_others(document, &OF_DOCUMENT);
         let is_unknown = |it: &&Element| {
@@ -249,7 +253,8 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Returns a party's scheme, if the message determines it, and its identifier as that scheme writes it.
+    /// Returns a party's scheme, if the message determines it, and its identifier as that scheme
+    /// writes it.
     fn identifier(&self, party: &Element) -> Result<(Option<Scheme>, String), Error> {
         let Some(id) = child(party, "ID")?.filter(|it| !it.text.is_empty()) else {
             return Ok((None, String::new()));
@@ -300,8 +305,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Adds an authorization, or the role of a further party to the authorization with this key. That party need not repeat
-    /// the name and the address.
+    /// Adds an authorization, or the role of a further party to the authorization with this key.
+    /// That party need not repeat the name and the address.
     fn add_draft(&mut self, key: Option<[String; 3]>, draft: Draft) -> Result<(), Error> {
         let Draft { line, cells, mut errors } = draft;
         self.bytes += errors.iter().map(|it| FRAME_BYTES + it.1.len()).sum::<usize>();

@@ -23,7 +23,8 @@ impl Writer {
     /// The end of a message.
     pub const END: &'static str = "</AIP>\n";
 
-    /// Returns the start of a message between the customs administrations of two countries, written at `time_ms`.
+    /// Returns the start of a message between the customs administrations of two countries, written
+    /// at `time_ms`.
     ///
     /// # Errors
     /// `bad-character` if XML cannot hold a country's code.

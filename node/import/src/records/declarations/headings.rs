@@ -1,5 +1,5 @@
-//! The fields of a table of declarations, and the headings and words that name them in English, Spanish, Portuguese and
-//! French. docs/using/IMPORT.md lists the main ones.
+//! The fields of a table of declarations, and the headings and words that name them in English,
+//! Spanish, Portuguese and French. docs/using/IMPORT.md lists the main ones.
 
 use std::{collections::BTreeMap, sync::LazyLock};
 
@@ -35,7 +35,8 @@ const OPERATOR_WORDS: [(&str, &str); 2] = [
     ("scheme", "scheme esquema kindofidentifier tipodeidentificador typedidentifiant"),
 ];
 
-/// Folded headings of each field. A heading with `?` counts only if the table has no other heading for the field.
+/// Folded headings of each field. A heading with `?` counts only if the table has no other heading
+/// for the field.
 const HEADINGS: [(&str, &str); 26] = [
     (
         "reference",
@@ -112,8 +113,8 @@ const CODE_WORDS: [(&str, &str, &str); 8] = [
     ("transport_mode", "5", "postal"),
 ];
 
-/// The declaration's schema, with an object for the operator of each role. Unlike the entries of a list, such an object
-/// must agree in all rows of a declaration.
+/// The declaration's schema, with an object for the operator of each role. Unlike the entries of a
+/// list, such an object must agree in all rows of a declaration.
 pub(super) static SHAPE: LazyLock<Shape> = LazyLock::new(|| {
     let mut schema: Value = serde_json::from_str(DECLARATION_SCHEMA).expect("schemas are tested");
     let operator = &schema["properties"]["operators"]["items"]["properties"];

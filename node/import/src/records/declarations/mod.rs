@@ -1,7 +1,8 @@
 //! Tables whose rows are the lines of declarations (`schemas/declaration/1.json`), for scoring.
 //!
-//! The reader is that of records. A declaration is not stored, so its table may be an analyst's plain sheet: it has
-//! everyday headings, one column for each operator, whole tariff codes, and further columns that are only reported.
+//! The reader is that of records. A declaration is not stored, so its table may be an analyst's
+//! plain sheet: it has everyday headings, one column for each operator, whole tariff codes, and
+//! further columns that are only reported.
 
 mod headings;
 mod plan;
@@ -21,9 +22,9 @@ pub use self::{headings::field, plan::Plan};
 use super::{Record, Refused, Summary, read_rows, shape::Step, tree::Tree};
 use crate::{Mapping, Place, RowError, survey::Table};
 
-/// The value of each field that is the same in all rows, by the field's name. A default applies only if neither a
-/// column nor the mapping supplies the field. `currency` stands for the currency of every amount, and
-/// `operator_scheme` for the scheme of every operator.
+/// The value of each field that is the same in all rows, by the field's name. A default applies
+/// only if neither a column nor the mapping supplies the field. `currency` stands for the currency
+/// of every amount, and `operator_scheme` for the scheme of every operator.
 pub type Defaults = BTreeMap<String, String>;
 
 /// A valid declaration.
@@ -38,15 +39,16 @@ pub struct Declaration {
     pub text: String,
 }
 
-/// Returns the fields of a table of declarations, each with whether the table or a default must supply it.
+/// Returns the fields of a table of declarations, each with whether the table or a default must
+/// supply it.
 pub fn fields() -> Vec<(String, bool)> {
     let required = plan::missing(&[]);
     let names = SHAPE.names().into_iter().filter(|it| !it.starts_with("operators/"));
     names.map(|name| (name.clone(), required.contains(&name))).collect()
 }
 
-/// Returns the declarations of a table in the order of the file. Adjacent rows with one reference are one declaration,
-/// which is refused as a whole if any of its rows is invalid.
+/// Returns the declarations of a table in the order of the file. Adjacent rows with one reference
+/// are one declaration, which is refused as a whole if any of its rows is invalid.
 ///
 /// # Errors
 /// If the file cannot be read, its columns do not fit, it has no rows, or a default is invalid.
@@ -127,7 +129,8 @@ fn list_operators(tree: &mut Tree) {
     }
 }
 
-/// Names the column of an empty cell, for which a validation error has only the field, such as `lines/3/hs`.
+/// Names the column of an empty cell, for which a validation error has only the field, such as
+/// `lines/3/hs`.
 fn name_column(error: &mut RowError, columns: &[(String, String)]) {
     if columns.iter().any(|(_, heading)| *heading == error.field) {
         return;

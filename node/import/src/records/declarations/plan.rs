@@ -128,8 +128,8 @@ impl Plan {
         Ok(())
     }
 
-    /// Gives the table's column of currencies to the amounts that have no currency. Without such a column, returns the
-    /// fields of their currencies.
+    /// Gives the table's column of currencies to the amounts that have no currency. Without such a
+    /// column, returns the fields of their currencies.
     fn share_currency(&mut self, bound: &Binding, names: &mut BTreeSet<String>) -> Vec<String> {
         let amounts = bound.fields.iter().filter_map(|it| Some((currency_field(&it.name)?, it)));
         let lacking = amounts.filter(|(name, _)| !names.contains(name));

@@ -1,5 +1,5 @@
-//! Finds the declarations that may have lost a line to a row whose reference cannot be read. Such a declaration would
-//! get the score of its other lines, which may be far too low.
+//! Finds the declarations that may have lost a line to a row whose reference cannot be read. Such a
+//! declaration would get the score of its other lines, which may be far too low.
 
 use precinto_tabular::{Row, RowKind};
 
@@ -31,7 +31,8 @@ impl Strays {
         }
     }
 
-    /// Takes the next row. Returns an error for the declaration of the previous row, and one for that of this row.
+    /// Takes the next row. Returns an error for the declaration of the previous row, and one for
+    /// that of this row.
     pub(in crate::records) fn add(
         &mut self,
         layout: &Layout,

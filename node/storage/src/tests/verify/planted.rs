@@ -1,4 +1,5 @@
-//! Injects wrong but readable values, as a bug would. Each finding must name the check, code, table and key.
+//! Injects wrong but readable values, as a bug would. Each finding must name the check, code, table
+//! and key.
 
 use precinto_protocol::{cbor, hash::Hash, log::Frontier};
 

@@ -1,4 +1,5 @@
-//! Test fixture: storage with realistic blocks, leaves, outcomes, records and signatures, built without execution.
+//! Test fixture: storage with realistic blocks, leaves, outcomes, records and signatures, built
+//! without execution.
 
 use precinto_protocol::{
     block::{Block, BlockContent, BlockPlace, Origin},

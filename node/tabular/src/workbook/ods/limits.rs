@@ -1,4 +1,5 @@
-//! Bounds an ODS workbook. Calamine expands repeated rows and cells in memory, and silently drops those beyond a sheet.
+//! Bounds an ODS workbook. Calamine expands repeated rows and cells in memory, and silently drops
+//! those beyond a sheet.
 
 use std::io::BufRead;
 
@@ -42,7 +43,8 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
     reader.config_mut().expand_empty_elements = true;
     let mut buffer = Vec::new();
     let mut sheet = Sheet::default();
-    // Cells of earlier sheets, cells that calamine stores before it trims the sheets, and bytes of text.
+    // Cells of earlier sheets, cells that calamine stores before it trims the sheets, and bytes of
+    // text.
     let mut earlier = 0;
     let mut stored = 0;
     let mut text = 0_u64;

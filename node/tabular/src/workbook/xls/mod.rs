@@ -1,7 +1,8 @@
 //! Excel 97-2003 workbooks (BIFF8).
 //!
-//! Calamine's reader of this format is not used. It reports neither formats, fonts nor hidden rows, so every cell and
-//! text has to be parsed here anyway. It also panics on short records, and copies shared texts without a limit.
+//! Calamine's reader of this format is not used. It reports neither formats, fonts nor hidden rows,
+//! so every cell and text has to be parsed here anyway. It also panics on short records, and copies
+//! shared texts without a limit.
 
 mod record;
 mod sheet;
@@ -48,7 +49,8 @@ pub(super) struct Xls {
     /// Font and format of each style.
     styles: Vec<[u32; 2]>,
     is_1904: bool,
-    /// Whether the workbook names the engine that calculated it. Otherwise, Excel calculates when it opens the file.
+    /// Whether the workbook names the engine that calculated it. Otherwise, Excel calculates when
+    /// it opens the file.
     is_calculated: bool,
 }
 

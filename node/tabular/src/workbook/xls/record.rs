@@ -1,4 +1,5 @@
-//! The records of a BIFF8 stream (MS-XLS 2.1.4). Every read is checked against the end of its record.
+//! The records of a BIFF8 stream (MS-XLS 2.1.4). Every read is checked against the end of its
+//! record.
 
 use crate::{Error, workbook::damaged};
 
@@ -18,7 +19,8 @@ fn incomplete() -> Error {
     damaged("an XLS record is incomplete")
 }
 
-/// Passes the records of the substream at the start of `stream` to `visit`, except those of embedded charts.
+/// Passes the records of the substream at the start of `stream` to `visit`, except those of
+/// embedded charts.
 pub(super) fn each(
     mut stream: &[u8],
     mut visit: impl FnMut(Record<'_>) -> Result<(), Error>,

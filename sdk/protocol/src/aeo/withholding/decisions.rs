@@ -19,15 +19,17 @@ pub struct Withholdings {
 }
 
 impl Withholdings {
-    /// Adds a decision. Those of one party on one operator must come in the order of their recording.
+    /// Adds a decision. Those of one party on one operator must come in the order of their
+    /// recording.
     pub fn push(&mut self, entry: RecordedWithholding) {
         self.recorded.push(entry.recorded_ms);
         let of_operator = self.logs.entry(entry.decision.operator).or_default();
         of_operator.entry(entry.decision.party.clone()).or_default().push(entry);
     }
 
-    /// Adds a period in which an operator is withheld because it is linked with a withheld one, whatever its own log says.
-    /// The period has the form of a log: withholdings, then the liftings that end them. Only a party's node knows such periods.
+    /// Adds a period in which an operator is withheld because it is linked with a withheld one,
+    /// whatever its own log says. The period has the form of a log: withholdings, then the liftings
+    /// that end them. Only a party's node knows such periods.
     pub fn imply(&mut self, period: Vec<RecordedWithholding>) {
         if let Some(first) = period.first() {
             self.implied.entry(first.decision.operator).or_default().push(period);
@@ -66,8 +68,9 @@ impl Withholdings {
         Withholdings { logs, recorded: self.recorded.clone(), implied: BTreeMap::new() }
     }
 
-    /// Returns the party's decision on an operator: the last recorded one that [applies](RecordedWithholding::applies), unless
-    /// that does not withhold and an implied period does.
+    /// Returns the party's decision on an operator: the last recorded one that
+    /// [applies](RecordedWithholding::applies), unless that does not withhold and an implied period
+    /// does.
     pub fn deciding(
         &self,
         operator: &Hash,
@@ -81,9 +84,10 @@ impl Withholdings {
         strongest(applying, |it| (it.is_implied, it.decision.effective_ms))
     }
 
-    /// Returns the party's decision that governs an authorization of the operator `own`: a withholding in force, or else the
-    /// latest lifting. An alias must not make a withheld identifier eligible, so the `asked` tags count too. So do the other
-    /// `reached` operators, unless a supervisor has ever released `own`.
+    /// Returns the party's decision that governs an authorization of the operator `own`: a
+    /// withholding in force, or else the latest lifting. An alias must not make a withheld
+    /// identifier eligible, so the `asked` tags count too. So do the other `reached` operators,
+    /// unless a supervisor has ever released `own`.
     pub fn governing(
         &self,
         own: Hash,

@@ -1,4 +1,5 @@
-//! Rules that decide whether a list entry spells an identifier or an authorization number (docs/assurance/FORMATS.md).
+//! Rules that decide whether a list entry spells an identifier or an authorization number
+//! (docs/assurance/FORMATS.md).
 //!
 //! The rules accept less than a node does: a missed spelling only leaves a tie unproven.
 
@@ -12,7 +13,8 @@ const NUMBER_WORDS: [&str; 6] = ["N", "NO", "NR", "NRO", "NUM", "NUMBER"];
 /// Maximum total length of the labels before an identifier, in characters.
 const MAX_PREFIX_CHARS: usize = 24;
 
-/// Returns the entry in upper case, with ASCII digits, and with spaces, hyphens and full stops as its only separators.
+/// Returns the entry in upper case, with ASCII digits, and with spaces, hyphens and full stops as
+/// its only separators.
 fn text_of(entry: &str) -> String {
     let replace = |it: char| match it {
         '\t' | '/' | ':' | '#' | '°' | 'º' => ' ',
@@ -34,7 +36,8 @@ pub(super) fn is_number(entry: &str, number: &str) -> bool {
         && normalize_number(&text).is_some_and(|it| it == number)
 }
 
-/// Whether an entry consists of an identifier, perhaps after the names of its register and its country.
+/// Whether an entry consists of an identifier, perhaps after the names of its register and its
+/// country.
 pub fn spells(entry: &str, identifier: &PublicIdentifier) -> bool {
     let Ok(scheme) = identifier.scheme.parse::<Scheme>() else { return false };
     let in_tin = |it: &Scheme| Some((*it, identifier.value.strip_prefix(country(*it)?.as_str())?));
@@ -57,7 +60,8 @@ pub fn spells(entry: &str, identifier: &PublicIdentifier) -> bool {
     prefix.len() <= MAX_PREFIX_CHARS && is_labels(prefix, &labels, &[])
 }
 
-/// Returns an identifier that an issuer has `written`, without its separators, if an entry spells it.
+/// Returns an identifier that an issuer has `written`, without its separators, if an entry spells
+/// it.
 pub fn spelt(entry: &str, written: &PublicIdentifier) -> Option<PublicIdentifier> {
     let value = text_of(&written.value).replace([' ', '-', '.'], "");
     Some(PublicIdentifier { scheme: written.scheme.clone(), value }).filter(|it| spells(entry, it))

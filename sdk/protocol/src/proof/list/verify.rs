@@ -43,7 +43,8 @@ pub struct ProvenList {
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct ProvenRow {
-    /// [`Verdict::reason`] or `no-authorization`. A row that is not proven has `not-identified` or `unproven`.
+    /// [`Verdict::reason`] or `no-authorization`. A row that is not proven has `not-identified` or
+    /// `unproven`.
     pub reason: &'static str,
     /// The deciding authorization, and the name of its status after removals.
     pub verdict: Option<(Verdict, &'static str)>,
@@ -98,10 +99,12 @@ impl ProvenRow {
 }
 
 impl ListProof {
-    /// Verifies the file, and derives the result of each row. The `aeo` contract has the id `contract`.
+    /// Verifies the file, and derives the result of each row. The `aeo` contract has the id
+    /// `contract`.
     ///
     /// # Errors
-    /// [`ProofError::Mismatch`] if the file exceeds a limit, [`WRONG_TAG`], or the reason why a bundle is refused.
+    /// [`ProofError::Mismatch`] if the file exceeds a limit, [`WRONG_TAG`], or the reason why a
+    /// bundle is refused.
     pub fn verify(
         &self,
         verifier: &Verifier,
@@ -111,7 +114,8 @@ impl ListProof {
         self.verify_with_details(verifier, contract, None, lookup_key)
     }
 
-    /// Like [`ListProof::verify`], and also reads the issuers' details. The `aeo-details` contract has the id `details`.
+    /// Like [`ListProof::verify`], and also reads the issuers' details. The `aeo-details` contract
+    /// has the id `details`.
     ///
     /// # Errors
     /// As [`ListProof::verify`].
@@ -260,7 +264,8 @@ impl Inputs {
         if self.has_key && row.subjects.iter().all(is_spelt) {
             return Some(Tie::LookupKey);
         }
-        // The contract cannot compare a published identifier with its tag, so only the issuer's own statement counts.
+        // The contract cannot compare a published identifier with its tag, so only the issuer's own
+        // statement counts.
         let is_published = |it: &ListSubject| {
             it.tag == deciding.operator
                 && it.identifier == deciding.terms.identifier

@@ -31,8 +31,9 @@ pub struct ProvenAnswer {
     pub proven: Proven,
     /// The issuers' details.
     pub details: Details,
-    /// For a question about an operator or an authorization: a status, the name of a [`BenefitReason`], `withheld`,
-    /// `no-authorization`, or `unproven` if the file lacks data on which the answer depends.
+    /// For a question about an operator or an authorization: a status, the name of a
+    /// [`BenefitReason`], `withheld`, `no-authorization`, or `unproven` if the file lacks data on
+    /// which the answer depends.
     pub reason: Option<&'static str>,
     /// The deciding authorization.
     pub authorization: Option<StandingAuthorization>,
@@ -41,7 +42,8 @@ pub struct ProvenAnswer {
 }
 
 impl ProvenAnswer {
-    /// Returns whether the authorization is valid, or the benefit due; `None` without a proven [`ProvenAnswer::reason`].
+    /// Returns whether the authorization is valid, or the benefit due; `None` without a proven
+    /// [`ProvenAnswer::reason`].
     pub fn is_yes(&self) -> Option<bool> {
         let reason =
             self.reason.filter(|it| ![UNPROVEN, crate::proof::ISSUER_UNPROVEN].contains(it))?;
@@ -52,8 +54,8 @@ impl ProvenAnswer {
 type Decided = (&'static str, Option<StandingAuthorization>);
 
 impl ProofFile {
-    /// Verifies the file, and answers its question if that is about an operator or an authorization. `contract` returns the
-    /// id of a contract by its name.
+    /// Verifies the file, and answers its question if that is about an operator or an
+    /// authorization. `contract` returns the id of a contract by its name.
     ///
     /// # Errors
     /// [`WRONG_TAG`], or the reason why the bundle or a disclosure is refused.

@@ -1,5 +1,5 @@
-//! What the largest questions cost the built module. Cost is linear in what is read, so it is measured
-//! on small ledgers and multiplied.
+//! What the largest questions cost the built module. Cost is linear in what is read, so it is
+//! measured on small ledgers and multiplied.
 
 use aeo::{
     MAX_ALIASES_PER_OPERATOR, MAX_MRA_PAGE, MAX_OPERATORS_PER_ALIAS, MAX_PER_OPERATOR, MAX_PERIODS,

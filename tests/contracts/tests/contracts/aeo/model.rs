@@ -18,7 +18,8 @@ use super::{
 const MEMBERS: [&str; 2] = ["uy-dna", "br-rfb"];
 const NUMBERS: [&str; 2] = ["N-1", "N-2"];
 
-/// A day of ledger time passes between two calls: effective times lie on both sides of recorded ones.
+/// A day of ledger time passes between two calls: effective times lie on both sides of recorded
+/// ones.
 const STEP_MS: u64 = DAY_MS;
 
 /// (index of the member, index of the number).
@@ -56,7 +57,8 @@ fn terms_until(validity: u32) -> Terms {
     Terms { valid_until: Some(last), ..terms() }
 }
 
-/// Returns the transitions that give the terms, or the status, from a time on: day by day, without repetitions.
+/// Returns the transitions that give the terms, or the status, from a time on: day by day, without
+/// repetitions.
 fn course(history: &[Accepted], of_terms: bool, from_ms: u64) -> Vec<Accepted> {
     let on = |day: u64| {
         let counts = |it: &Accepted| {

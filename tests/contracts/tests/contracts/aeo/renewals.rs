@@ -35,7 +35,8 @@ fn until(last: &str, consent: bool) -> Terms {
     Terms { valid_until: Some(date(last)), consent, ..terms() }
 }
 
-/// Amends with a first day that is written as `renew DAY` or `correct DAY`, and returns the code of the result.
+/// Amends with a first day that is written as `renew DAY` or `correct DAY`, and returns the code of
+/// the result.
 fn amend(ledger: &mut MockLedger, first_day: &str, terms: Terms) -> String {
     let mut guard = Guard::default();
     guard.renews_from = first_day.strip_prefix("renew ").map(date);

@@ -97,7 +97,8 @@ fn a_withholding_holds_at_one_border_whatever_the_issuer_does(ledger: MockLedger
     ledger.call(&officer("br-rfb"), "certify", &certify(operator(1), "BR-0")).expect("granted");
     declare(&mut ledger, ("br-rfb", AliasMode::Common), 1);
     assert_eq!([1, 99].map(|it| reason(&ledger, "uy-dna", it, None)), ["withheld"; 2]);
-    // The alias gets an authorization of its own, and the withheld identifier becomes an alias of another operator.
+    // The alias gets an authorization of its own, and the withheld identifier becomes an alias of
+    // another operator.
     for (tag, number) in [(99, "BR-99"), (2, "BR-2")] {
         ledger
             .call(&officer("br-rfb"), "certify", &certify(operator(tag), number))

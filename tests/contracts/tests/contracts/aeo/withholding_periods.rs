@@ -1,4 +1,5 @@
-//! After any backdated decisions on three linked operators, each log equals the union of the supervisors' periods.
+//! After any backdated decisions on three linked operators, each log equals the union of the
+//! supervisors' periods.
 
 use std::ops::Range;
 
@@ -66,7 +67,8 @@ impl Firm {
         }
     }
 
-    /// Lifts the operator's own withholding, or else releases the operator from its earliest extension.
+    /// Lifts the operator's own withholding, or else releases the operator from its earliest
+    /// extension.
     fn lift(&mut self, tag: u8, day: u64) {
         let open = self.periods.iter().filter(|it| it.operator == tag && it.days.end == OPEN);
         let deciding = open.min_by_key(|it| (it.source != tag, it.days.start));

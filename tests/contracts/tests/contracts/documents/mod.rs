@@ -1,4 +1,5 @@
-//! Tests of the contract `documents`: each runs on the contract compiled into it and on the built module.
+//! Tests of the contract `documents`: each runs on the contract compiled into it and on the built
+//! module.
 
 mod carnets;
 mod fuel;

@@ -1,5 +1,5 @@
-//! Random calls against naive models: one remembers who was given a title last, the other where each
-//! single piece of goods is.
+//! Random calls against naive models: one remembers who was given a title last, the other where
+//! each single piece of goods is.
 
 use documents::code;
 use precinto_contract::testing::MockLedger;

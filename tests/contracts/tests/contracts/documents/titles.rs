@@ -143,8 +143,8 @@ fn a_title_goes_only_to_a_key_that_accepts_it(ledger: MockLedger) {
     assert_eq!(code_of(ledger.call(&uy, "transfer", &unasked)), code::NOT_ACCEPTED);
     let mut one = [0; 32];
     one[0] = 1;
-    // Points of small order (2^255 - 20 and 1 among them), under which anything could be signed, and
-    // bytes that are no point.
+    // Points of small order (2^255 - 20 and 1 among them), under which anything could be signed,
+    // and bytes that are no point.
     let mut minus_one = [0xff; 32];
     minus_one[0] = 0xec;
     minus_one[31] = 0x7f;

@@ -1,4 +1,5 @@
-//! The rules that keep a channel changeable: cancellations, and changes of signers that can always be sealed.
+//! The rules that keep a channel changeable: cancellations, and changes of signers that can always
+//! be sealed.
 
 use precinto_contract::{
     decode_stored,

@@ -1,4 +1,5 @@
-//! A channel under protocol version 2 whose members `m1`, `m2`, ... each run the voter with their number.
+//! A channel under protocol version 2 whose members `m1`, `m2`, ... each run the voter with their
+//! number.
 
 use governance::Governance;
 use precinto_contract::{
@@ -115,7 +116,8 @@ pub(crate) fn applicant(channel: &Hash, n: u8) -> Applicant {
     Applicant { root_signature, admin_signature, ..unsigned }
 }
 
-/// Returns a genesis with 11 contracts, which have as many methods as the product's: `c2` to `c11` and governance.
+/// Returns a genesis with 11 contracts, which have as many methods as the product's: `c2` to `c11`
+/// and governance.
 pub(crate) fn genesis(members: u8) -> Genesis {
     let identity = |key, n, role| Identity {
         public_key: public(key),

@@ -1,5 +1,5 @@
-//! Tests of the contract `reference-tables`: each runs on the contract compiled into it and on the built
-//! module.
+//! Tests of the contract `reference-tables`: each runs on the contract compiled into it and on the
+//! built module.
 
 mod fuel;
 mod manifest;

@@ -83,24 +83,26 @@ impl Manifest {
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("input").required(true)))]
 pub struct Check {
-    /// Text or table (CSV, XLSX, XLS, ODS) with one operator in each of up to 10,000 rows: its identifier, authorization
-    /// number, name or country, in columns or in one line; - for standard input
+    /// Text or table (CSV, XLSX, XLS, ODS) with one operator in each of up to 10,000 rows: its
+    /// identifier, authorization number, name or country, in columns or in one line; - for standard
+    /// input
     #[arg(group = "input")]
     file: Option<PathBuf>,
     /// Check this identifier, number or name instead of a file; can be repeated
     #[arg(long = "entry", value_name = "TEXT", group = "input", conflicts_with_all = ["column", "sheet", "encoding"])]
     entries: Vec<String>,
-    /// Check the operators of the declarations in this file (JSON Lines), each at its time of acceptance
+    /// Check the operators of the declarations in this file (JSON Lines), each at its time of
+    /// acceptance
     #[arg(long, value_name = "FILE", group = "input", conflicts_with_all = [
         "column", "sheet", "encoding", "scheme", "role", "aeo_type", "date", "known", "output", "proof", "watch", "check",
     ])]
     declarations: Option<PathBuf>,
-    /// Column with the entries: a heading, or a position from 1; default: detected. The other columns about the same party
-    /// are read too
+    /// Column with the entries: a heading, or a position from 1; default: detected. The other
+    /// columns about the same party are read too
     #[arg(long, value_name = "NAME")]
     column: Option<String>,
-    /// Read the identifier, number, name or country from this column, such as country=Pais; an empty COLUMN reads none; can
-    /// be repeated
+    /// Read the identifier, number, name or country from this column, such as country=Pais; an
+    /// empty COLUMN reads none; can be repeated
     #[arg(long = "part", value_name = "PART=COLUMN", value_parser = part, conflicts_with_all = ["entries", "declarations"])]
     parts: Vec<(String, String)>,
     /// Sheet of a workbook that has several
@@ -112,8 +114,8 @@ pub struct Check {
     /// Read every entry as an identifier of this scheme
     #[arg(long, value_parser = Named(Scheme::ALL, Scheme::name))]
     scheme: Option<Scheme>,
-    /// Role of the operators in the consignments, which also chooses among the parties of a manifest; default: the role that
-    /// the headings name, or else any
+    /// Role of the operators in the consignments, which also chooses among the parties of a
+    /// manifest; default: the role that the headings name, or else any
     #[arg(long, value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
     role: Option<SupplyChainRole>,
     /// Authorization type that the benefit requires; default: any
@@ -122,10 +124,12 @@ pub struct Check {
     /// Check for this effective time: a date (end of that day in UTC) or a time; default: now
     #[arg(long = "effective", alias = "date", value_name = "TIME")]
     date: Option<String>,
-    /// Use only data recorded up to this time: a date (end of that day in UTC) or a time; default: now
+    /// Use only data recorded up to this time: a date (end of that day in UTC) or a time; default:
+    /// now
     #[arg(long, value_name = "TIME")]
     known: Option<String>,
-    /// Write the results to this file instead of printing them: XLSX if the name ends in .xlsx, otherwise CSV
+    /// Write the results to this file instead of printing them: XLSX if the name ends in .xlsx,
+    /// otherwise CSV
     #[arg(long, short, value_name = "FILE")]
     output: Option<PathBuf>,
     /// Write one proof of all results to this file, which `precinto verify` checks offline
@@ -134,7 +138,8 @@ pub struct Check {
     /// Write the proof without the operators' names, for verifiers before release 0.4
     #[arg(long, requires = "proof")]
     bare: bool,
-    /// Also show own and partners' serious findings of the last 90 days on each firm; their owners are told of these reads
+    /// Also show own and partners' serious findings of the last 90 days on each firm; their owners
+    /// are told of these reads
     #[arg(long)]
     findings: bool,
     /// Add every identified operator to your watch list

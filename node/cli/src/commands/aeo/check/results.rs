@@ -59,7 +59,8 @@ pub(in crate::commands::aeo) fn yes_or_no(yes: bool) -> String {
     String::from(if yes { "yes" } else { "no" })
 }
 
-/// Returns a user's text as a cell of a printed table, whose other rows would be padded to its length.
+/// Returns a user's text as a cell of a printed table, whose other rows would be padded to its
+/// length.
 pub(crate) fn clipped(text: &str) -> String {
     match text.char_indices().nth(MAX_SHOWN_CHARS) {
         Some((end, _)) => output::plain(&text[..end]) + "...",
@@ -206,8 +207,8 @@ pub(super) fn print_summary(manifest: &Manifest, checked: &CheckedList, remarks:
     }
 }
 
-/// Warns that an entry that was not found may be the name of an operator whose name the node cannot show.
-/// Whether an entry may be a name that the node could not search for.
+/// Warns that an entry that was not found may be the name of an operator whose name the node cannot
+/// show. Whether an entry may be a name that the node could not search for.
 fn may_be_unnamed(checked: &CheckedList, row: &CheckedRow) -> bool {
     checked.unnamed > 0
         && ["none", "similar"].contains(&row.result.matched.as_str())

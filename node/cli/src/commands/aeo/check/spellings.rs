@@ -20,7 +20,8 @@ const PATH: [&str; 3] = ["v1", "aeo", "spellings"];
 /// What to do with confirmed spellings.
 #[derive(Debug, Subcommand)]
 pub enum SpellingCommand {
-    /// Confirm that a similar or ambiguous name means one of its candidates, for all later checks at this node
+    /// Confirm that a similar or ambiguous name means one of its candidates, for all later checks
+    /// at this node
     Confirm {
         /// Name, as the checked list has it
         name: String,

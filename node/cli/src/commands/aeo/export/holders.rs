@@ -63,7 +63,8 @@ impl Holders {
         }
     }
 
-    /// Adds the details to authorizations. A record may have several identifiers, so their lookup tags decide.
+    /// Adds the details to authorizations. A record may have several identifiers, so their lookup
+    /// tags decide.
     pub(super) async fn add_to(
         &mut self,
         client: &Client,
@@ -99,7 +100,8 @@ fn written((scheme, identifier): &(Scheme, String)) -> WrittenIdentifier {
     WrittenIdentifier { scheme: scheme.to_string(), identifier: identifier.clone() }
 }
 
-/// Returns the lookup tags, and none for an identifier that the channel refuses, such as a TIN beyond its limit.
+/// Returns the lookup tags, and none for an identifier that the channel refuses, such as a TIN
+/// beyond its limit.
 async fn tags(
     client: &Client,
     identifiers: &[WrittenIdentifier],

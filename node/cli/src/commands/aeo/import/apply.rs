@@ -1,4 +1,5 @@
-//! Sends the requests of a plan. After a failure, the node plans the row again, and only the same request is repeated.
+//! Sends the requests of a plan. After a failure, the node plans the row again, and only the same
+//! request is repeated.
 
 use std::time::{Duration, Instant};
 
@@ -28,7 +29,8 @@ const IN_FLIGHT: usize = 4;
 /// Changes of status that are in flight together.
 pub(super) const STATUSES_IN_FLIGHT: usize = 16;
 
-/// Rounds in a row without a settled row, after which an import gives up. With their pauses, they outlast an election.
+/// Rounds in a row without a settled row, after which an import gives up. With their pauses, they
+/// outlast an election.
 pub(super) const MAX_STALLED: u32 = 8;
 
 /// Pause before another round.
@@ -157,8 +159,8 @@ impl Writer<'_> {
         Ok(())
     }
 
-    /// Compares a failed row with its new plan, and returns the row if it is to be sent again. Another import, or an
-    /// earlier attempt whose response was lost, may have made the change.
+    /// Compares a failed row with its new plan, and returns the row if it is to be sent again.
+    /// Another import, or an earlier attempt whose response was lost, may have made the change.
     fn review(&mut self, (mut due, mut problem): Failed, mut planned: PlannedRow) -> Option<Due> {
         planned.errors.retain(|it| Some(kind(it)) != due.conflict.as_ref());
         let text = |request: Option<&Box<RawValue>>| request.map(|it| it.get().to_owned());
@@ -261,7 +263,8 @@ impl Writer<'_> {
     }
 }
 
-/// Sends a row's requests in order, while they are committed. An overloaded node refuses batches, but not suspensions.
+/// Sends a row's requests in order, while they are committed. An overloaded node refuses batches,
+/// but not suspensions.
 async fn change(client: &precinto_client::Client, due: &Due) -> Vec<Fate> {
     let send = async |request: &RawValue| {
         Ok(client.aeo_send(&request, Some(WAIT)).await?.status == Status::Committed)

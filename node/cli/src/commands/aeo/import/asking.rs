@@ -1,4 +1,5 @@
-//! Asks a person about the columns and remarks that the import does not understand. No list of status words is complete.
+//! Asks a person about the columns and remarks that the import does not understand. No list of
+//! status words is complete.
 
 use std::io::{self, BufRead, IsTerminal, Read};
 
@@ -17,7 +18,8 @@ pub(super) fn confirm(columns: &[UnknownColumn]) -> anyhow::Result<()> {
     if is_person() { ask(columns, io::stdin().lock()) } else { Ok(()) }
 }
 
-/// Asks whether rows that repeat a partner's authorizations are to be granted, if the command runs on a terminal.
+/// Asks whether rows that repeat a partner's authorizations are to be granted, if the command runs
+/// on a terminal.
 ///
 /// # Errors
 /// Unless the reply is yes.
@@ -40,7 +42,8 @@ pub(super) fn confirm_partners(rows: usize) -> anyhow::Result<()> {
     .into())
 }
 
-/// Asks whether each remark is harmless, if the command runs on a terminal. Returns whether every reply is yes.
+/// Asks whether each remark is harmless, if the command runs on a terminal. Returns whether every
+/// reply is yes.
 pub(super) fn are_harmless(remarks: &[String]) -> io::Result<bool> {
     if is_person() { ask_remarks(remarks, io::stdin().lock()) } else { Ok(false) }
 }

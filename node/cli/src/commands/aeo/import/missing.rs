@@ -30,10 +30,12 @@ const PAGE: u32 = 100;
 /// What a list lacks.
 #[derive(Debug, Default, Serialize)]
 pub struct Absence {
-    /// Numbers of the authorizations in force that the list lacks; on request, also those of suspended ones.
+    /// Numbers of the authorizations in force that the list lacks; on request, also those of
+    /// suspended ones.
     #[serde(skip_serializing_if = "Option::is_none")]
     missing: Option<Vec<String>>,
-    /// With `--suspend-missing`: the numbers that the import suspended, or that a dry run would suspend.
+    /// With `--suspend-missing`: the numbers that the import suspended, or that a dry run would
+    /// suspend.
     #[serde(skip_serializing_if = "Option::is_none")]
     missing_suspended: Option<Vec<String>>,
     /// Whether the user asked for each missing authorization, and not only for their number.
@@ -125,7 +127,8 @@ impl Absence {
         }
     }
 
-    /// Sends the suspensions. After a failure, the node compares again: another import may have made the change.
+    /// Sends the suspensions. After a failure, the node compares again: another import may have
+    /// made the change.
     pub(super) async fn suspend(&mut self, client: &Client, talk: bool) -> anyhow::Result<()> {
         let Some(suspended) = self.missing_suspended.as_mut().filter(|it| !it.is_empty()) else {
             return Ok(());

@@ -1,9 +1,9 @@
 //! `precinto aeo import`: updates the member's authorizations on the ledger from an import file.
 //!
-//! [`precinto_import::aeo`] reads and checks the whole file. The node then plans every row (`planning`), and this
-//! command shows the plans (`outline`, [`report`]) and sends their requests: the authorizations (`apply`), and then the
-//! company names ([`names`]). A plan has only the differences from the ledger, so an interrupted import can be
-//! repeated.
+//! [`precinto_import::aeo`] reads and checks the whole file. The node then plans every row
+//! (`planning`), and this command shows the plans (`outline`, [`report`]) and sends their requests:
+//! the authorizations (`apply`), and then the company names ([`names`]). A plan has only the
+//! differences from the ledger, so an interrupted import can be repeated.
 
 mod apply;
 mod asking;
@@ -91,7 +91,8 @@ with terms that were amended since is a conflict, unless you specify --restore.
 /// How to import.
 #[derive(Debug, Default, clap::Args)]
 pub struct Options {
-    /// Compare the file with the ledger and print the differences as they were understood, without changing anything
+    /// Compare the file with the ledger and print the differences as they were understood, without
+    /// changing anything
     #[arg(long, visible_alias = "diff")]
     dry_run: bool,
     /// Import the valid rows even if other rows are invalid
@@ -106,28 +107,33 @@ pub struct Options {
     /// Apply the file's statuses with this reason: suspend, reinstate, and propose revocations
     #[arg(long, value_name = "REASON", value_parser = Named(ReasonClass::ALL, ReasonClass::name))]
     statuses: Option<ReasonClass>,
-    /// Let the row with this number end a suspension that a person made, although the row has no date; may be repeated
+    /// Let the row with this number end a suspension that a person made, although the row has no
+    /// date; may be repeated
     #[arg(long, value_name = "NUMBER", requires = "statuses")]
     reinstate: Vec<String>,
     /// Import the row with this number, but do not end its suspension; may be repeated
     #[arg(long, value_name = "NUMBER", requires = "statuses")]
     keep_suspended: Vec<String>,
-    /// Suspend the authorizations in force that the file lacks, with this reason, and reinstate those that it lists again
+    /// Suspend the authorizations in force that the file lacks, with this reason, and reinstate
+    /// those that it lists again
     #[arg(long, value_name = "REASON", value_parser = Named(ReasonClass::ALL, ReasonClass::name))]
     suspend_missing: Option<ReasonClass>,
     /// Confirm that the file is complete although it lacks up to this many authorizations
     #[arg(long, value_name = "COUNT", requires = "suspend_missing")]
     expect_missing: Option<usize>,
-    /// Treat a new first day as a renewal or as a correction, in rows whose last day is not later too
+    /// Treat a new first day as a renewal or as a correction, in rows whose last day is not later
+    /// too
     #[arg(long, value_name = "MEANING", value_parser = ["renew", "correct"])]
     first_day: Option<String>,
     /// List the authorizations that the file lacks, also the suspended ones
     #[arg(long)]
     report_missing: bool,
-    /// Accept Mexican RFCs whose check digit does not fit, after you have checked that they were issued so
+    /// Accept Mexican RFCs whose check digit does not fit, after you have checked that they were
+    /// issued so
     #[arg(long)]
     accept_irregular_rfc: bool,
-    /// Write all errors to this file: JSON Lines if the name ends in .json, .jsonl or .ndjson, XLSX for .xlsx, otherwise CSV
+    /// Write all errors to this file: JSON Lines if the name ends in .json, .jsonl or .ndjson, XLSX
+    /// for .xlsx, otherwise CSV
     #[arg(long, value_name = "FILE")]
     errors: Option<PathBuf>,
     #[command(flatten)]
@@ -136,8 +142,8 @@ pub struct Options {
     drafting: Drafting,
 }
 
-/// Checks, compares and imports a list, prints what it found and did, and fails unless all of it is on
-/// the ledger then.
+/// Checks, compares and imports a list, prints what it found and did, and fails unless all of it is
+/// on the ledger then.
 ///
 /// # Errors
 /// See [`HELP`].
@@ -328,7 +334,8 @@ async fn plan<'a>(
     Ok(planner)
 }
 
-/// Reads and checks a list, and asks a person about its remarks. Returns the list, and the mapping with the answers.
+/// Reads and checks a list, and asks a person about its remarks. Returns the list, and the mapping
+/// with the answers.
 fn read_asking(
     table: &Drafted<'_>,
     options: &Options,
@@ -351,8 +358,8 @@ fn read_asking(
     }
 }
 
-/// Reads and checks a list. Scripts rely on the code `failed` for a file that is not a list, and on `bad-rows` for
-/// JSON Lines with missing fields.
+/// Reads and checks a list. Scripts rely on the code `failed` for a file that is not a list, and on
+/// `bad-rows` for JSON Lines with missing fields.
 fn read(
     mut input: BufReader<&File>,
     mapping: &Mapping,

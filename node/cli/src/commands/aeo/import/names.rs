@@ -1,6 +1,7 @@
 //! The company names of a list, which are filed as private `aeo` records.
 //!
-//! A name that cannot be filed is reported and does not fail the import: the authorizations do not depend on it.
+//! A name that cannot be filed is reported and does not fail the import: the authorizations do not
+//! depend on it.
 
 use precinto_client::{
     Client, ClientError,
@@ -73,7 +74,8 @@ pub struct NotKept {
 /// A name that is to be filed.
 pub(super) struct Wanted<'a> {
     pub row: &'a Row,
-    /// The version that the document follows, 0 for a new record; `None` if the node does not compare documents.
+    /// The version that the document follows, 0 for a new record; `None` if the node does not
+    /// compare documents.
     follows: Option<u32>,
     document: Box<RawValue>,
 }

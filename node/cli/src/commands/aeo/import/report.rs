@@ -22,7 +22,8 @@ use crate::{
 /// Lines of one kind that people are shown; `--errors` and `--json` give all.
 const MAX_SHOWN: usize = 50;
 
-/// A row as the import understood it. Its text is built only for output, because a list may have a million rows.
+/// A row as the import understood it. Its text is built only for output, because a list may have a
+/// million rows.
 #[derive(Debug)]
 pub struct Understood {
     /// All valid rows.
@@ -188,7 +189,8 @@ pub struct Report {
     pub absence: Absence,
     /// Rows that were granted or amended.
     pub done: usize,
-    /// Rows that the ledger refused, or would refuse. Those that the plan foresaw are among `errors` too.
+    /// Rows that the ledger refused, or would refuse. Those that the plan foresaw are among
+    /// `errors` too.
     pub refused: Vec<RowError>,
     /// Rows of which it is not known what became of them.
     pub unfinished: usize,
@@ -208,7 +210,8 @@ impl Report {
         });
     }
 
-    /// Prints every change of status, beginning with those that undo a decision, and then the rows that cause none.
+    /// Prints every change of status, beginning with those that undo a decision, and then the rows
+    /// that cause none.
     fn print_statuses(&self, statuses: &[StatusRow]) {
         let text = |it: &&StatusRow| {
             let mark = if it.undoes.is_some() { "CHECK: " } else { "" };

@@ -1,7 +1,7 @@
 //! `precinto record import`: files the rows of a table as records.
 //!
-//! The table is streamed twice: the node checks every record in the first pass, and files in the second. Memory
-//! therefore does not grow with the documents.
+//! The table is streamed twice: the node checks every record in the first pass, and files in the
+//! second. Memory therefore does not grow with the documents.
 
 mod compared;
 mod report;
@@ -69,7 +69,8 @@ pub struct Import {
     /// File the valid records even if others are invalid
     #[arg(long)]
     skip_bad: bool,
-    /// Also file rows that repeat an earlier version of their record, which undoes the later corrections
+    /// Also file rows that repeat an earlier version of their record, which undoes the later
+    /// corrections
     #[arg(long)]
     restore: bool,
     /// Write all errors to this file: XLSX if the name ends in .xlsx, otherwise JSON Lines
@@ -148,8 +149,8 @@ impl Import {
         if report.invalid + refused == 0 { Ok(()) } else { Err(Found.into()) }
     }
 
-    /// Sends the table to the node: for checking, or with `checked` for filing. `checked` has the places of the
-    /// records to skip, and the versions that the other records follow.
+    /// Sends the table to the node: for checking, or with `checked` for filing. `checked` has the
+    /// places of the records to skip, and the versions that the other records follow.
     async fn pass(
         &self,
         client: &Client,
@@ -167,7 +168,8 @@ impl Import {
         let mapping = mapping.clone();
         let record_type = self.record_type;
         input.rewind()?;
-        // The errors of a file need no node, so a failure of this request waits until the file is read.
+        // The errors of a file need no node, so a failure of this request waits until the file is
+        // read.
         let status = client.status().await;
         let member = status.as_ref().map(|it| it.member.clone()).unwrap_or_default();
         let reader =
@@ -208,7 +210,8 @@ impl Import {
     }
 }
 
-/// Reads the table in batches. With `skipped`, leaves out those records and the rows that the first pass reported.
+/// Reads the table in batches. With `skipped`, leaves out those records and the rows that the first
+/// pass reported.
 fn read(
     input: File,
     record_type: RecordType,

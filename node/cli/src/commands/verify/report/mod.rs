@@ -1,4 +1,5 @@
-//! The auditor's working paper: which files were checked, by whom, when, against which network, and with which result.
+//! The auditor's working paper: which files were checked, by whom, when, against which network, and
+//! with which result.
 
 mod page;
 mod rows;

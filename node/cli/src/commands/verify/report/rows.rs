@@ -105,7 +105,8 @@ impl Row {
     }
 }
 
-/// Returns whether a file's name or start claims that it is a proof, a receipt, an exported record or a summary.
+/// Returns whether a file's name or start claims that it is a proof, a receipt, an exported record
+/// or a summary.
 pub(super) fn is_evidence(path: &Path) -> bool {
     /// A tagged COSE_Sign1.
     const RECEIPT: &[u8] = &[0xd2, 0x84];
