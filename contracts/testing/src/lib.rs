@@ -10,13 +10,9 @@
 //! # What this crate must never depend on
 //! A contract. It is a dependency of tests alone.
 
-use std::{
-    collections::BTreeMap,
-    env, fs,
-    path::PathBuf,
-    sync::{Arc, Mutex, PoisonError},
-};
+use std::{collections::BTreeMap, env, fs, path::PathBuf, sync::Arc};
 
+use parking_lot::Mutex;
 use precinto_contract::{
     Contract, Rejection,
     testing::{ContractRunner, Entry, Failure, MockHost, MockLedger, signer},
@@ -115,7 +111,7 @@ impl ContractRunner for Built {
 impl Built {
     fn runner(&self) -> Arc<WasmRunner> {
         static RUNNERS: Mutex<BTreeMap<&str, Arc<WasmRunner>>> = Mutex::new(BTreeMap::new());
-        let mut runners = RUNNERS.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut runners = RUNNERS.lock();
         runners.entry(self.0).or_insert_with(|| Arc::new(WasmRunner::of(self.0))).clone()
     }
 

@@ -6,13 +6,10 @@
 //! if two supervisors decide at the same moment.
 
 use std::{
-    collections::BTreeMap,
-    fs::DirBuilder,
-    os::unix::fs::DirBuilderExt,
-    path::PathBuf,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    collections::BTreeMap, fs::DirBuilder, os::unix::fs::DirBuilderExt, path::PathBuf, sync::Arc,
 };
 
+use parking_lot::Mutex;
 use precinto_protocol::{
     aeo::{
         CONTRACT, ReasonClass,
@@ -161,7 +158,7 @@ impl Grounds {
 
     /// Returns the ledger's decisions with the grounds that this node keeps for those of `party`.
     pub(crate) fn restore(&self, ledger: Arc<Withholdings>, party: &str) -> Arc<Withholdings> {
-        let mut restored = self.lock();
+        let mut restored = self.restored.lock();
         // The ledger's list only grows, so a longer one from a concurrent request is at least as
         // new.
         if let Some(known) =
@@ -191,7 +188,7 @@ impl Grounds {
         &self,
         change: impl FnOnce(&mut BTreeMap<String, Kept>) -> Result<T, ApiError>,
     ) -> Result<T, ApiError> {
-        let mut restored = self.lock();
+        let mut restored = self.restored.lock();
         let mut all = self.read()?;
         let result = change(&mut all)?;
         let path = self.path();
@@ -206,10 +203,6 @@ impl Grounds {
     fn read(&self) -> Result<BTreeMap<String, Kept>, ApiError> {
         let path = self.path();
         Ok(json_file::read(&path).map_err(|it| json_file::failure(&path, &it))?.unwrap_or_default())
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Option<Arc<Withholdings>>> {
-        self.restored.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn path(&self) -> PathBuf {

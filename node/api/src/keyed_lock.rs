@@ -1,10 +1,8 @@
 //! Mutual exclusion by key, with which identical requests run one after the other.
 
-use std::{
-    collections::HashSet,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::HashSet, sync::Arc};
 
+use parking_lot::{Mutex, MutexGuard};
 use precinto_protocol::hash::Hash;
 use tokio::sync::Notify;
 
@@ -24,7 +22,7 @@ pub struct KeyGuard(Arc<Held>, Vec<Hash>);
 impl Held {
     fn keys(&self) -> MutexGuard<'_, HashSet<Hash>> {
         // A panic under the lock leaves a whole set.
-        self.keys.lock().unwrap_or_else(PoisonError::into_inner)
+        self.keys.lock()
     }
 
     fn try_take(&self, wanted: &[Hash]) -> bool {

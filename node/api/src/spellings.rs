@@ -4,14 +4,9 @@
 //! No erasure reaches the file, so it holds names only as keyed hashes. Every use drops the
 //! decisions whose legal name has changed or is gone.
 
-use std::{
-    collections::BTreeMap,
-    fs::DirBuilder,
-    os::unix::fs::DirBuilderExt,
-    path::PathBuf,
-    sync::{Mutex, PoisonError},
-};
+use std::{collections::BTreeMap, fs::DirBuilder, os::unix::fs::DirBuilderExt, path::PathBuf};
 
+use parking_lot::Mutex;
 use precinto_register::Checker;
 use precinto_wire::spellings::ConfirmedSpelling;
 use serde::{Deserialize, Serialize};
@@ -74,7 +69,7 @@ impl Spellings {
             let detail = "the node has no operators' names until it has caught up";
             return Err(ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable());
         }
-        let _changing = self.changing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _changing = self.changing.lock();
         let path = self.directory.join("spellings.json");
         let failure = |error: std::io::Error| json_file::failure(&path, &error);
         let before: Decisions = json_file::read(&path).map_err(failure)?.unwrap_or_default();

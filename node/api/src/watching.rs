@@ -10,9 +10,9 @@ use std::{
     fs::DirBuilder,
     os::unix::fs::DirBuilderExt,
     path::PathBuf,
-    sync::{Mutex, PoisonError},
 };
 
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use crate::{error::ApiError, json_file};
@@ -71,7 +71,7 @@ impl Watching {
         account: &str,
         change: impl FnOnce(&mut Watch) -> Result<(), ApiError>,
     ) -> Result<Watch, ApiError> {
-        let _changing = self.changing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _changing = self.changing.lock();
         let before = self.read(account)?;
         let mut watch = before.clone();
         let path = self.path(account);

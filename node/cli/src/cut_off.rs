@@ -1,13 +1,11 @@
 //! Handling of responses from a node that is cut off from its quorum.
 
 use std::{
-    sync::{
-        Mutex, PoisonError,
-        atomic::{AtomicBool, Ordering},
-    },
+    sync::atomic::{AtomicBool, Ordering},
     time::Duration,
 };
 
+use parking_lot::Mutex;
 use precinto_client::{CutOff, on_cut_off};
 use serde::Serialize;
 use serde_json::Value;
@@ -30,13 +28,13 @@ static HAS_MAX_AGE: AtomicBool = AtomicBool::new(false);
 static IS_PRINTED: AtomicBool = AtomicBool::new(false);
 
 fn seen() -> Option<CutOff> {
-    *SEEN.lock().unwrap_or_else(PoisonError::into_inner)
+    *SEEN.lock()
 }
 
 /// Awaits calls of a client, and records the marks of their responses. A spawned task needs its own
 /// call.
 pub(crate) fn observed<F: Future>(calls: F) -> impl Future<Output = F::Output> {
-    on_cut_off(|it| *SEEN.lock().unwrap_or_else(PoisonError::into_inner) = Some(it), calls)
+    on_cut_off(|it| *SEEN.lock() = Some(it), calls)
 }
 
 /// Runs a command, and warns after its output if the node was cut off.

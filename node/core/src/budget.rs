@@ -5,12 +5,9 @@
 //! transactions. A member that floods the network therefore slows no other member, even through a
 //! node that does not enforce the limits.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Mutex, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, time::Duration};
 
+use parking_lot::Mutex;
 use precinto_execution::{Registry, ViewError};
 use precinto_protocol::{identity::MemberId, registry::parameter};
 
@@ -121,7 +118,7 @@ impl Budgets {
         now: Duration,
         act: impl FnOnce(&mut Balance) -> T,
     ) -> T {
-        let mut balances = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut balances = self.0.lock();
         if !balances.contains_key(member) {
             balances.insert(member.to_owned(), Balance::full(shares, now));
         }

@@ -1,8 +1,9 @@
 //! Holds the current ledger. When a snapshot replaces the ledger, existing views of the old ledger
 //! stay valid.
 
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
+use parking_lot::RwLock;
 use precinto_storage::{Ledger, LedgerView};
 
 /// A shared reference to the current ledger. Clones share the same cell.
@@ -17,7 +18,7 @@ impl LedgerCell {
 
     /// Returns the current ledger.
     pub fn get(&self) -> Ledger {
-        self.0.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.read().clone()
     }
 
     /// Returns a consistent view of the current ledger.
@@ -27,6 +28,6 @@ impl LedgerCell {
 
     /// Replaces the current ledger.
     pub fn replace(&self, ledger: Ledger) {
-        *self.0.write().unwrap_or_else(PoisonError::into_inner) = ledger;
+        *self.0.write() = ledger;
     }
 }

@@ -7,10 +7,10 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
-    sync::{Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 
+use parking_lot::{Mutex, MutexGuard};
 use precinto_protocol::{identity::MemberId, transaction::TransactionId};
 
 use crate::mutated::mutated;
@@ -83,7 +83,7 @@ pub enum Full {
 impl Pending {
     fn state(&self) -> MutexGuard<'_, State> {
         // A panic under the lock is a broken invariant and ends the process.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Records an accepted transaction, which the next `take_unsent` or [`Pending::take_due`]

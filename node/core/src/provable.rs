@@ -12,9 +12,10 @@
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     mem,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
 };
 
+use parking_lot::{Mutex, MutexGuard};
 use precinto_protocol::{
     cbor,
     checkpoint::SignedCheckpoint,
@@ -157,7 +158,7 @@ impl Provable {
 
     fn kept(&self) -> MutexGuard<'_, Kept> {
         // A panic under the lock is a broken invariant and ends the process.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

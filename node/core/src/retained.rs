@@ -3,9 +3,10 @@
 use std::{
     collections::BTreeMap,
     ops::Deref,
-    sync::{Arc, Mutex, OnceLock, PoisonError},
+    sync::{Arc, OnceLock},
 };
 
+use parking_lot::Mutex;
 use precinto_execution::{Registry, ViewError};
 use precinto_protocol::{
     proof::{Head, Seal},
@@ -49,7 +50,7 @@ impl Retained {
     /// # Errors
     /// [`ViewError`] if the registry cannot be read.
     pub fn contract_id(&self, name: &str) -> Result<Option<u32>, ViewError> {
-        let contracts = || self.contracts.lock().unwrap_or_else(PoisonError::into_inner);
+        let contracts = || self.contracts.lock();
         if let Some(id) = contracts().get(name) {
             return Ok(Some(*id));
         }

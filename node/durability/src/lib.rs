@@ -27,9 +27,9 @@ use std::{
     fs::{self, File},
     os::unix::fs::FileExt,
     path::{Path, PathBuf},
-    sync::{Mutex, PoisonError},
 };
 
+use parking_lot::Mutex;
 use rocksdb::{BlockBasedOptions, DB, DBRecoveryMode, Options, WriteBatch, WriteOptions};
 
 pub use crate::headers::{check_headers, mark_headers};
@@ -136,7 +136,7 @@ impl Watermark {
     }
 
     fn raise(&self, sequence: u64) {
-        let mut highest = self.sequence.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut highest = self.sequence.lock();
         *highest = sequence.max(*highest);
         let bytes = [highest.to_be_bytes(), (!*highest).to_be_bytes()];
         if let Some(file) = &self.file {

@@ -1,12 +1,9 @@
 //! An in-memory substitute for the parts of the vault that the exchange uses, for simulation and
 //! tests.
 
-use std::{
-    collections::BTreeMap,
-    mem,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::BTreeMap, mem, sync::Arc};
 
+use parking_lot::{Mutex, MutexGuard};
 use precinto_protocol::{
     commitment::RecordType,
     hash::Hash,
@@ -52,7 +49,7 @@ impl MemoryStore {
 
     /// See [`crate::Vault::holders`].
     pub fn holders(&self, record_type: RecordType, id: &RecordId) -> Vec<Release> {
-        let disk = self.disk();
+        let disk = self.0.lock();
         let releases = disk.contents.releases.values();
         let of_it = |it: &&Release| (it.record.record_type, it.record.id) == (record_type, *id);
         releases.filter(of_it).cloned().collect()
@@ -60,7 +57,7 @@ impl MemoryStore {
 
     /// Simulates a power failure by undoing all unsynced writes.
     pub fn crash(&self) {
-        let mut disk = self.disk();
+        let mut disk = self.0.lock();
         for undo in mem::take(&mut disk.unsynced).into_iter().rev() {
             match undo {
                 Undo::Release(key, release) => drop(disk.contents.releases.insert(key, release)),
@@ -69,13 +66,9 @@ impl MemoryStore {
         }
     }
 
-    fn disk(&self) -> MutexGuard<'_, Disk> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Locks the disk for a synced write, which also makes all earlier writes durable.
     fn synced(&self) -> MutexGuard<'_, Disk> {
-        let mut disk = self.disk();
+        let mut disk = self.0.lock();
         disk.unsynced.clear();
         disk
     }
@@ -83,11 +76,11 @@ impl MemoryStore {
 
 impl Store for MemoryStore {
     fn get(&self, commitment: &Hash) -> Result<Option<Entry>, VaultError> {
-        Ok(self.disk().contents.entries.get(commitment).cloned())
+        Ok(self.0.lock().contents.entries.get(commitment).cloned())
     }
 
     fn lacks(&self, commitment: &Hash) -> Result<Option<Vec<String>>, VaultError> {
-        Ok(self.disk().contents.entries.get(commitment).map(|entry| entry.withheld.clone()))
+        Ok(self.0.lock().contents.entries.get(commitment).map(|entry| entry.withheld.clone()))
     }
 
     fn note_given(&self, releases: &[Release]) -> Result<(), VaultError> {
@@ -109,7 +102,7 @@ impl Store for MemoryStore {
         receipts: Vec<Receipt>,
         heard_ms: u64,
     ) -> Result<Vec<Receipt>, VaultError> {
-        let Disk { contents, unsynced } = &mut *self.disk();
+        let Disk { contents, unsynced } = &mut *self.0.lock();
         let mut others = Vec::new();
         for Receipt { record, fault } in receipts {
             let key = (record.record_type, record.id, member.clone(), node);
@@ -139,13 +132,13 @@ impl Store for MemoryStore {
     }
 
     fn receipts(&self, owner: &MemberId, limit: usize) -> Result<Vec<Receipt>, VaultError> {
-        let disk = self.disk();
+        let disk = self.0.lock();
         let receipts = disk.contents.receipts.iter().filter(|((to, ..), _)| to == owner);
         Ok(receipts.map(|(_, receipt)| receipt.clone()).take(limit).collect())
     }
 
     fn forget_receipts(&self, owner: &MemberId, heard: &[Receipt]) -> Result<(), VaultError> {
-        let Disk { contents, unsynced } = &mut *self.disk();
+        let Disk { contents, unsynced } = &mut *self.0.lock();
         for key in heard.iter().map(|it| receipt_key(owner, it)) {
             if let Some(receipt) = contents.receipts.remove(&key) {
                 unsynced.push(Undo::Receipt(key, receipt));

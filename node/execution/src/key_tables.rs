@@ -7,12 +7,13 @@
 use std::{
     collections::BTreeMap,
     iter, mem,
-    sync::{Arc, LazyLock, Mutex, OnceLock, PoisonError},
+    sync::{Arc, LazyLock, OnceLock},
 };
 
 use curve25519_dalek::{
     EdwardsPoint, Scalar, constants::ED25519_BASEPOINT_POINT, edwards::CompressedEdwardsY,
 };
+use parking_lot::Mutex;
 use precinto_protocol::keys::{PublicKey, Signature};
 use sha2::{Digest, Sha512};
 
@@ -108,7 +109,7 @@ pub(crate) struct KeyTables(Mutex<Usage>);
 impl KeyTables {
     /// Returns the same result as [`PublicKey::verify`], using the key's table if it has one.
     pub(crate) fn verify(&self, key: &PublicKey, message: &[u8], signature: &Signature) -> bool {
-        let slot = self.0.lock().unwrap_or_else(PoisonError::into_inner).count(key.to_bytes());
+        let slot = self.0.lock().count(key.to_bytes());
         match slot {
             Some(slot) => slot.get_or_init(|| KeyTable::new(key)).verify(message, signature),
             None => key.verify(message, signature),
@@ -277,7 +278,7 @@ mod tests {
         let signers = [1, 2].map(|seed| SigningKey::from_seed(&[seed; 32]));
         let tables = KeyTables::default();
         let signature = signers[0].sign(b"message");
-        let built = || tables.0.lock().unwrap().slots.values().filter_map(|it| it.get()).count();
+        let built = || tables.0.lock().slots.values().filter_map(|it| it.get()).count();
         for uses in 1..=MIN_USES + 1 {
             assert!(tables.verify(&signers[0].public(), b"message", &signature));
             assert!(!tables.verify(&signers[1].public(), b"message", &signature));

@@ -9,10 +9,10 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     mem,
-    sync::{Mutex, PoisonError, RwLock},
 };
 
 use minicbor::bytes::ByteVec;
+use parking_lot::{Mutex, RwLock};
 use precinto_protocol::{
     block::{Block, BlockContent},
     hash::{Hash, sha256},
@@ -69,7 +69,7 @@ impl KeyCache {
 
     /// Returns the key with this id, if it is cached.
     pub fn get(&self, id: &KeyId) -> Option<PublicKey> {
-        self.keys.read().unwrap_or_else(PoisonError::into_inner).get(id).copied()
+        self.keys.read().get(id).copied()
     }
 
     /// Returns the cached key with this id, or else parses `bytes` and caches the key. Returns
@@ -79,7 +79,7 @@ impl KeyCache {
             return Some(key);
         }
         let key = PublicKey::from_bytes(bytes).ok().filter(|key| key.key_id() == *id)?;
-        let mut keys = self.keys.write().unwrap_or_else(PoisonError::into_inner);
+        let mut keys = self.keys.write();
         if keys.len() >= MAX_CACHED_KEYS {
             // Keys that are still in use are cached again at their next use.
             keys.clear();
@@ -123,7 +123,7 @@ impl KeyCache {
     /// Runs `check` unless the signature with this digest is cached as valid. Caches a valid
     /// signature.
     fn check_once(&self, digest: Hash, check: impl FnOnce() -> Option<bool>) -> Option<bool> {
-        let known = || self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = || self.known.lock();
         if known().contains(&digest) {
             return Some(true);
         }
@@ -290,7 +290,7 @@ mod tests {
         keys.resolve(&key.key_id(), &key.public().to_bytes());
         assert_eq!(author(&good, &keys), Some(true));
         // Without the key, only a signature that was already verified has a result.
-        keys.keys.write().unwrap().clear();
+        keys.keys.write().clear();
         assert_eq!(author(&good, &keys), Some(true));
         assert_eq!(author(&item(&key, 2), &keys), None);
         let mut forged = good.clone();
@@ -314,7 +314,7 @@ mod tests {
         let digest = endorsement_digest(&id, 1);
         let good = keys.sign(&endorser, digest.as_bytes());
         let remembered = message_digest(&endorser.public(), digest.as_bytes(), &good);
-        assert!(keys.known.lock().unwrap().contains(&remembered));
+        assert!(keys.known.lock().contains(&remembered));
         assert!(endorser.public().verify(digest.as_bytes(), &good));
         assert!(keys.verify(&endorser.public(), digest.as_bytes(), &good));
         assert!(!keys.verify(&author.public(), digest.as_bytes(), &good));

@@ -3,7 +3,7 @@
 
 use std::{
     collections::{BTreeSet, HashMap},
-    sync::{Arc, PoisonError},
+    sync::Arc,
 };
 
 use precinto_protocol::{
@@ -55,7 +55,7 @@ impl Register {
     /// Returns the aliases in force for `viewer`. The register computes them again only after it
     /// has changed.
     pub fn links(&self, viewer: &str, tag: Tagger<'_>) -> Arc<Links> {
-        let mut known = self.links.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.links.lock();
         known.take_if(|it| it.viewer != viewer);
         known.get_or_insert_with(|| Arc::new(self.link(viewer, tag))).clone()
     }

@@ -4,9 +4,10 @@ use std::{
     borrow::Cow,
     collections::{BTreeMap, BTreeSet, HashMap},
     ops::Range,
-    sync::{Arc, Mutex},
+    sync::Arc,
 };
 
+use parking_lot::Mutex;
 use precinto_protocol::{
     aeo::{
         AeoStatus, Alias, AsOf, Authorization, Date, Moment, Mra, PublicIdentifier,

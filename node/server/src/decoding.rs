@@ -1,11 +1,9 @@
 //! The node's decoder processes, which read tables and images. The limits on the number of
 //! processes apply to all channels together.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Mutex, PoisonError},
-};
+use std::collections::BTreeMap;
 
+use parking_lot::Mutex;
 use precinto_api::{ImportJob, NodeError, codes};
 use precinto_decoder::{Child, Decoder, Entry, Failure, Job, Limits, Output};
 use precinto_import::tables::{self, Layout, List};
@@ -150,7 +148,7 @@ pub(crate) fn load_codes(
     label: &str,
     layout: Option<Layout>,
 ) -> Result<Result<Codes, String>, Failure> {
-    let _turn = PUBLISHED.lock().unwrap_or_else(PoisonError::into_inner);
+    let _turn = PUBLISHED.lock();
     Child::start(&[ARGUMENT], &LoadCodes(list, label.into(), layout), file)?.message()
 }
 

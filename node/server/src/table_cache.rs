@@ -5,10 +5,11 @@
 
 use std::{
     collections::VecDeque,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
+use parking_lot::Mutex;
 use precinto_api::{NodeError, codes};
 use precinto_decoder::{Child, Decoder, Failure, Job, Limits, Output};
 use precinto_import::{
@@ -123,7 +124,8 @@ impl<J: Job + Clone + PartialEq + Sync, T: DeserializeOwned + Send + Sync + 'sta
         key: (Hash, J),
         file: impl Future<Output = Result<Vec<u8>, NodeError>>,
     ) -> Result<Arc<T>, NodeError> {
-        let cached = || self.entries().iter().find(|it| it.key == key).map(|it| it.result.clone());
+        let cached =
+            || self.entries.lock().iter().find(|it| it.key == key).map(|it| it.result.clone());
         if let Some(result) = cached() {
             return result;
         }
@@ -151,22 +153,18 @@ impl<J: Job + Clone + PartialEq + Sync, T: DeserializeOwned + Send + Sync + 'sta
         self.insert(Cached { key, result: result.clone(), bytes, created: Instant::now() });
         tokio::spawn(async move {
             tokio::time::sleep(KEPT_FOR).await;
-            self.entries().retain(|it| it.created.elapsed() < KEPT_FOR);
+            self.entries.lock().retain(|it| it.created.elapsed() < KEPT_FOR);
         });
         result
     }
 
     fn insert(&self, entry: Cached<J, T>) {
-        let mut entries = self.entries();
+        let mut entries = self.entries.lock();
         entries.push_back(entry);
         while entries.len() > MAX_ENTRIES
             || entries.iter().map(|it| it.bytes as u64).sum::<u64>() > J::LIMITS.message_mib << 20
         {
             entries.pop_front();
         }
-    }
-
-    fn entries(&self) -> MutexGuard<'_, VecDeque<Cached<J, T>>> {
-        self.entries.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

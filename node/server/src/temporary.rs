@@ -8,8 +8,9 @@ use std::{
     io,
     os::unix::fs::{DirBuilderExt, MetadataExt},
     path::{Path, PathBuf},
-    sync::{Mutex, MutexGuard, PoisonError},
 };
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::{files, keyfile};
 
@@ -20,7 +21,7 @@ static PATHS: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
 const ATTEMPTS: usize = 100;
 
 fn paths() -> MutexGuard<'static, Vec<PathBuf>> {
-    PATHS.lock().unwrap_or_else(PoisonError::into_inner)
+    PATHS.lock()
 }
 
 /// A path that is removed, with all its content, unless it is published.

@@ -4,9 +4,10 @@ use std::{
     collections::BTreeMap,
     fs, io,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
 };
 
+use parking_lot::Mutex;
 use precinto_protocol::hash::{Hash, sha256};
 
 use crate::{AdmissionError, CompileError, Engine, Module, admit, limits::MAX_CACHED_MODULES};
@@ -55,7 +56,7 @@ impl ModuleCache {
 
     /// The module with this code hash, if it is in memory.
     pub fn get(&self, code_hash: &Hash) -> Option<Arc<Module>> {
-        self.modules.lock().unwrap_or_else(PoisonError::into_inner).get(code_hash).cloned()
+        self.modules.lock().get(code_hash).cloned()
     }
 
     /// Returns the compiled form of `wasm` from memory or from a file, or else compiles it.
@@ -68,7 +69,7 @@ impl ModuleCache {
         if let Some(module) = self.get(&code_hash) {
             return Ok(module);
         }
-        let _loading = self.loading.lock().unwrap_or_else(PoisonError::into_inner);
+        let _loading = self.loading.lock();
         if let Some(module) = self.get(&code_hash) {
             return Ok(module);
         }
@@ -82,7 +83,7 @@ impl ModuleCache {
             }
         };
         let module = Arc::new(module);
-        let mut modules = self.modules.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut modules = self.modules.lock();
         if modules.len() >= MAX_CACHED_MODULES {
             // The cache holds more versions than can be active at a time. Clear it; the files
             // remain.

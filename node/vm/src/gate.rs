@@ -1,6 +1,6 @@
 //! Bounds how many calls run at a time.
 
-use std::sync::{Condvar, Mutex, PoisonError};
+use parking_lot::{Condvar, Mutex};
 
 /// A counting semaphore: a call waits for a free instance instead of failing.
 pub(crate) struct Gate {
@@ -15,9 +15,8 @@ impl Gate {
 
     /// Waits for a permit, which is released when the returned `Pass` is dropped.
     pub(crate) fn enter(&self) -> Pass<'_> {
-        let free = self.free.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut free =
-            self.freed.wait_while(free, |free| *free == 0).unwrap_or_else(PoisonError::into_inner);
+        let mut free = self.free.lock();
+        self.freed.wait_while(&mut free, |free| *free == 0);
         *free -= 1;
         Pass(self)
     }
@@ -27,7 +26,7 @@ pub(crate) struct Pass<'g>(&'g Gate);
 
 impl Drop for Pass<'_> {
     fn drop(&mut self) {
-        *self.0.free.lock().unwrap_or_else(PoisonError::into_inner) += 1;
+        *self.0.free.lock() += 1;
         self.0.freed.notify_one();
     }
 }

@@ -3,12 +3,13 @@
 use std::{
     collections::BTreeMap,
     sync::{
-        Arc, Mutex, MutexGuard,
+        Arc,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::Duration,
 };
 
+use parking_lot::{Mutex, MutexGuard};
 use precinto_checkers::linear::RegisterCall;
 use precinto_client::{
     Client, Consistency, NewCall,
@@ -311,7 +312,7 @@ fn any_key(dice: &mut Dice) -> usize {
 }
 
 fn held<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().expect("a client failed; its panic is above")
+    mutex.lock()
 }
 
 /// A register's number as the private record that the terms name.

@@ -1,12 +1,8 @@
 //! What clients were told: the history of their operations.
 
-use std::{
-    collections::BTreeMap,
-    fmt::Write as _,
-    sync::{Mutex, MutexGuard, PoisonError},
-    time::Instant,
-};
+use std::{collections::BTreeMap, fmt::Write as _, time::Instant};
 
+use parking_lot::Mutex;
 use precinto_checkers::{
     client::{ClientChecker, Execution, Told},
     linear::{self, Interval, Register, RegisterCall},
@@ -46,10 +42,6 @@ impl Book {
         Book { began: Instant::now(), pages: Mutex::default() }
     }
 
-    fn pages(&self) -> MutexGuard<'_, Pages> {
-        self.pages.lock().expect("a client found a contradiction; it is above")
-    }
-
     /// Microseconds since the book was begun.
     pub fn now(&self) -> u64 {
         u64::try_from(self.began.elapsed().as_micros()).expect("a run of less than an age")
@@ -57,19 +49,19 @@ impl Book {
 
     /// A node is asked.
     pub fn ask(&self, node: u64) -> Question {
-        Question { node, starts: self.pages().starts.get(&node).copied().unwrap_or_default() }
+        Question { node, starts: self.pages.lock().starts.get(&node).copied().unwrap_or_default() }
     }
 
     /// A node ends now, and starts again: to be said before it ends.
     pub fn restarted(&self, node: u64) {
-        let mut pages = self.pages();
+        let mut pages = self.pages.lock();
         *pages.starts.entry(node).or_default() += 1;
         pages.statuses.restarted(node);
     }
 
     /// The node answered with a status. One question is open for a transaction at a time.
     pub fn status(&self, question: Question, answer: &TransactionAnswer) {
-        let mut pages = self.pages();
+        let mut pages = self.pages.lock();
         let Question { node, starts } = question;
         let told = told(answer);
         let verdict = pages.statuses.status(node, answer.id, &told);
@@ -84,7 +76,7 @@ impl Book {
 
     /// The node answered from its own state. One such question is open at a time.
     pub fn local_read(&self, question: Question, height: u64) {
-        let mut pages = self.pages();
+        let mut pages = self.pages.lock();
         let Question { node, starts } = question;
         let current = pages.starts.get(&node).copied().unwrap_or_default() == starts;
         let verdict = if current { pages.statuses.local_read(node, height) } else { Ok(()) };
@@ -96,18 +88,18 @@ impl Book {
     pub fn done(&self, key: usize, invoked: u64, call: RegisterCall<u64>) {
         let returned = Some(self.now());
         let done = Interval { invoked, returned, call };
-        self.pages().history.entry(key).or_default().push(done);
+        self.pages.lock().history.entry(key).or_default().push(done);
     }
 
     /// How often a client was told that something is committed.
     pub fn committed(&self) -> usize {
-        self.pages().committed
+        self.pages.lock().committed
     }
 
     /// Asserts that each register's history since the last call is that of one register, which
     /// began without a number; how many operations that are.
     pub fn assert_linearizable(&self) -> usize {
-        let history = std::mem::take(&mut self.pages().history);
+        let history = std::mem::take(&mut self.pages.lock().history);
         let verdict = linear::check(&Register::default(), &history);
         let checked = verdict.unwrap_or_else(|violation| panic!("{violation}"));
         assert!(checked.undecided.is_empty(), "given up: registers {:?}", checked.undecided);
@@ -116,19 +108,19 @@ impl Book {
 
     /// Asserts that the ledger has what clients were told, as they were told it, and nothing twice.
     pub fn assert_kept(&self, ledger: impl IntoIterator<Item = (TransactionId, Execution)>) {
-        let verdict = self.pages().statuses.ledger(ledger);
+        let verdict = self.pages.lock().statuses.ledger(ledger);
         verdict.unwrap_or_else(|violation| panic!("{violation}"));
     }
 
     /// How many transactions clients know to be final.
     pub fn acknowledged(&self) -> usize {
-        self.pages().statuses.acknowledged()
+        self.pages.lock().statuses.acknowledged()
     }
 
     /// The history since it was last checked, one operation per line; also after a client has
     /// failed.
     pub fn text(&self) -> String {
-        let pages = self.pages.lock().unwrap_or_else(PoisonError::into_inner);
+        let pages = self.pages.lock();
         let mut text = String::from("key invoked_us returned_us call\n");
         for (key, operations) in &pages.history {
             for Interval { invoked, returned, call } in operations {

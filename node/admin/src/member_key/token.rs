@@ -3,7 +3,6 @@
 use std::{
     collections::{BTreeMap, btree_map::Entry},
     path::Path,
-    sync::{Mutex, PoisonError},
 };
 
 use anyhow::{Context, anyhow, bail, ensure};
@@ -19,6 +18,7 @@ use cryptoki::{
     slot::{Slot, TokenInfo},
     types::AuthPin,
 };
+use parking_lot::Mutex;
 use percent_encoding::percent_decode_str;
 use precinto_protocol::keys::{PublicKey, Signature};
 use precinto_server::{files, keyfile};
@@ -188,7 +188,7 @@ impl Uri {
         let real = Path::new(&path)
             .canonicalize()
             .with_context(|| format!("cannot find the module {path}"))?;
-        let mut modules = MODULES.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut modules = MODULES.lock();
         let module = match modules.entry(real.display().to_string()) {
             Entry::Occupied(loaded) => loaded.into_mut(),
             Entry::Vacant(place) => {

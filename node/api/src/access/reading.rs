@@ -4,7 +4,7 @@
 use std::{
     collections::BTreeMap,
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc,
         atomic::{AtomicBool, Ordering},
     },
     time::{Duration, Instant},
@@ -16,6 +16,7 @@ use axum::{
     middleware::Next,
     response::{IntoResponse, Response},
 };
+use parking_lot::{Mutex, MutexGuard};
 use precinto_protocol::{agreements::RecordRef, hash::Hash};
 use serde_json::{Value, json};
 
@@ -63,7 +64,7 @@ impl FilesRead {
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<FileRead, Instant>> {
         // Inserts and removals are single steps: whoever panicked left a whole map.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

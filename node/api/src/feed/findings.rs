@@ -1,12 +1,9 @@
 //! Links findings to the operators of the register, for the explorer's Today page, the feed and
 //! list checks.
 
-use std::{
-    collections::BTreeSet,
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
+use parking_lot::Mutex;
 use precinto_protocol::{
     aeo::{self, Scheme},
     agreements::{RecordRef, reading::Content},
@@ -179,7 +176,7 @@ impl Linker {
             tag: &|scheme: Scheme, identifier: &str| self.node.lookup_tag(scheme, identifier),
             country: precinto_import::country,
         };
-        let mut links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut links = self.links.lock();
         links.follow(&findings, &checker, &party);
         Ok(read(&Linking { links: &links, checker: &checker, party: &party, now }))
     }

@@ -2,11 +2,12 @@
 
 use std::{
     hash::{BuildHasher, RandomState},
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
     time::Duration,
 };
 
 use minicbor::{Decode, Encode};
+use parking_lot::Mutex;
 use precinto_protocol::cbor;
 use precinto_register::{Audience, ResultChange, View, fingerprint};
 use tokio::time::{Instant, sleep};
@@ -213,7 +214,7 @@ impl StateFeed {
             ));
         }
         *turn_ms = view.last_turn_ms().max(*turn_ms);
-        let mut journal = self.authorizations.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut journal = self.authorizations.lock();
         for (number, verdict, transitions) in journal.after(&view, page.place.authorizations) {
             let tags = view.tags(&verdict);
             if !page.add(|| FeedItem::authorization(&rows, verdict, transitions, &tags)) {

@@ -3,10 +3,11 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{Arc, PoisonError, RwLock, Weak},
+    sync::{Arc, Weak},
 };
 
 use axum::{Router, extract::Request};
+use parking_lot::RwLock;
 use precinto_protocol::hash::Hash;
 use tokio::sync::watch;
 use tower::ServiceExt;
@@ -24,17 +25,17 @@ pub struct Siblings(Arc<RwLock<Vec<Weak<Shared>>>>);
 
 impl Siblings {
     pub(crate) fn add(&self, channel: &Arc<Shared>) {
-        let mut all = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.0.write();
         all.retain(|it| it.strong_count() > 0);
         all.push(Arc::downgrade(channel));
     }
 
     pub(crate) fn main(&self) -> Option<Arc<Shared>> {
-        self.0.read().unwrap_or_else(PoisonError::into_inner).first()?.upgrade()
+        self.0.read().first()?.upgrade()
     }
 
     fn find(&self, genesis: &Hash) -> Option<Arc<Shared>> {
-        let all = self.0.read().unwrap_or_else(PoisonError::into_inner);
+        let all = self.0.read();
         all.iter().rev().filter_map(Weak::upgrade).find(|it| it.node.channel() == *genesis)
     }
 }
@@ -89,7 +90,7 @@ impl Channels {
 
     fn change(&self, change: impl FnOnce(&mut BTreeMap<String, Router>)) {
         // Whoever panicked while holding it left whole routers.
-        let mut served = self.served.write().unwrap_or_else(PoisonError::into_inner);
+        let mut served = self.served.write();
         change(&mut served.further);
         let nest = |all: Router, (name, interface): (&String, &Router)| {
             all.nest_service(&format!("/channels/{name}"), interface.clone())
@@ -101,7 +102,7 @@ impl Channels {
     pub fn router(self: &Arc<Self>) -> Router {
         let channels = self.clone();
         Router::new().fallback(move |request: Request| {
-            let served = channels.served.read().unwrap_or_else(PoisonError::into_inner);
+            let served = channels.served.read();
             served.all.clone().oneshot(request)
         })
     }

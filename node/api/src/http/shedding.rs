@@ -9,12 +9,11 @@
 use std::{
     cell::Cell,
     collections::VecDeque,
-    sync::{
-        Mutex, PoisonError,
-        atomic::{AtomicUsize, Ordering},
-    },
+    sync::atomic::{AtomicUsize, Ordering},
     time::{Duration, Instant},
 };
+
+use parking_lot::Mutex;
 
 use crate::{
     http::limits::{BACKLOG_FLOOR, BACKLOG_FLOOR_FEW_WRITES, FEW_WRITES, MAX_WRITES},
@@ -110,7 +109,7 @@ impl Shedder {
         let admitted = Admitted(&self.writes);
         let backlog = node.backlog();
         // A panic under the lock leaves whole samples.
-        let mut history = self.history.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut history = self.history.lock();
         let now = Instant::now();
         let admits =
             history.admits(now, backlog, writes) || (is_privileged && history.exempts(now));

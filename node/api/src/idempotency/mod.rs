@@ -32,7 +32,7 @@ mod rounds;
 use std::{
     io,
     path::PathBuf,
-    sync::{Arc, Mutex, OnceLock, PoisonError},
+    sync::{Arc, OnceLock},
     time::Duration,
 };
 
@@ -43,6 +43,7 @@ use axum::{
     middleware::Next,
     response::{IntoResponse, Response},
 };
+use parking_lot::Mutex;
 use precinto_protocol::{
     hash::{Hash, tagged},
     outcome::Status,
@@ -122,7 +123,7 @@ impl Keys {
 
     fn with_journal<T>(&self, work: impl FnOnce(&mut Journal) -> io::Result<T>) -> io::Result<T> {
         // A panic or an error leaves `None`, so the next request reads the files again.
-        let mut slot = self.journal.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut slot = self.journal.lock();
         let open = || Journal::open(&self.directory, self.started_ms);
         let mut journal = slot.take().map_or_else(open, Ok)?;
         let result = work(&mut journal)?;
@@ -424,7 +425,7 @@ impl Attempt {
         F: Future<Output = Result<T, NodeError>> + Send + 'static,
     {
         let failed = |message: &str| NodeError::new(codes::INTERNAL, message);
-        let turn = self.turn.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let turn = self.turn.lock().take();
         let turn = turn.ok_or_else(|| failed("the request has already submitted its changes"))?;
         let submission = submission(self.state.clone(), self.entry.clone());
         let task = async move {

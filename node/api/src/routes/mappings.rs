@@ -5,14 +5,10 @@
 //! mappings appear only in request and response bodies. The audit trail names a mapping by its kind
 //! and version.
 
-use std::{
-    fs::DirBuilder,
-    os::unix::fs::DirBuilderExt,
-    path::PathBuf,
-    sync::{Mutex, PoisonError},
-};
+use std::{fs::DirBuilder, os::unix::fs::DirBuilderExt, path::PathBuf};
 
 use axum::{Json, extract::State, http::request::Parts};
+use parking_lot::Mutex;
 use precinto_import::Mapping;
 use precinto_register::Mention;
 use precinto_tabular::Format;
@@ -309,7 +305,7 @@ impl Mappings {
         new: Option<(Box<RawValue>, String)>,
         record: impl FnOnce(Value) -> Result<(), ApiError>,
     ) -> Result<Stored, ApiError> {
-        let _changing = self.changing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _changing = self.changing.lock();
         let mut stored = self.read(kind)?;
         let present = stored.mappings.iter().find(|it| it.name == name);
         if present.map(|it| it.version) != follows {

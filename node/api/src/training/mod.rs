@@ -13,10 +13,9 @@
 mod child;
 mod gate;
 
-use std::{
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{sync::Arc, time::Duration};
+
+use parking_lot::{Mutex, MutexGuard};
 
 pub use child::JOB_VARIABLE;
 use serde::{Deserialize, Serialize};
@@ -138,7 +137,7 @@ impl Trainer {
     }
 
     fn lock(&self) -> MutexGuard<'_, Option<Handle>> {
-        self.latest.lock().unwrap_or_else(PoisonError::into_inner)
+        self.latest.lock()
     }
 }
 

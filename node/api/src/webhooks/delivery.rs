@@ -1,10 +1,11 @@
 //! The task that delivers the events of one webhook.
 
 use std::{
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::{Duration, SystemTime},
 };
 
+use parking_lot::Mutex;
 use precinto_protocol::hash::Hash;
 use reqwest::{Response, StatusCode, header};
 use serde::Serialize;
@@ -63,15 +64,15 @@ pub(super) struct Progress(Mutex<DeliveryState>);
 
 impl Progress {
     pub(super) fn state(&self) -> DeliveryState {
-        self.lock().clone()
+        self.0.lock().clone()
     }
 
     pub(super) fn arrived(&self) {
-        *self.lock() = DeliveryState { delivered_ms: Some(now_ms()), ..DeliveryState::default() };
+        *self.0.lock() = DeliveryState { delivered_ms: Some(now_ms()), ..DeliveryState::default() };
     }
 
     pub(super) fn failed(&self, problem: String) {
-        let mut state = self.lock();
+        let mut state = self.0.lock();
         state.failures = state.failures.saturating_add(1);
         state.problem = Some(problem);
     }
@@ -79,11 +80,7 @@ impl Progress {
     /// Notes a failure of the receiver.
     pub(super) fn refused(&self, problem: String) {
         self.failed(problem);
-        self.lock().refused_since.get_or_insert_with(Instant::now);
-    }
-
-    fn lock(&self) -> MutexGuard<'_, DeliveryState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock().refused_since.get_or_insert_with(Instant::now);
     }
 }
 

@@ -19,10 +19,11 @@ mod store;
 use std::{
     collections::BTreeMap,
     path::Path,
-    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
+    sync::{Arc, OnceLock},
     time::Duration,
 };
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio::{task::AbortHandle, time::Instant};
 
 use crate::{
@@ -239,7 +240,7 @@ impl Webhooks {
 
     fn running(&self) -> MutexGuard<'_, BTreeMap<String, Running>> {
         // Whoever panicked while holding it left a whole map: inserts and removes are single steps.
-        self.running.lock().unwrap_or_else(PoisonError::into_inner)
+        self.running.lock()
     }
 }
 

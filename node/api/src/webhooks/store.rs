@@ -6,9 +6,9 @@ use std::{
     fs, io,
     os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
-    sync::{Mutex, MutexGuard, PoisonError},
 };
 
+use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 
 use super::signature;
@@ -188,7 +188,7 @@ impl Store {
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Webhook>> {
         // The map is replaced as a whole: whoever panicked left the one before.
-        self.webhooks.lock().unwrap_or_else(PoisonError::into_inner)
+        self.webhooks.lock()
     }
 }
 

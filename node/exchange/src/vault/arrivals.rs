@@ -1,9 +1,8 @@
 //! The numbered log of partners' records in their order of arrival, for events and for readers of
 //! changes.
 
-use std::sync::{MutexGuard, PoisonError};
-
 use minicbor::{Decode, Encode};
+use parking_lot::MutexGuard;
 use precinto_protocol::{cbor, identity::MemberId};
 use rocksdb::{DB, Direction, IteratorMode, WriteBatch};
 
@@ -42,7 +41,7 @@ pub(super) fn newest(db: &DB) -> Result<u64, VaultError> {
 impl Vault {
     /// Returns the number of the newest arrival; 0 if there is none.
     pub fn newest_arrival(&self) -> u64 {
-        *self.last_arrival()
+        *self.last_arrival.lock()
     }
 
     /// Returns at most `limit` arrivals, starting at the number `from`.
@@ -70,7 +69,7 @@ impl Vault {
         arrived_ms: u64,
         batch: &mut WriteBatch,
     ) -> Numbered<'_> {
-        let last = self.last_arrival();
+        let last = self.last_arrival.lock();
         let mut number = *last;
         for record in records {
             number += 1;
@@ -82,10 +81,6 @@ impl Vault {
             }
         }
         Numbered { last, number }
-    }
-
-    fn last_arrival(&self) -> MutexGuard<'_, u64> {
-        self.last_arrival.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

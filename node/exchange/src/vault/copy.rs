@@ -5,7 +5,6 @@ use std::{
     io,
     os::unix::fs::{MetadataExt, fchown},
     path::Path,
-    sync::PoisonError,
 };
 
 use precinto_durability::check_headers;
@@ -32,7 +31,7 @@ impl Vault {
     pub fn copy_to(&self, to: &Path) -> Result<(), VaultError> {
         self.db.check_room()?;
         // The lock prevents the removal of a file's content between the checkpoint and its link.
-        let _held = self.references.lock().unwrap_or_else(PoisonError::into_inner);
+        let _held = self.references.lock();
         Checkpoint::new(&*self.db)?.create_checkpoint(to)?;
         fs::create_dir(to.join(CONTENTS))?;
         check_headers(to)?;

@@ -8,7 +8,7 @@
 use std::{
     collections::BTreeSet,
     fs,
-    sync::{PoisonError, atomic::Ordering},
+    sync::atomic::Ordering,
     thread::sleep,
     time::{Duration, Instant},
 };
@@ -51,7 +51,7 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::File`].
     pub fn destroy_all(&self, commitments: &[Hash]) -> Result<usize, VaultError> {
-        let _held = self.references.lock().unwrap_or_else(PoisonError::into_inner);
+        let _held = self.references.lock();
         let mut batch = WriteBatch::default();
         let mut count = 0;
         let mut files = BTreeSet::new();
@@ -130,7 +130,7 @@ impl Vault {
     /// [`VaultError::NotWiped`], [`VaultError::Full`], [`VaultError::Storage`]. The next call
     /// starts again.
     pub fn wipe(&self) -> Result<(), VaultError> {
-        let _wiping = self.wiping.lock().unwrap_or_else(PoisonError::into_inner);
+        let _wiping = self.wiping.lock();
         if self.db.get(WIPED)?.is_some() {
             return Ok(());
         }

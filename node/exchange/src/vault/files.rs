@@ -9,10 +9,11 @@ use std::{
     fs::{self, File, OpenOptions},
     io::{self, Read, Seek, SeekFrom, Write},
     path::PathBuf,
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
 };
 
 use minicbor::{Decode, Encode};
+use parking_lot::Mutex;
 use precinto_protocol::{cbor, hash::Hash};
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 use sha2::{Digest, Sha256};
@@ -146,11 +147,11 @@ impl Vault {
         }
         self.db.check_room()?;
         let writing = {
-            let mut unfinished = self.unfinished.0.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut unfinished = self.unfinished.0.lock();
             unfinished.entry(*digest).or_default().clone()
         };
         // A concurrent writer of the same file waits here, and then finds the chunk already stored.
-        let mut writing = writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut writing = writing.lock();
         let mut row = self.row_of(digest, origin, bytes, &mut writing)?;
         if row.complete {
             return Ok(FileState { bytes, chunks: row.chunks(), complete: true });
@@ -232,7 +233,7 @@ impl Vault {
         index: u32,
         content: &[u8],
     ) -> Result<(), VaultError> {
-        let _held = self.references.lock().unwrap_or_else(PoisonError::into_inner);
+        let _held = self.references.lock();
         if self.is_referred_to(digest, &[])? {
             self.add_from(digest, Some(owner), bytes, index, content)?;
         }
@@ -307,10 +308,8 @@ impl Vault {
 
     /// Removes the content of a file whose row is deleted. A concurrent writer must start again.
     pub(super) fn remove_content(&self, digest: &Hash) -> Result<(), VaultError> {
-        let writing =
-            self.unfinished.0.lock().unwrap_or_else(PoisonError::into_inner).remove(digest);
-        let mut writing =
-            writing.as_ref().map(|it| it.lock().unwrap_or_else(PoisonError::into_inner));
+        let writing = self.unfinished.0.lock().remove(digest);
+        let mut writing = writing.as_ref().map(|it| it.lock());
         if let Some(writing) = &mut writing {
             **writing = None;
         }
@@ -397,7 +396,7 @@ impl Vault {
     }
 
     fn finish(&self, digest: &Hash, row: Row, written: Writing) -> Result<(), VaultError> {
-        let mut unfinished = self.unfinished.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut unfinished = self.unfinished.0.lock();
         unfinished.remove(digest);
         let found: [u8; 32] = written.digest.finalize().into();
         if found != *digest.as_bytes() {

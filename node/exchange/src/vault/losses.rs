@@ -1,11 +1,9 @@
 //! Marks on the records whose newest version no node can deliver. A mark is stored, so that a lost
 //! record does not block exports again while its owner or a partner is offline.
 
-use std::{
-    collections::BTreeMap,
-    sync::{MutexGuard, PoisonError},
-};
+use std::collections::BTreeMap;
 
+use parking_lot::MutexGuard;
 use precinto_protocol::{agreements::RecordRef, cbor, hash::Hash, identity::MemberId};
 use rocksdb::{DEFAULT_COLUMN_FAMILY_NAME, Direction, IteratorMode, WriteBatch};
 
@@ -26,7 +24,7 @@ impl Vault {
             }
             let (record, commitment) = decode(DEFAULT_COLUMN_FAMILY_NAME, &value)?;
             if !matches!(self.get(&commitment), Ok(Some(_))) {
-                self.losses().insert(record, commitment);
+                self.losses.lock().insert(record, commitment);
             }
         }
         Ok(())
@@ -42,7 +40,7 @@ impl Vault {
         owner: &MemberId,
         versions: &[Wanted],
     ) -> Result<Vec<RecordRef>, VaultError> {
-        let mut losses = self.losses();
+        let mut losses = self.losses.lock();
         let mut batch = WriteBatch::default();
         let mut marked = Vec::new();
         for &Wanted { record_type, id, commitment } in versions {
@@ -61,12 +59,12 @@ impl Vault {
 
     /// Whether this version of a record is marked as lost.
     pub fn is_lost(&self, record: &RecordRef, commitment: &Hash) -> bool {
-        self.losses().get(record) == Some(commitment)
+        self.losses.lock().get(record) == Some(commitment)
     }
 
     /// Passes the marked records to `see`, sorted by owner.
     pub fn each_lost(&self, see: impl FnMut(&RecordRef)) {
-        self.losses().keys().for_each(see);
+        self.losses.lock().keys().for_each(see);
     }
 
     /// Removes a record's mark if `is_obsolete` holds for the marked commitment.
@@ -78,7 +76,7 @@ impl Vault {
         record: &RecordRef,
         is_obsolete: impl FnOnce(&Hash) -> bool,
     ) -> Result<(), VaultError> {
-        let mut losses = self.losses();
+        let mut losses = self.losses.lock();
         if losses.get(record).is_some_and(is_obsolete) {
             losses.remove(record);
             self.db.delete_cf(self.table(DEFAULT_COLUMN_FAMILY_NAME), key(record))?;
@@ -91,10 +89,6 @@ impl Vault {
         let Ok(record_type) = entry.kind.parse() else { return Ok(()) };
         let record = RecordRef { owner: entry.member.clone(), record_type, id: entry.id };
         self.unmark_lost(&record, |it| *it == entry.commitment)
-    }
-
-    fn losses(&self) -> MutexGuard<'_, BTreeMap<RecordRef, Hash>> {
-        self.losses.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -33,10 +33,11 @@ mod uploads;
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
-    sync::{Mutex, MutexGuard, PoisonError, RwLock, atomic::AtomicU64},
+    sync::atomic::AtomicU64,
 };
 
 use minicbor::{Decode, Encode};
+use parking_lot::{Mutex, MutexGuard, RwLock};
 use precinto_durability::mark_headers;
 use precinto_protocol::{agreements::RecordRef, cbor, hash::Hash};
 use rocksdb::{ColumnFamily, ErrorKind, IteratorMode, WriteBatch};
@@ -279,8 +280,7 @@ impl Vault {
     /// Stores records atomically with the other writes in `batch`.
     fn write(&self, entries: &[Entry], mut batch: WriteBatch) -> Result<(), VaultError> {
         let with_files = entries.iter().any(|entry| !entry.files.is_empty());
-        let _held =
-            with_files.then(|| self.references.lock().unwrap_or_else(PoisonError::into_inner));
+        let _held = with_files.then(|| self.references.lock());
         let ring = self.ring();
         self.add(entries, &ring, &mut batch);
         self.db.write_opt(batch, Synced)?;
@@ -398,7 +398,7 @@ impl Vault {
     }
 
     fn damaged(&self) -> MutexGuard<'_, BTreeSet<Hash>> {
-        self.damaged.lock().unwrap_or_else(PoisonError::into_inner)
+        self.damaged.lock()
     }
 
     /// Returns the number of records and files that were found damaged since the start and are not

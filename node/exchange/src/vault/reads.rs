@@ -1,10 +1,7 @@
 //! Reads of partners' records at this node. At the end of a period, they become an access report
 //! for each owner.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::PoisonError,
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::{
@@ -40,7 +37,7 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`].
     pub fn note_reads(&self, read: &[(MemberId, Reads)], now_ms: u64) -> Result<(), VaultError> {
-        let _held = self.reading.lock().unwrap_or_else(PoisonError::into_inner);
+        let _held = self.reading.lock();
         let mut batch = WriteBatch::default();
         for (owner, reads) in read {
             let key = unlisted_key(owner, reads);
@@ -62,7 +59,7 @@ impl Vault {
         until_ms: u64,
         owners: &BTreeSet<MemberId>,
     ) -> Result<Hash, VaultError> {
-        let _held = self.reading.lock().unwrap_or_else(PoisonError::into_inner);
+        let _held = self.reading.lock();
         let mut batch = WriteBatch::default();
         let mut lists = BTreeMap::new();
         for owner in owners {

@@ -5,8 +5,6 @@
 //! delete. A new kind of term needs a new pass: raise `format::VERSION`, give `POSITION` a new key,
 //! and list the old and the new key in `POSITIONS`.
 
-use std::sync::PoisonError;
-
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 
 use super::{Entry, KEYS, Packer, RECORDS, Sealer, TERMS, Vault, VaultError, format};
@@ -45,7 +43,7 @@ impl Vault {
         }
         // These locks exclude erasures and writes: the batch must not bring back an erased or
         // replaced record.
-        let _held = self.references.lock().unwrap_or_else(PoisonError::into_inner);
+        let _held = self.references.lock();
         let ring = self.ring_alone();
         let from = self.db.get(POSITION)?.unwrap_or_default();
         let mode = IteratorMode::From(&from, Direction::Forward);

@@ -7,8 +7,7 @@
 //! to the ring. [`Vault::rewrap`] then re-wraps all keys with it. The old key and an old copy of
 //! the disk therefore cannot decrypt anything that is stored later.
 
-use std::sync::{PoisonError, RwLockReadGuard, RwLockWriteGuard};
-
+use parking_lot::{RwLockReadGuard, RwLockWriteGuard};
 use precinto_protocol::hash::Hash;
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 use zeroize::Zeroizing;
@@ -200,10 +199,10 @@ impl Vault {
     /// one.
     pub(super) fn ring(&self) -> RwLockReadGuard<'_, Ring> {
         // A panic during an update still leaves a consistent ring.
-        self.ring.read().unwrap_or_else(PoisonError::into_inner)
+        self.ring.read()
     }
 
     pub(super) fn ring_alone(&self) -> RwLockWriteGuard<'_, Ring> {
-        self.ring.write().unwrap_or_else(PoisonError::into_inner)
+        self.ring.write()
     }
 }

@@ -3,7 +3,6 @@
 
 use std::{
     fs::{self, File},
-    sync::PoisonError,
     time::{SystemTime, UNIX_EPOCH},
 };
 
@@ -66,7 +65,7 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::File`].
     pub fn remove_unnamed(&self, file: &Hash) -> Result<bool, VaultError> {
-        let _held = self.references.lock().unwrap_or_else(PoisonError::into_inner);
+        let _held = self.references.lock();
         if self.is_referred_to(file, &[])? || self.file(file)?.is_none() {
             return Ok(false);
         }

@@ -7,11 +7,11 @@ use std::{
     future::pending,
     mem,
     panic::{AssertUnwindSafe, catch_unwind, resume_unwind},
-    sync::{Mutex, MutexGuard, PoisonError},
     thread::{Builder, JoinHandle},
 };
 
 use futures::{FutureExt, future::BoxFuture};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::task::spawn_blocking;
 use tracing::{Instrument, Span};
 
@@ -22,7 +22,7 @@ pub const STACK_BYTES: usize = 16 * 1024 * 1024;
 static THREADS: Mutex<Vec<JoinHandle<()>>> = Mutex::new(Vec::new());
 
 fn threads() -> MutexGuard<'static, Vec<JoinHandle<()>>> {
-    THREADS.lock().unwrap_or_else(PoisonError::into_inner)
+    THREADS.lock()
 }
 
 /// Starts an owner thread. Its log lines name the channel that it is started for.

@@ -1,8 +1,6 @@
 //! Signed checkpoints and evidence. These are local to this node, and are not part of the
 //! replicated state.
 
-use std::sync::PoisonError;
-
 use minicbor::{Decode, Encode};
 use precinto_protocol::{cbor, hash::Hash, identity::NodeId};
 
@@ -53,7 +51,7 @@ impl Ledger {
     /// before, or has the same size and a different root: two such signatures would be evidence
     /// against this node. I/O errors, after which nothing can be written until a restart.
     pub fn save_own_checkpoint(&self, checkpoint: &StoredCheckpoint) -> Result<(), StorageError> {
-        let _signing = self.shared.signing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _signing = self.shared.signing.lock();
         let next = Signed { size: checkpoint.size, root: checkpoint.root };
         if !mutated("sign-below")
             && let Some(last) = self.view().signed()?
@@ -79,7 +77,7 @@ impl Ledger {
     /// # Errors
     /// [`StorageError::Corrupt`] and I/O errors.
     pub fn own_checkpoint(&self) -> Result<Option<StoredCheckpoint>, StorageError> {
-        let _signing = self.shared.signing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _signing = self.shared.signing.lock();
         self.view().last_checkpoint(self.identity().node)
     }
 
@@ -115,7 +113,7 @@ impl Ledger {
     /// # Errors
     /// [`StorageError::Corrupt`] and I/O errors.
     pub fn save_evidence(&self, bytes: &[u8]) -> Result<u64, StorageError> {
-        let _signing = self.shared.signing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _signing = self.shared.signing.lock();
         let mut last = 0;
         for stored in self.view().evidence_after(0) {
             let stored = stored?;
@@ -144,7 +142,7 @@ impl Ledger {
     /// ledger then refuses writes, so that it cannot store a signed checkpoint that `successor`
     /// lacks.
     pub(crate) fn hand_over(&self, successor: &Store) -> Result<(), StorageError> {
-        let _signing = self.shared.signing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _signing = self.shared.signing.lock();
         // Sync first: the Raft log is about to be reset, and then cannot replay unsynced blocks.
         self.shared.store.sync()?;
         self.shared.store.disable_writes();

@@ -1,6 +1,8 @@
 //! The newest view of a ledger, and the data that views serve from memory.
 
-use std::sync::{Arc, Mutex, PoisonError, RwLock};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, RwLock};
 
 use super::{Head, LedgerView, recent::RecentBlocks, registry::RegistryCache, tiles::Tiles};
 use crate::{
@@ -41,9 +43,9 @@ impl Current {
 
     /// Returns the view after the last write that succeeded.
     pub(super) fn view(&self) -> LedgerView {
-        let retained = self.view.read().unwrap_or_else(PoisonError::into_inner).clone();
+        let retained = self.view.read().clone();
         retained.unwrap_or_else(|| {
-            let cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
+            let cached = self.cached.lock();
             LedgerView { view: self.store.view(), cached: Some(Arc::clone(&cached)) }
         })
     }
@@ -51,7 +53,7 @@ impl Current {
     /// Writes `batch` without syncing. `head` is the new head, if the batch contains one.
     pub(super) fn write(&self, batch: Batch, head: Option<&Head>) -> Result<(), StorageError> {
         let changes_registry = RegistryCache::is_changed_by(&batch);
-        let mut cached = self.cached.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cached = self.cached.lock();
         self.store.write(batch, Durability::Buffered)?;
         if head.is_some() || changes_registry {
             let next = Cached {
@@ -63,7 +65,7 @@ impl Current {
             *cached = Arc::new(next);
         }
         let view = retained_view(&self.store, &cached);
-        let mut newest = self.view.write().unwrap_or_else(PoisonError::into_inner);
+        let mut newest = self.view.write();
         let replaced = std::mem::replace(&mut *newest, view);
         // Releasing a snapshot takes RocksDB's mutex, for which readers must not wait.
         drop(newest);

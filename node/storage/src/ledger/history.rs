@@ -5,8 +5,6 @@
 //! earlier snapshot. Readers, `fsck` and earlier releases therefore never see an intermediate
 //! state.
 
-use std::sync::PoisonError;
-
 use precinto_protocol::{cbor, log::leaf_hash};
 
 use super::{
@@ -132,7 +130,7 @@ impl Ledger {
             copy(Table::LogNodes, &[level], new.log_size >> level, old.log_size >> level)?;
         }
         // `hand_over` holds this lock too, so the base of a replaced ledger is final.
-        let _signing = self.shared.signing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _signing = self.shared.signing.lock();
         self.shared.current.write(batch, None).map(|()| true)
     }
 }

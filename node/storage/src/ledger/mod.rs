@@ -14,10 +14,9 @@ mod tiles;
 mod types;
 mod view;
 
-use std::{
-    path::Path,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{path::Path, sync::Arc};
+
+use parking_lot::{Mutex, MutexGuard};
 
 use self::{current::Current, recent::RecentBlocks};
 use crate::{
@@ -201,6 +200,6 @@ impl Ledger {
 
     fn progress(&self) -> MutexGuard<'_, Progress> {
         // A panic under the lock is a broken invariant and ends the process.
-        self.shared.progress.lock().unwrap_or_else(PoisonError::into_inner)
+        self.shared.progress.lock()
     }
 }

@@ -6,9 +6,10 @@
 
 use std::{
     collections::{BTreeMap, VecDeque},
-    sync::{Arc, PoisonError, RwLock, RwLockReadGuard},
+    sync::Arc,
 };
 
+use parking_lot::RwLock;
 use precinto_protocol::hash::Hash;
 
 use super::{BlockBatch, BlockSummary, Position, StoredEvent, StoredOutcome};
@@ -48,7 +49,7 @@ impl RecentBlocks {
             events: block.events.clone(),
             bytes: block.block.len() + items.map(|item| ITEM_BYTES + item.len()).sum::<usize>(),
         });
-        let mut blocks = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        let mut blocks = self.0.write();
         if blocks.back().is_some_and(|last| last.summary.height + 1 != block.summary.height) {
             blocks.clear();
         }
@@ -62,14 +63,14 @@ impl RecentBlocks {
 
     /// Returns the block at `height`, if it is in memory.
     pub(super) fn block(&self, height: u64, top: u64) -> Option<Arc<RecentBlock>> {
-        let blocks = self.blocks();
+        let blocks = self.0.read();
         let offset = height.checked_sub(blocks.front()?.summary.height)?;
         blocks.get(usize::try_from(offset).ok()?).filter(|_| height <= top).cloned()
     }
 
     /// Returns the outcome of a transaction, if its block is in memory.
     pub(super) fn outcome(&self, id: &Hash, top: u64) -> Option<StoredOutcome> {
-        let blocks = self.blocks();
+        let blocks = self.0.read();
         blocks.iter().rev().filter(|block| block.summary.height <= top).find_map(|block| {
             let (index, bytes) = block.outcomes.get(id)?;
             let position = Position { height: block.summary.height, index: *index };
@@ -85,7 +86,7 @@ impl RecentBlocks {
         limit: usize,
         top: u64,
     ) -> Option<Vec<StoredEvent>> {
-        let blocks = self.blocks();
+        let blocks = self.0.read();
         if from.height < blocks.front()?.summary.height {
             return None;
         }
@@ -102,9 +103,5 @@ impl RecentBlocks {
             .take(limit)
             .map(|(position, bytes)| StoredEvent { position, bytes: bytes.clone() });
         Some(events.collect())
-    }
-
-    fn blocks(&self) -> RwLockReadGuard<'_, VecDeque<Arc<RecentBlock>>> {
-        self.0.read().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -4,11 +4,9 @@
 //! Views share one cache until a write changes the registry, so an entry is correct for all views
 //! that can reach it.
 
-use std::{
-    collections::BTreeMap,
-    sync::{LazyLock, PoisonError, RwLock, RwLockReadGuard},
-};
+use std::{collections::BTreeMap, sync::LazyLock};
 
+use parking_lot::{RwLock, RwLockReadGuard};
 use precinto_protocol::{
     registry::{GOVERNANCE_CONTRACT, SystemKey},
     state::StateKey,
@@ -106,7 +104,7 @@ impl RegistryCache {
     }
 
     fn entries(&self) -> RwLockReadGuard<'_, Entries> {
-        self.0.read().unwrap_or_else(PoisonError::into_inner)
+        self.0.read()
     }
 
     /// Calls `insert` for an entry of `bytes`, after emptying the cache if it is full. Skips an
@@ -116,7 +114,7 @@ impl RegistryCache {
         if bytes > MAX_BYTES {
             return;
         }
-        let mut entries = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        let mut entries = self.0.write();
         if entries.bytes + bytes > MAX_BYTES {
             *entries = Entries::default();
         }

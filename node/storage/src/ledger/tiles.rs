@@ -4,11 +4,9 @@
 //! of 16 hashes yields the three levels above them too. A complete node never changes, so all views
 //! of a ledger share the tiles.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Mutex, PoisonError},
-};
+use std::collections::BTreeMap;
 
+use parking_lot::Mutex;
 use precinto_protocol::{hash::Hash, log::node_hash};
 
 use crate::error::StorageError;
@@ -60,8 +58,7 @@ impl Tiles {
             let hashes = &tile.levels[usize::from(height)];
             hashes.get(place as usize).copied().filter(|_| tile.number == number)
         };
-        let (tiles, slot) =
-            (|| self.0.lock().unwrap_or_else(PoisonError::into_inner), (lowest, number % SLOTS));
+        let (tiles, slot) = (|| self.0.lock(), (lowest, number % SLOTS));
         if let Some(known) = tiles().get(&slot).and_then(hash) {
             return Ok(Some(known));
         }

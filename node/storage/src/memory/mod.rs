@@ -7,12 +7,9 @@
 
 mod volume;
 
-use std::{
-    collections::BTreeMap,
-    mem,
-    ops::Bound,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::BTreeMap, mem, ops::Bound, sync::Arc};
+
+use parking_lot::{Mutex, MutexGuard};
 
 pub use volume::MemoryVolume;
 
@@ -186,7 +183,7 @@ impl MemoryDisk {
 
 /// Locks `mutex` and ignores poisoning: one panic in a simulation should not cause a second one.
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 impl Engine for MemoryDisk {

@@ -1,11 +1,8 @@
 //! The in-memory replacement for a channel's directory.
 
-use std::{
-    collections::BTreeMap,
-    fmt, io,
-    path::Path,
-    sync::{Arc, Mutex, MutexGuard},
-};
+use std::{collections::BTreeMap, fmt, io, path::Path, sync::Arc};
+
+use parking_lot::{Mutex, MutexGuard};
 
 use super::{MemoryDisk, SharedFaults, locked};
 use crate::{

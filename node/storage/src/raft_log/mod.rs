@@ -7,13 +7,11 @@
 
 mod extent;
 
-use std::{
-    path::Path,
-    sync::{Arc, Mutex, PoisonError, RwLock},
-};
+use std::{path::Path, sync::Arc};
 
 use extent::Extent;
 use minicbor::{Decode, Encode};
+use parking_lot::{Mutex, RwLock};
 use precinto_protocol::{cbor, hash::Hash, identity::NodeId};
 
 use crate::{
@@ -249,19 +247,19 @@ impl RaftLog {
         stage: impl FnOnce(&mut Extent, &mut Batch),
     ) -> Result<(), StorageError> {
         // A panic under the lock is a broken invariant and ends the process.
-        let _writing = self.shared.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let _writing = self.shared.writing.lock();
         let mut extent = self.extent(Clone::clone);
         let mut writes = Batch::default();
         stage(&mut extent, &mut writes);
         let sync = sync && !mutated("skip-fsync");
         let durability = if sync { Durability::Synced } else { Durability::Buffered };
         self.shared.store.write(writes, durability)?;
-        *self.shared.extent.write().unwrap_or_else(PoisonError::into_inner) = extent;
+        *self.shared.extent.write() = extent;
         Ok(())
     }
 
     fn extent<T>(&self, read: impl FnOnce(&Extent) -> T) -> T {
-        read(&self.shared.extent.read().unwrap_or_else(PoisonError::into_inner))
+        read(&self.shared.extent.read())
     }
 
     /// The stored hard state.

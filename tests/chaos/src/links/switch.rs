@@ -5,12 +5,13 @@ use std::{
     fmt,
     net::Ipv4Addr,
     sync::{
-        Arc, Mutex, MutexGuard,
+        Arc,
         atomic::{AtomicU64, Ordering},
     },
     time::Duration,
 };
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio::{
     sync::{Notify, Semaphore},
     time::{Instant, sleep, timeout_at},
@@ -125,29 +126,25 @@ impl Switch {
 
     /// Packets that came so far, and those of them that a rule or a full queue lost.
     pub(super) fn packets(&self) -> (u64, u64) {
-        let lost = self.lost.load(Ordering::Relaxed) + self.wan().dropped;
+        let lost = self.lost.load(Ordering::Relaxed) + self.wan.lock().dropped;
         (self.packets.load(Ordering::Relaxed), lost)
     }
 
     fn rules(&self) -> MutexGuard<'_, Rules> {
-        self.rules.lock().expect("nothing panics while it holds the rules")
-    }
-
-    fn wan(&self) -> MutexGuard<'_, Wan> {
-        self.wan.lock().expect("the model does not panic")
+        self.rules.lock()
     }
 
     /// Delivers the packets of slow links. One task delivers all of them, which preserves their
     /// order.
     async fn drain_wan(self: Arc<Self>) {
         loop {
-            let arrived = self.wan().receive(Instant::now());
+            let arrived = self.wan.lock().receive(Instant::now());
             if let Some(packet) = arrived {
                 let to = destination(&packet).expect("`carry` has checked the header");
                 self.cables[&to].send(&packet);
                 continue;
             }
-            let due = self.wan().next_due();
+            let due = self.wan.lock().next_due();
             match due {
                 // The timeout and a new packet both mean that the model needs another look.
                 Some(due) => timeout_at(due, self.queued.notified()).await.unwrap_or(()),
@@ -172,7 +169,13 @@ impl Switch {
             for delay in arrivals {
                 match slow {
                     Some(link) => {
-                        self.wan().send(Instant::now(), link, (sender, receiver), delay, packet);
+                        self.wan.lock().send(
+                            Instant::now(),
+                            link,
+                            (sender, receiver),
+                            delay,
+                            packet,
+                        );
                         self.queued.notify_one();
                     }
                     None => self.deliver(to, packet, delay),

@@ -23,10 +23,11 @@ use std::{
     io,
     net::IpAddr,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
+use parking_lot::{Mutex, MutexGuard, RwLock};
 use precinto_protocol::{hash::Hash, identity::Role};
 use zeroize::Zeroizing;
 
@@ -423,7 +424,7 @@ impl Accounts {
             let mut book = Book::clone(&shared.book());
             let done = change(&mut book)?;
             file::replace(&shared.file, &book.to_json()).map_err(AccountError::File)?;
-            *shared.book.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(book);
+            *shared.book.write() = Arc::new(book);
             if let Some((account, kept)) = end {
                 lock(&shared.sessions).end_others(&account, kept.as_ref());
             }
@@ -435,7 +436,7 @@ impl Accounts {
 
 impl Shared {
     fn book(&self) -> Arc<Book> {
-        self.book.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.book.read().clone()
     }
 
     async fn new_hash(
@@ -472,7 +473,7 @@ impl Shared {
 
 /// What these locks guard is whole at every moment, so a panic elsewhere does not spoil it.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 #[cfg(test)]

@@ -19,12 +19,10 @@ mod writer;
 use std::{
     io,
     path::{Path, PathBuf},
-    sync::{
-        Arc, Mutex, MutexGuard, PoisonError, atomic::AtomicBool, atomic::AtomicU64,
-        atomic::Ordering, mpsc,
-    },
+    sync::{Arc, atomic::AtomicBool, atomic::AtomicU64, atomic::Ordering, mpsc},
 };
 
+use parking_lot::{Mutex, MutexGuard};
 use serde_json::Value;
 
 pub use entry::{Act, BrokenTrail, Entry, Head, Kind, verify};
@@ -164,7 +162,7 @@ impl Trail {
 
 impl Shared {
     fn head(&self) -> MutexGuard<'_, Head> {
-        self.head.lock().unwrap_or_else(PoisonError::into_inner)
+        self.head.lock()
     }
 }
 

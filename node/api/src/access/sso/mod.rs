@@ -15,11 +15,12 @@ use std::{
     fs,
     os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
 };
 
 use hmac::{Hmac, KeyInit, Mac};
 use openidconnect::{ClientId, ClientSecret, IssuerUrl, RedirectUrl};
+use parking_lot::Mutex;
 use precinto_protocol::identity::Role;
 use sha2::Sha256;
 use tokio::sync::{Semaphore, SemaphorePermit};
@@ -168,7 +169,7 @@ impl Sso {
     /// Describes the provider's last failure, unless a login has succeeded since.
     pub(crate) fn problem(&self) -> Option<String> {
         let issuer = &self.0.settings.issuer;
-        self.outage().as_ref().map(|cause| format!("logins through {issuer} fail: {cause}"))
+        self.0.outage.lock().as_ref().map(|cause| format!("logins through {issuer} fail: {cause}"))
     }
 
     /// Returns the failure of a login that the provider ended with an error code (RFC 6749, section
@@ -190,13 +191,9 @@ impl Sso {
         match failure {
             Failure::Refused(cause) if !cause.starts_with(provider::INVALID_TOKEN) => {}
             Failure::Refused(cause) | Failure::Unavailable(cause) => {
-                *self.outage() = Some(cause.clone())
+                *self.0.outage.lock() = Some(cause.clone())
             }
         }
-    }
-
-    fn outage(&self) -> MutexGuard<'_, Option<String>> {
-        self.0.outage.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Finishes a login with the parameters of the provider's redirect.
@@ -208,7 +205,7 @@ impl Sso {
         issuer: Option<&str>,
     ) -> Result<Person, Failure> {
         let person = self.identify(cookie, code, state, issuer).await;
-        person.inspect(|_| *self.outage() = None).inspect_err(|it| self.note(it))
+        person.inspect(|_| *self.0.outage.lock() = None).inspect_err(|it| self.note(it))
     }
 
     async fn identify(

@@ -12,10 +12,11 @@ use std::{
     io::Read as _,
     os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::Duration,
 };
 
+use parking_lot::{Mutex, MutexGuard};
 use prometheus::{IntGauge, Registry};
 use reqwest::Url;
 use rustls::{
@@ -184,7 +185,7 @@ impl Tls {
 
     fn current(&self) -> MutexGuard<'_, Identity> {
         // The value is replaced in one step, so a panic cannot leave it incomplete.
-        self.current.lock().unwrap_or_else(PoisonError::into_inner)
+        self.current.lock()
     }
 }
 

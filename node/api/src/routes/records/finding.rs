@@ -2,10 +2,7 @@
 //!
 //! `FindParams` (`filter`) becomes a `RecordQuestion` (`ports::records`) for `RecordsPort::find`.
 
-use std::{
-    collections::BTreeSet,
-    sync::{Arc, Mutex, PoisonError},
-};
+use std::{collections::BTreeSet, sync::Arc};
 
 use axum::{
     Json,
@@ -13,6 +10,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use futures::TryFutureExt;
+use parking_lot::Mutex;
 use precinto_protocol::{
     aeo::{Date, Scheme},
     agreements::{RecordRef, reading::Content},
@@ -198,7 +196,7 @@ pub(crate) async fn find(
             id: it.version.id,
         };
         let held = records.iter().filter(|it| it.document.is_some());
-        read.lock().unwrap_or_else(PoisonError::into_inner).extend(held.map(of));
+        read.lock().extend(held.map(of));
     };
     if params.total {
         // The index alone cannot count: it also has replaced versions, and matches in withheld
@@ -220,7 +218,7 @@ pub(crate) async fn find(
     }
     reading.record(asked, None, found.records.len())?;
     note(if is_read { &found.records } else { &[] });
-    let read = read.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let read = read.into_inner();
     keeper.note_reads(reader, Content::Document, read.into_iter().collect()).await?;
     let member = node.member();
     let has_subject = |it: &KeptRecord| {

@@ -7,13 +7,14 @@ use std::{
     io::{self, Write},
     path::{Path, PathBuf},
     sync::{
-        Arc, Mutex, OnceLock, PoisonError,
+        Arc, OnceLock,
         atomic::{AtomicBool, Ordering},
     },
     time::{Duration, Instant},
 };
 
 use anyhow::{Context, bail};
+use parking_lot::Mutex;
 use precinto_consensus::Fitness;
 use precinto_protocol::{governance, transaction::Transaction};
 
@@ -110,12 +111,12 @@ impl Halt {
 
     /// Records that the leader's log contradicts this node's history.
     pub(in crate::node) fn diverge(&self) {
-        *self.diverged.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+        *self.diverged.lock() = Some(Instant::now());
     }
 
     /// Whether half of the members, or the leader, have another history than this node.
     pub(in crate::node) fn is_forked(&self) -> bool {
-        let diverged = *self.diverged.lock().unwrap_or_else(PoisonError::into_inner);
+        let diverged = *self.diverged.lock();
         self.is_disputed() || diverged.is_some_and(|at| at.elapsed() < DIVERGED_FOR)
     }
 

@@ -6,10 +6,11 @@
 //! refuses blocks because its clock is behind.
 
 use std::{
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
+use parking_lot::{Mutex, MutexGuard};
 use precinto_api::CutOff;
 use precinto_core::LedgerCell;
 use precinto_network::NetworkHandle;
@@ -87,7 +88,7 @@ impl Link {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     /// Returns the details of the outage, if the node is cut off. A starting node is cut off until

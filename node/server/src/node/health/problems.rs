@@ -3,10 +3,10 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
 
+use parking_lot::Mutex;
 use precinto_api::problems::Code;
 
 /// How long an event counts as a problem, unless it repeats.
@@ -28,10 +28,6 @@ struct Reported {
 }
 
 impl Problems {
-    fn reported(&self) -> MutexGuard<'_, Reported> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Reports a condition, or clears it if `detail` is `None`.
     pub(in crate::node) fn set(&self, code: Code, detail: Option<String>) {
         self.set_after(code, detail, Duration::ZERO);
@@ -39,7 +35,7 @@ impl Problems {
 
     /// Reports a condition that is a problem only once it has lasted for `delay`.
     pub(in crate::node) fn set_after(&self, code: Code, detail: Option<String>, delay: Duration) {
-        let conditions = &mut self.reported().conditions;
+        let conditions = &mut self.0.lock().conditions;
         let from = conditions.remove(&code).map_or_else(|| Instant::now() + delay, |it| it.1);
         conditions.extend(detail.map(|it| (code, (it, from))));
     }
@@ -57,18 +53,18 @@ impl Problems {
         };
         // A node whose own clock is wrong refuses valid blocks, so report only the clock.
         if matches!(code, Code::Block | Code::Stalled)
-            && self.reported().conditions.contains_key(&Code::Clock)
+            && self.0.lock().conditions.contains_key(&Code::Clock)
         {
             return;
         }
         let lasts = if code == Code::MissingModule { RETRY_LASTS } else { EVENT_LASTS };
         let detail = format!("the node raised the alarm {kind}; its log has the details");
-        self.reported().events.insert(code, (detail, Instant::now() + lasts));
+        self.0.lock().events.insert(code, (detail, Instant::now() + lasts));
     }
 
     /// Returns the problems at a time, with their details.
     pub(in crate::node) fn at(&self, now: Instant) -> BTreeMap<Code, String> {
-        let Reported { conditions, events } = &*self.reported();
+        let Reported { conditions, events } = &*self.0.lock();
         let events = events.iter().filter(|it| now < it.1.1);
         let conditions = conditions.iter().filter(|it| now >= it.1.1);
         events.chain(conditions).map(|(code, it)| (*code, it.0.clone())).collect()

@@ -8,7 +8,7 @@
 use std::{
     collections::BTreeMap,
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc,
         atomic::{AtomicBool, Ordering},
         mpsc::{self, RecvTimeoutError},
     },
@@ -16,6 +16,7 @@ use std::{
 };
 
 use futures::future::join_all;
+use parking_lot::{Mutex, MutexGuard};
 use precinto_core::{
     LedgerCell, Whole,
     backfill::{Backfill, Holders, Step},
@@ -147,7 +148,7 @@ impl History {
     }
 
     fn reports(&self) -> MutexGuard<'_, BTreeMap<NodeId, Report>> {
-        self.reports.lock().unwrap_or_else(PoisonError::into_inner)
+        self.reports.lock()
     }
 }
 

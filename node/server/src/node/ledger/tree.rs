@@ -4,13 +4,11 @@ use std::{
     iter,
     num::NonZero,
     panic::resume_unwind,
-    sync::{
-        Mutex,
-        mpsc::{TrySendError, sync_channel},
-    },
+    sync::mpsc::{TrySendError, sync_channel},
     thread,
 };
 
+use parking_lot::Mutex;
 use precinto_execution::{BuiltPart, TreePart};
 
 /// Maximum number of helper threads. The one thread that reads the store cannot keep more busy.
@@ -24,7 +22,7 @@ pub(super) fn on_all_cores(parts: &mut dyn Iterator<Item = TreePart>) -> Vec<Bui
     let (sender, waiting) = sync_channel::<TreePart>(2 * helpers);
     let waiting = Mutex::new(waiting);
     let help = || -> Vec<BuiltPart> {
-        iter::from_fn(|| waiting.lock().ok()?.recv().ok()).map(TreePart::build).collect()
+        iter::from_fn(|| waiting.lock().recv().ok()).map(TreePart::build).collect()
     };
     thread::scope(|scope| {
         let helpers: Vec<_> = (0..helpers).map(|_| scope.spawn(help)).collect();

@@ -1,10 +1,8 @@
 //! Clients that wait for a transaction to finish.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Mutex, MutexGuard, PoisonError},
-};
+use std::collections::BTreeMap;
 
+use parking_lot::{Mutex, MutexGuard};
 use precinto_protocol::transaction::TransactionId;
 use tokio::sync::oneshot;
 
@@ -68,7 +66,7 @@ impl Waiters {
 
     fn state(&self) -> MutexGuard<'_, State> {
         // A panic under the lock is a broken invariant and ends the process.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -1,8 +1,9 @@
 //! Keeps the parties' withholdings current with their record log on the ledger.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use anyhow::Context;
+use parking_lot::Mutex;
 use precinto_core::StatePort;
 use precinto_execution::Registry;
 use precinto_protocol::{
@@ -27,7 +28,7 @@ impl LiveWithholdings {
             return Ok(Arc::default());
         };
         let key = StateKey::new(contract.id).component(WITHHOLDINGS)?;
-        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.0.lock();
         while let Some(bytes) =
             state.0.record_log_entry(key.as_bytes(), known.recorded().len() as u64)?
         {

@@ -51,7 +51,7 @@ impl Shared {
             own_arrived: Notify::new(),
             own_missing: Notify::new(),
             recovery: watch::Sender::new(None),
-            lost_files: std::sync::Mutex::default(),
+            lost_files: parking_lot::Mutex::default(),
             replaced: Default::default(),
             wrong_files: 0.into(),
             started_ms: wall_clock_ms(),

@@ -6,12 +6,10 @@ mod signed;
 
 pub(in crate::node) use grants::{is_for_recognition, is_limited_by_authorization};
 
-use std::{
-    collections::BTreeMap,
-    sync::{Mutex, OnceLock, PoisonError},
-};
+use std::{collections::BTreeMap, sync::OnceLock};
 
 use minicbor::{Decode, Encode};
+use parking_lot::Mutex;
 use precinto_api::NodeError;
 use precinto_core::{LedgerCell, StatePort};
 use precinto_execution::{Registry, StateView};
@@ -315,7 +313,7 @@ impl Notarized {
         member: &str,
         number: &str,
     ) -> Result<Option<Authorization>, NodeError> {
-        let mut last = self.last_authorization.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.last_authorization.lock();
         if last.as_ref().is_some_and(|it| it.member == member && it.number == number) {
             return Ok(last.clone());
         }
@@ -390,7 +388,7 @@ impl Notarized {
         &self,
         name: &'static str,
     ) -> Result<Option<u32>, NodeError> {
-        let mut known = self.contracts.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.contracts.lock();
         if let Some(id) = known.get(name) {
             return Ok(*id);
         }

@@ -1,11 +1,8 @@
 //! The progress of the indexes that are loading. Requests can read it without waiting for an index.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, time::Duration};
 
+use parking_lot::Mutex;
 use precinto_api::{LoadProgress, NodeError};
 use tokio::time::{Instant, sleep};
 
@@ -18,8 +15,8 @@ impl Loading {
     pub(in crate::node) fn set(&self, index: &'static str, progress: Option<(u64, u64)>) {
         match progress {
             // The total comes from a different ledger state than the records, so it may be too low.
-            Some((done, total)) => self.indexes().insert(index, (done, total.max(done))),
-            None => self.indexes().remove(index),
+            Some((done, total)) => self.0.lock().insert(index, (done, total.max(done))),
+            None => self.0.lock().remove(index),
         };
     }
 
@@ -29,7 +26,7 @@ impl Loading {
             done,
             total,
         };
-        self.indexes().iter().map(progress).collect()
+        self.0.lock().iter().map(progress).collect()
     }
 
     /// Waits while an index is loading and makes progress within each `pause`, but not beyond
@@ -56,10 +53,6 @@ impl Loading {
             None => message.into(),
         };
         NodeError { loading: loading.map(Box::new), ..NodeError::new(code, message).retryable() }
-    }
-
-    fn indexes(&self) -> MutexGuard<'_, BTreeMap<&'static str, (u64, u64)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -1,10 +1,8 @@
 //! Metrics of blocks and their transactions.
 
-use std::{
-    sync::{Mutex, PoisonError},
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use precinto_execution::{BlockEffects, ItemFate};
 use precinto_protocol::outcome::Outcome;
 use prometheus::{Histogram, IntCounter, IntCounterVec, IntGauge, Result};
@@ -80,7 +78,7 @@ impl LedgerMetrics {
         self.block_seconds.observe(took.as_secs_f64());
         self.block_bytes.observe(bytes as f64);
         let now = Instant::now();
-        let last = self.last_block.lock().unwrap_or_else(PoisonError::into_inner).replace(now);
+        let last = self.last_block.lock().replace(now);
         if let Some(last) = last {
             self.block_interval.observe(now.duration_since(last).as_secs_f64());
         }

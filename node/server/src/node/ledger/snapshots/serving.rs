@@ -1,11 +1,8 @@
 //! Snapshots as files, for followers to fetch.
 
-use std::{
-    collections::BTreeMap,
-    path::Path,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::BTreeMap, path::Path, sync::Arc};
 
+use parking_lot::Mutex;
 use precinto_consensus::{SnapshotMark, SnapshotSource};
 use precinto_protocol::cbor;
 use precinto_storage::{
@@ -47,7 +44,7 @@ impl Serving {
         has_room: impl Fn(u64) -> bool,
     ) -> Result<SnapshotSource, StorageError> {
         let applied = view.head()?.map(|head| head.applied.index);
-        let newest = self.files().last_key_value().map(|(_, files)| files.clone());
+        let newest = self.0.lock().last_key_value().map(|(_, files)| files.clone());
         if let Some(files) = newest {
             let manifest = files.manifest();
             if Some(manifest.applied.index) == applied {
@@ -74,14 +71,14 @@ impl Serving {
 
     fn serve(&self, files: SnapshotFiles) -> Result<SnapshotSource, StorageError> {
         let source = source(files.manifest())?;
-        self.files().insert(source.mark.index, Arc::new(files));
+        self.0.lock().insert(source.mark.index, Arc::new(files));
         self.keep(SERVED);
         Ok(source)
     }
 
     /// Stops serving all but the newest `number` snapshots.
     fn keep(&self, number: usize) {
-        let mut serving = self.files();
+        let mut serving = self.0.lock();
         while serving.len() > number {
             serving.pop_first();
         }
@@ -92,7 +89,7 @@ impl Serving {
     /// # Errors
     /// As [`SnapshotFiles::chunk`]. After an error, the snapshot is no longer served.
     pub(super) fn chunk(&self, index: u64, number: usize) -> Result<Served, StorageError> {
-        let files = self.files().get(&index).cloned();
+        let files = self.0.lock().get(&index).cloned();
         let Some(files) = files else { return Ok(Served::Gone) };
         match files.chunk(number) {
             Ok(Some(bytes)) => {
@@ -101,13 +98,9 @@ impl Serving {
             }
             Ok(None) => Ok(Served::Gone),
             // A newer snapshot replaced this one during the read, and its files were removed.
-            Err(_) if self.files().remove(&index).is_none() => Ok(Served::Gone),
+            Err(_) if self.0.lock().remove(&index).is_none() => Ok(Served::Gone),
             Err(error) => Err(error),
         }
-    }
-
-    fn files(&self) -> MutexGuard<'_, BTreeMap<u64, Arc<SnapshotFiles>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

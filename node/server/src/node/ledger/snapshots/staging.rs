@@ -8,10 +8,10 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
 
+use parking_lot::Mutex;
 use precinto_consensus::SnapshotMark;
 use precinto_protocol::identity::NodeId;
 use precinto_storage::{
@@ -61,7 +61,7 @@ impl<E> Staging<E> {
         identity: StorageIdentity,
         manifest: Manifest,
     ) -> Result<LedgerInstall, StorageError> {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         // Close the staged ledger before its files are removed.
         *state = State { staged: None, left: None };
         directory.remove_leftovers()?;
@@ -70,17 +70,17 @@ impl<E> Staging<E> {
 
     /// Keeps a complete snapshot until the replica installs or discards it.
     pub(super) fn stage(&self, mark: SnapshotMark, staged: Staged<E>) {
-        self.state().staged = Some((mark, staged));
+        self.0.lock().staged = Some((mark, staged));
     }
 
     /// Records that a download failed, so that its files are removed later.
     pub(super) fn failed(&self) {
-        self.state().left.get_or_insert_with(Instant::now);
+        self.0.lock().left.get_or_insert_with(Instant::now);
     }
 
     /// Drops the staged snapshot of this index, if there is one.
     pub(super) fn discard(&self, index: u64) {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         if state.staged.take_if(|(mark, _)| mark.index == index).is_some() {
             state.left = Some(Instant::now());
         }
@@ -88,12 +88,12 @@ impl<E> Staging<E> {
 
     /// Removes and returns the staged snapshot, if it has this mark.
     pub(super) fn take(&self, mark: SnapshotMark) -> Option<Staged<E>> {
-        self.state().staged.take_if(|(at, _)| *at == mark).map(|(_, staged)| staged)
+        self.0.lock().staged.take_if(|(at, _)| *at == mark).map(|(_, staged)| staged)
     }
 
     /// Records that the snapshot replaced the ledger, so that the old ledger is removed later.
     pub(super) fn installed(&self) {
-        self.state().left = Some(Instant::now());
+        self.0.lock().left = Some(Instant::now());
     }
 
     /// Removes the leftover files if they are at least `grace` old.
@@ -106,15 +106,11 @@ impl<E> Staging<E> {
         grace: Duration,
     ) -> Result<(), StorageError> {
         // Hold the lock throughout, or a new download's files could be removed as leftovers.
-        let mut state = self.state();
+        let mut state = self.0.lock();
         match state.left.take_if(|since| since.elapsed() >= grace) {
             Some(_) => directory.remove_leftovers(),
             None => Ok(()),
         }
-    }
-
-    fn state(&self) -> MutexGuard<'_, State<E>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -124,15 +120,11 @@ pub(super) struct Refused(Mutex<BTreeMap<NodeId, Instant>>);
 
 impl Refused {
     pub(super) fn note(&self, peer: NodeId) {
-        self.peers().insert(peer, Instant::now());
+        self.0.lock().insert(peer, Instant::now());
     }
 
     /// Returns whether a snapshot from `peer` was refused within the last [`REFUSED_PAUSE`].
     pub(super) fn lately(&self, peer: NodeId) -> bool {
-        self.peers().get(&peer).is_some_and(|since| since.elapsed() < REFUSED_PAUSE)
-    }
-
-    fn peers(&self) -> MutexGuard<'_, BTreeMap<NodeId, Instant>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock().get(&peer).is_some_and(|since| since.elapsed() < REFUSED_PAUSE)
     }
 }

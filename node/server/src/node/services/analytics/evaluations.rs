@@ -4,10 +4,11 @@
 
 use std::{
     collections::VecDeque,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
+use parking_lot::Mutex;
 use precinto_analytics::{Period, References, Review};
 use precinto_api::{NodeError, codes};
 use precinto_protocol::hash::Hash;
@@ -135,7 +136,7 @@ impl Evaluations {
     /// Returns the latest outcome, and queues an evaluation if that outcome does not meet `need`.
     pub(super) fn latest(&self, question: &Question, need: Need, now: &Stamp) -> Latest {
         let key = question.key();
-        let mut entries = self.entries();
+        let mut entries = self.entries.lock();
         let waiting = entries.iter().filter(|it| it.open.is_some()).count();
         let at = entries.iter().position(|it| it.key == key).unwrap_or_else(|| {
             if entries.len() >= MAX_KEPT {
@@ -193,13 +194,13 @@ impl Evaluations {
 
     /// Whether an evaluation is running or waiting.
     pub(super) fn is_busy(&self) -> bool {
-        self.entries().iter().any(|it| it.open.is_some())
+        self.entries.lock().iter().any(|it| it.open.is_some())
     }
 
     /// Waits for an open query, and returns the oldest.
     pub(super) async fn next(&self) -> Question {
         loop {
-            let open = self.entries().iter().find_map(|it| it.open.clone());
+            let open = self.entries.lock().iter().find_map(|it| it.open.clone());
             match open {
                 Some(question) => return question,
                 None => self.asked.notified().await,
@@ -216,15 +217,11 @@ impl Evaluations {
         outcome: Outcome,
     ) {
         let key = question.key();
-        if let Some(entry) = self.entries().iter_mut().find(|it| it.key == key) {
+        if let Some(entry) = self.entries.lock().iter_mut().find(|it| it.key == key) {
             entry.done = Some(Done { outcome, stamp, at: Instant::now(), took: started.elapsed() });
             entry.open = None;
         }
         self.finished.send_replace(());
-    }
-
-    fn entries(&self) -> MutexGuard<'_, VecDeque<Entry>> {
-        self.entries.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

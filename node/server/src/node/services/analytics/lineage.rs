@@ -2,10 +2,11 @@
 
 use std::{
     collections::VecDeque,
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
+use parking_lot::Mutex;
 use precinto_analytics::{Health, TrainedOn};
 use precinto_api::{NodeError, codes};
 use precinto_protocol::records::RecordId;
@@ -38,7 +39,7 @@ pub(super) struct Lineage {
 
 impl Lineage {
     pub(super) fn health(&self, rates: &Rates) -> Health {
-        let mut compared = self.compared.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut compared = self.compared.lock();
         // An added result changes the comparison only if a training record was uncovered.
         let current = compared.take().filter(|([added, removed], uncovered)| {
             *removed == rates.removed
@@ -96,7 +97,7 @@ impl Lineages {
     }
 
     fn cached(&self, id: RecordId) -> Option<Read> {
-        let mut cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cache = self.cache.lock();
         cache.retain(|(_, read, at)| read.is_ok() || at.elapsed() < RETRY_AFTER);
         let at = cache.iter().position(|it| it.0 == id)?;
         let entry = cache.remove(at)?;
@@ -105,7 +106,7 @@ impl Lineages {
     }
 
     fn insert(&self, id: RecordId, read: Read) {
-        let mut cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cache = self.cache.lock();
         cache.push_front((id, read, Instant::now()));
         let records = |read: &Read| read.as_ref().map_or(0, |it| it.trained_on.records());
         while cache.len() > MAX_MODELS

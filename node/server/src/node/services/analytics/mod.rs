@@ -16,12 +16,13 @@ mod testing;
 
 use std::{
     sync::{
-        Arc, Mutex,
+        Arc,
         atomic::{AtomicBool, Ordering},
     },
     time::{Duration, Instant},
 };
 
+use parking_lot::Mutex;
 use precinto_analytics::{Consignment, HitRate, Observed, card::Warning, classifier::AnyCard};
 use precinto_api::{
     AnalyticsPort, EvaluationQuery, HitRateRow, ModelHealth, NodeError, PortFuture, ResultsPage,

@@ -1,10 +1,8 @@
 //! Loading the member's registered models from the vault.
 
-use std::{
-    collections::VecDeque,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use std::{collections::VecDeque, sync::Arc};
 
+use parking_lot::{Mutex, MutexGuard};
 use precinto_analytics::{
     FEATURE_VERSION, MAX_MODEL_BYTES, Model,
     card::{Card, File},
@@ -221,7 +219,7 @@ impl Models {
     }
 
     fn cache(&self) -> MutexGuard<'_, VecDeque<Arc<Loaded>>> {
-        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
+        self.cache.lock()
     }
 }
 

@@ -2,7 +2,7 @@
 //! models' test data.
 
 use std::{
-    sync::{Arc, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
@@ -121,7 +121,7 @@ impl Analytics {
 
     /// Adds scores of the active model to those that the metrics describe.
     pub(super) fn observe(&self, active: &Loaded, scores: &[&Score]) {
-        let mut observed = self.observed.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut observed = self.observed.lock();
         if observed.0 != Some(active.commitment) {
             *observed = (Some(active.commitment), Observed::default());
         }
@@ -137,7 +137,7 @@ impl Analytics {
         let mut shares = Vec::new();
         if let Some((active, stamp)) = active {
             warnings = self.known_verdict(active, stamp).1;
-            let observed = self.observed.lock().unwrap_or_else(PoisonError::into_inner);
+            let observed = self.observed.lock();
             if observed.0 == Some(active.commitment) {
                 warnings.extend(observed.1.warnings(&active.model));
                 shares =

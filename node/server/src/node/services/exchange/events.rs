@@ -1,10 +1,8 @@
 //! The events that concern records and agreements, for the tasks that follow the ledger.
 
-use std::{
-    ops::Range,
-    sync::{Mutex, MutexGuard, PoisonError},
-};
+use std::ops::Range;
 
+use parking_lot::Mutex;
 use precinto_api::NodeError;
 use precinto_core::EventRecord;
 use precinto_protocol::{
@@ -80,7 +78,7 @@ impl EventReader {
         from: Position,
         read: impl FnOnce(Position) -> Result<Option<News>, NodeError>,
     ) -> Result<Option<News>, NodeError> {
-        let known = self.irrelevant().clone();
+        let known = self.irrelevant.lock().clone();
         let start = if known.contains(&from) { known.end } else { from };
         let Some(news) = read(start)? else {
             let last = || Position { index: start.index - 1, ..start };
@@ -88,7 +86,7 @@ impl EventReader {
         };
         if news.is_empty() {
             let end = Position { index: news.last.index + 1, ..news.last };
-            let mut known = self.irrelevant();
+            let mut known = self.irrelevant.lock();
             if start > known.end {
                 *known = start..end;
             } else if end > known.end {
@@ -96,10 +94,6 @@ impl EventReader {
             }
         }
         Ok(Some(news))
-    }
-
-    fn irrelevant(&self) -> MutexGuard<'_, Range<Position>> {
-        self.irrelevant.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

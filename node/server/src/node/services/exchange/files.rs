@@ -3,10 +3,11 @@
 
 use std::{
     collections::BTreeSet,
-    sync::{Arc, MutexGuard, PoisonError, atomic::Ordering},
+    sync::{Arc, atomic::Ordering},
     time::Duration,
 };
 
+use parking_lot::MutexGuard;
 use precinto_api::{NodeError, codes};
 use precinto_exchange::{
     CHUNK_BYTES, Entry, Given, GivenChunk, MAX_GIVEN_BYTES, NOT_HELD, Release, VaultError, Wanted,
@@ -249,7 +250,7 @@ impl Exchange {
     }
 
     pub(super) fn lost_files(&self) -> MutexGuard<'_, BTreeSet<(Wanted, Hash)>> {
-        self.lost_files.lock().unwrap_or_else(PoisonError::into_inner)
+        self.lost_files.lock()
     }
 
     /// Returns the readable part of a record's newest or proposed version that lists a file.

@@ -4,14 +4,9 @@
 //! older node can supply one, and first waits for its own records, because the index must then
 //! recognize their references.
 
-use std::{
-    collections::BTreeMap,
-    fs,
-    path::PathBuf,
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use std::{collections::BTreeMap, fs, path::PathBuf, sync::Arc, time::Duration};
 
+use parking_lot::Mutex;
 use precinto_api::{NodeError, codes};
 use precinto_exchange::{IdKeys, Vault};
 use precinto_network::{RequestError, RequestLane};
@@ -99,7 +94,7 @@ impl IdStore {
 
     /// Adds keys, which are used only once they are stored. Returns whether that succeeded.
     fn add(&self, vault: &Vault, more: &IdKeys) -> bool {
-        let file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+        let file = self.file.lock();
         let keys = self.known().merged(more);
         if keys.is_empty() {
             return true;

@@ -147,7 +147,7 @@ pub(in crate::node) struct Exchange {
     /// The result of the last pass of the [`recovery`]; `None` before the first has ended.
     pub recovery: watch::Sender<Option<Recovery>>,
     /// Files of own records that no other node could return.
-    pub lost_files: std::sync::Mutex<BTreeSet<(Wanted, Hash)>>,
+    pub lost_files: parking_lot::Mutex<BTreeSet<(Wanted, Hash)>>,
     /// The in-memory state for the erasure of replaced versions.
     pub replaced: replaced::Replaced,
     /// Number of fetched chunks that could not be stored, such as those of a wrong file. It rotates

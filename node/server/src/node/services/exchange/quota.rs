@@ -6,10 +6,11 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
 
+use parking_lot::Mutex;
 use precinto_protocol::identity::MemberId;
 use tokio::sync::OwnedMutexGuard;
 
@@ -79,7 +80,7 @@ impl Quotas {
     }
 
     fn with<T>(&self, member: &MemberId, act: impl FnOnce(&mut Fetched) -> T) -> T {
-        let mut fetched = self.fetched.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut fetched = self.fetched.lock();
         act(fetched.entry(member.clone()).or_default())
     }
 }

@@ -6,11 +6,9 @@
 //! node therefore stores nothing about an order: after a restart or a restore, its first pass over
 //! the ledger erases and declares what is left.
 
-use std::{
-    collections::{BTreeSet, VecDeque},
-    sync::{Mutex, MutexGuard, PoisonError},
-};
+use std::collections::{BTreeSet, VecDeque};
 
+use parking_lot::{Mutex, MutexGuard};
 use precinto_api::NodeError;
 use precinto_protocol::{
     agreements::{self, EraseReplaced, RecordRef, ReplacedDestroyed},
@@ -48,7 +46,7 @@ pub(in crate::node) struct Replaced {
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 impl Replaced {

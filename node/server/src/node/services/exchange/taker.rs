@@ -3,10 +3,11 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::Duration,
 };
 
+use parking_lot::{Mutex, MutexGuard};
 use precinto_api::NodeError;
 use precinto_exchange::{
     Answered, Ask, Due, Given, LATER, LOST, Line, MAX_LINE, MAX_WANTED, NOT_HELD, Receipt, Round,
@@ -106,7 +107,7 @@ struct Waiting {
 impl Waiting {
     fn line(&self) -> MutexGuard<'_, Line> {
         // A thread that panicked while holding the lock left the queue in a consistent state.
-        self.line.lock().unwrap_or_else(PoisonError::into_inner)
+        self.line.lock()
     }
 
     fn add(&self, lacking: Vec<Wanted>, height: u64) {

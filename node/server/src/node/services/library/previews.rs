@@ -1,11 +1,8 @@
 //! Rendering of previews, and the cache of thumbnails.
 
-use std::{
-    collections::VecDeque,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{collections::VecDeque, sync::Arc, time::Duration};
 
+use parking_lot::Mutex;
 use precinto_api::{NodeError, codes};
 use precinto_exchange::CHUNK_BYTES;
 use precinto_library::{MAX_FILE_BYTES, PreviewError, PreviewSize};
@@ -50,11 +47,11 @@ pub(super) struct Thumbnails(Mutex<VecDeque<(Key, Vec<u8>)>>);
 
 impl Thumbnails {
     fn get(&self, key: &Key) -> Option<Vec<u8>> {
-        self.lock().iter().find(|it| it.0 == *key).map(|it| it.1.clone())
+        self.0.lock().iter().find(|it| it.0 == *key).map(|it| it.1.clone())
     }
 
     fn insert(&self, key: Key, png: Vec<u8>) {
-        let mut cached = self.lock();
+        let mut cached = self.0.lock();
         let mut bytes = 0;
         cached.retain(|it| it.0 != key);
         cached.push_front((key, png));
@@ -67,11 +64,7 @@ impl Thumbnails {
 
     /// Drops the thumbnails of a record.
     pub(super) fn forget(&self, member: &str, id: RecordId) {
-        self.lock().retain(|((record, ..), _)| record.id != id || record.owner != member);
-    }
-
-    fn lock(&self) -> MutexGuard<'_, VecDeque<(Key, Vec<u8>)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock().retain(|((record, ..), _)| record.id != id || record.owner != member);
     }
 }
 

@@ -4,8 +4,7 @@
 //! Only then does the node send a transaction, on behalf of the first person and with the approver
 //! named in the call.
 
-use std::sync::{MutexGuard, PoisonError};
-
+use parking_lot::MutexGuard;
 use precinto_api::{
     Consistency, NodeError, OfficerCall, Pending, PendingPage, Proposed, QueryCall, Unfiled, codes,
 };
@@ -112,7 +111,7 @@ impl Parts {
 
     /// Takes the lock that a caller must hold to approve, decline or replace a proposal.
     pub(super) fn deciding(&self) -> MutexGuard<'_, ()> {
-        self.deciding.lock().unwrap_or_else(PoisonError::into_inner)
+        self.deciding.lock()
     }
 
     /// Refuses to change an approved proposal whose transaction may still be pending, because its

@@ -1,8 +1,7 @@
 //! The journal of changes to the records' visible state. `follower` fills it; `precinto_api`'s
 //! module `feed` reads it.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
-
+use parking_lot::{Mutex, MutexGuard};
 use precinto_api::{ChangesQuestion, KeptRecord, NodeError, RecordChanges, ShownRecord};
 use precinto_protocol::{
     agreements::{CopyState, Purpose, RecordRef},
@@ -79,7 +78,7 @@ impl Exchange {
 
 impl Changes {
     fn journal(&self) -> MutexGuard<'_, Journal<RecordRef>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -35,12 +35,10 @@ mod sending;
 mod table_reading;
 pub(in crate::node) mod tables;
 
-use std::{
-    collections::BTreeSet,
-    sync::{Arc, Mutex},
-};
+use std::{collections::BTreeSet, sync::Arc};
 
 use futures::{StreamExt, stream};
+use parking_lot::Mutex;
 use precinto_api::{
     BoxFuture, ChangesQuestion, Checked, Coverage, Cursor, EventView, ExchangeStatus, FileState,
     Filed, Holder, KeptRecord, Mentions, NodeError, NodePort, OfficerCall, Opened, PendingPage,

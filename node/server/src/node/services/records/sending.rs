@@ -20,12 +20,9 @@
 //!    (`NO_VERSION`). That never writes: it reports `unchanged` if the vault has the winning
 //!    version with the same content, and otherwise the conflict remains.
 
-use std::{
-    collections::HashMap,
-    sync::{Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{collections::HashMap, time::Duration};
 
+use parking_lot::{Mutex, MutexGuard};
 use precinto_api::{Filed, KeyedLock, OfficerCall, Unfiled, Wait};
 use precinto_protocol::{
     hash::{Hash, tagged},
@@ -56,7 +53,7 @@ pub(super) struct Recent {
 impl Recent {
     fn sent(&self) -> MutexGuard<'_, [HashMap<Hash, Filed>; 2]> {
         // A panic while the lock is held leaves the maps consistent.
-        self.sent.lock().unwrap_or_else(PoisonError::into_inner)
+        self.sent.lock()
     }
 
     fn find(&self, digests: &[Hash]) -> Vec<Option<Filed>> {

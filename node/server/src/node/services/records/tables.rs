@@ -4,11 +4,12 @@
 use std::{
     collections::BTreeMap,
     mem::take,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     thread::sleep,
     time::{Duration, Instant},
 };
 
+use parking_lot::{Mutex, MutexGuard};
 use precinto_api::NodeError;
 use precinto_decoder::Failure;
 use precinto_exchange::{Entry, Vault, VaultError};
@@ -190,7 +191,7 @@ impl Published {
 
     fn known(&self) -> MutexGuard<'_, Known> {
         // A thread that panicked while holding the lock had not changed anything yet.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 
