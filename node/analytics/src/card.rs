@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::{Currency, Threat};
 
 /// Description of one model.
+#[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Card {
     /// Name of the model, such as `risk/3`.
@@ -28,20 +29,16 @@ pub struct Card {
     /// Root of the manifest's tree.
     pub manifest_root: String,
     /// SHA-256 of the feature table of an imported model.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub table: Option<String>,
     /// The training data.
     pub data: Data,
     /// Features that the model uses, the most important first.
     pub importance: Vec<Importance>,
     /// The evaluation, unless none was possible.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub evaluation: Option<Evaluation>,
     /// The currency of the model's amounts; `None` if the training data has no values.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub currency: Option<Currency>,
     /// The random controls on which the scores are calibrated, if there were enough.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub calibration: Option<Calibration>,
     /// The heads for threats.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -173,6 +170,7 @@ pub struct Importance {
 }
 
 /// Evaluation on the last quarter of the member's own results.
+#[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Evaluation {
     /// First day of the test period.
@@ -186,16 +184,13 @@ pub struct Evaluation {
     /// The model first, then its baselines.
     pub methods: Vec<Performance>,
     /// Pooled minus local; `None` without a local model.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub gain: Option<Metrics>,
     /// The model on parts of the test cases.
     pub segments: Vec<Segment>,
     /// The model on the random controls among the test cases; `None` if the basis is `truth`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub random: Option<RandomControls>,
     /// The recovered duties and taxes by ranking; `None` without a head for revenue or without such
     /// amounts.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub money: Option<Recovered>,
 }
 
@@ -297,12 +292,12 @@ pub struct Estimate {
 }
 
 /// The model on a part of the test cases.
+#[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Segment {
     /// `origin`, `unbiased` (random and campaign controls) or `unseen` (unknown to the lookup).
     pub kind: String,
     /// The country of a segment by origin.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub origin: Option<String>,
     /// Test cases.
     pub cases: u64,
@@ -311,7 +306,6 @@ pub struct Segment {
     /// Cases among the top 5 % of all scores.
     pub selected: u64,
     /// AUC; `None` unless both classes occur.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub auc: Option<Figure>,
 }
 

@@ -42,12 +42,12 @@ pub struct Period {
 }
 
 /// The test of one or two models on the same cases.
+#[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Review {
     /// Day of the first case; without cases, the first day on which one could lie.
     pub from: String,
     /// Day of the last case; `None` without cases.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub until: Option<String>,
     /// Test cases.
     pub cases: u64,
@@ -56,7 +56,6 @@ pub struct Review {
     /// The models, in the order of the request.
     pub models: Vec<Reviewed>,
     /// The first model minus the second; `None` for one model, or with too few findings.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub difference: Option<Metrics>,
     /// Warnings about the data.
     pub warnings: Vec<Warning>,

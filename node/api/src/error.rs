@@ -281,6 +281,7 @@ impl From<Box<Remedy>> for RemedyAnswer {
 }
 
 /// A problem document (RFC 9457).
+#[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub(crate) struct Problem {
     /// Problem type: `urn:precinto:error:<code>`.
@@ -298,23 +299,19 @@ pub(crate) struct Problem {
     /// Suggested action to resolve the problem.
     pub(crate) hint: String,
     /// With `bad-file`: the reading option to which `hint` refers.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<RemedyAnswer>)]
     pub(crate) remedy: Option<Box<RemedyAnswer>>,
     /// Whether the same request may succeed later unchanged.
     pub(crate) retryable: bool,
     /// Id of the transaction, if the transaction was executed and refused, or expired.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) transaction: Option<String>,
     /// With `invalid-field` and `invalid-parameter`: the name of the field or parameter, if the
     /// error concerns one.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) field: Option<String>,
     /// With `field`: a stable name of the mistake, if it is a common one. One of `required`,
     /// `too-long`, `out-of-range`, `unknown-value`, `bad-identifier`, `wrong-check-digit`,
     /// `irregular-rfc`, `bad-authorization-number`, `bad-hs-code`, `bad-date`, `bad-time` and
     /// `ends-before-start`. Later releases may add causes.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub(crate) cause: Option<Cause>,
     /// The progress of the indexes that the node is loading, if the request failed for that reason.

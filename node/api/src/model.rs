@@ -20,6 +20,7 @@ use crate::{
 };
 
 /// Status and details of a transaction, as known to a node.
+#[serde_with::skip_serializing_none]
 #[derive(Debug, Default, Serialize, ToSchema)]
 pub(crate) struct TransactionAnswer {
     /// Id of the transaction.
@@ -29,41 +30,29 @@ pub(crate) struct TransactionAnswer {
     status: String,
     /// Whether the number of members that the channel requires have signed a history that includes
     /// the transaction. Present after execution.
-    #[serde(skip_serializing_if = "Option::is_none")]
     attested: Option<bool>,
     /// Error code, if the transaction was rejected. With the status `unknown`, `history-not-held`
     /// says that the transaction may be in an earlier block that this node lacks.
-    #[serde(skip_serializing_if = "Option::is_none")]
     code: Option<String>,
     /// The contract's message about the rejection, or the explanation of `history-not-held`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     message: Option<String>,
     /// Height of the transaction's block.
-    #[serde(skip_serializing_if = "Option::is_none")]
     height: Option<u64>,
     /// Index of the transaction in its block.
-    #[serde(skip_serializing_if = "Option::is_none")]
     index: Option<u32>,
     /// Ledger time of the transaction's block, Unix time in milliseconds.
-    #[serde(skip_serializing_if = "Option::is_none")]
     time_ms: Option<u64>,
     /// Index of the transaction's outcome leaf in the log.
-    #[serde(skip_serializing_if = "Option::is_none")]
     leaf: Option<u64>,
     /// Fuel that the execution used (a deterministic measure of work).
-    #[serde(skip_serializing_if = "Option::is_none")]
     fuel: Option<u64>,
     /// The contract's result (CBOR).
-    #[serde(skip_serializing_if = "Option::is_none")]
     result: Option<String>,
     /// Id of the author's key.
-    #[serde(skip_serializing_if = "Option::is_none")]
     author: Option<String>,
     /// The author's member.
-    #[serde(skip_serializing_if = "Option::is_none")]
     member: Option<String>,
     /// The contract call.
-    #[serde(skip_serializing_if = "Option::is_none")]
     call: Option<CallAnswer>,
 }
 

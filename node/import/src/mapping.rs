@@ -15,6 +15,7 @@ use serde_json::Value;
 
 /// The options of an import. The default detects the file's form and matches columns to fields by
 /// their headings.
+#[serde_with::skip_serializing_none]
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Mapping {
@@ -23,43 +24,30 @@ pub struct Mapping {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub draft: bool,
     /// Character encoding of a text file.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub encoding: Option<String>,
     /// Separator between cells: one character, or `tab`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub separator: Option<String>,
     /// Name of a workbook's sheet.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub sheet: Option<String>,
     /// Line of the headings, from 1.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub heading_row: Option<u64>,
     /// Order of day and month.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub days: Option<DayOrder>,
     /// A `strftime` pattern for dates and times.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub date_format: Option<String>,
     /// Time zone of times that have no offset.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub zone: Option<String>,
     /// Decimal sign of numbers.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub decimal: Option<DecimalSign>,
     /// What to do with typed dates in which a spreadsheet may have swapped day and month.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub typed_dates: Option<TypedDates>,
     /// What to do with typed numbers whose decimal sign may have separated thousands.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub typed_numbers: Option<TypedNumbers>,
     /// What to do with the rows that a sheet hides.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub hidden_rows: Option<Decision>,
     /// What to do with the rows in which a value is struck through.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub struck_rows: Option<Decision>,
     /// What to do with a row that repeats an amount of its record.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub equal_rows: Option<Decision>,
     /// Texts that stand for an empty cell, such as `NULL`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -99,44 +87,36 @@ pub struct Source(pub Rule);
 
 /// A column or a constant, and the steps that turn a cell into the field's value, in the order of
 /// these fields.
+#[serde_with::skip_serializing_none]
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Rule {
     /// Heading of the column, or its position, such as `#7`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub column: Option<String>,
     /// Columns whose values are joined, in place of one column.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub columns: Vec<String>,
     /// Text between the joined values; a space by default.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub join: Option<String>,
     /// Columns from whose values a reference is derived, for a table that has none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub digest: Vec<String>,
     /// A constant in place of a column.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub value: Option<Value>,
     /// Translations of the column's values.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub codes: BTreeMap<String, String>,
     /// Number of digits up to which leading zeros are restored.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub pad: Option<u8>,
     /// Number of leading letters and digits to keep.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub take: Option<u8>,
     /// Power of ten by which a number is multiplied.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub scale: Option<i8>,
     /// Number of decimals to round to.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub round: Option<u8>,
     /// Text to put before the value.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub prefix: Option<String>,
     /// Another field; this field is empty in the rows in which that field is empty.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub when: Option<String>,
 }
 

@@ -37,6 +37,7 @@ impl fmt::Display for Place {
 }
 
 /// A fact about the reading of a file that the user should check. It does not stop the import.
+#[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct Notice {
     /// Stable name of the kind of notice.
@@ -44,16 +45,12 @@ pub struct Notice {
     /// The fact, for people.
     pub detail: String,
     /// For `spelling`: the [`cause`](precinto_tabular::Finding::cause).
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<&'static str>,
     /// The value that the notice concerns, or the list with which `detail` ends.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub value: Option<String>,
     /// For `spelling`: the line of the value.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub line: Option<u64>,
     /// The option with which the user can change the reading.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub remedy: Option<Box<Remedy>>,
 }
 
@@ -107,12 +104,13 @@ impl Examples {
 }
 
 /// An error in a row.
+#[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RowError {
     /// Line of the file, from 1.
     pub line: u64,
     /// Position among the rows, from 1, if rows share a line.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub position: Option<u32>,
     /// The column; empty if the error concerns the whole row.
     pub field: String,
@@ -125,7 +123,7 @@ pub struct RowError {
     /// Stable name of the cause. docs/using/IMPORT.md lists the codes.
     pub code: Cow<'static, str>,
     /// The option to which the hint refers.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub remedy: Option<Box<Remedy>>,
 }
 

@@ -44,6 +44,7 @@ impl ScanCover {
 }
 
 /// A scan without its annotations. A field that an agreement withholds is absent.
+#[serde_with::skip_serializing_none]
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ScanOutline {
     /// Id of the member that owns the record.
@@ -53,13 +54,10 @@ pub struct ScanOutline {
     /// Number of the newest version.
     pub version: u32,
     /// The owner's reference.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub reference: Option<String>,
     /// Original name of the image's file. Only the owner has it.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub file_name: Option<String>,
     /// Time of the capture (RFC 3339).
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub captured: Option<String>,
     /// Origin of the images: `real`, `staged` or `synthetic`.
     pub nature: &'static str,
@@ -71,7 +69,6 @@ pub struct ScanOutline {
     /// not known.
     pub clean: bool,
     /// Maker and model of the scanner.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub scanner: Option<String>,
     /// Labels of the annotations that were not rejected. A label that differs from the member's own
     /// label with that code, or has none there, also names its table:
@@ -84,7 +81,6 @@ pub struct ScanOutline {
     /// Number of images.
     pub images: u16,
     /// The first image that has a preview, or else the first image.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub cover: Option<ScanCover>,
 }
 

@@ -147,6 +147,7 @@ impl Pattern {
 }
 
 /// A planted pattern, as the manifest of a sample lists it.
+#[serde_with::skip_serializing_none]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Planted {
     /// Name of the pattern in this crate's overview.
@@ -158,12 +159,10 @@ pub struct Planted {
     /// Country of departure (ISO 3166-1).
     pub departure: &'static str,
     /// Country of transit, if it is always the same.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub via: Option<&'static str>,
     /// Subheading of the Harmonized System of 2022.
     pub hs: &'static str,
     /// Identifier of the exporter, if it is always the same.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub exporter: Option<String>,
     /// Declared price as a percentage of the usual price.
     pub price_percent: u64,

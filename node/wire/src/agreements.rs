@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 /// One difference between an agreement and the one that it replaces.
+#[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct TermChange {
     /// `adds` or `removes`, for a list; `changes`, for a single value. `omits` names the parties
@@ -17,7 +18,7 @@ pub struct TermChange {
     #[schema(example = "fields")]
     pub term: String,
     /// The record type to which the list belongs.
-    #[serde(rename = "type", default, skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "type", default)]
     pub record_type: Option<String>,
     /// The entries that the agreement adds or removes. An added field is one that the agreement
     /// begins to share.
@@ -31,9 +32,9 @@ pub struct TermChange {
     #[serde(default)]
     pub except: bool,
     /// The earlier value; absent if the term was not set.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub before: Option<String>,
     /// The new value; absent if the term is not set.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub after: Option<String>,
 }

@@ -11,19 +11,20 @@ const MAX_FOUND: usize = 5;
 const SEVERITIES: [&str; 3] = ["serious", "major", "minor"];
 
 /// The route and the irregularities of a control result. Withheld fields are left out.
+#[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct ResultOutline {
     /// The place of the control (UN/LOCODE).
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub place: Option<String>,
     /// The country of dispatch.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub departure: Option<String>,
     /// The countries en route.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub via: Vec<String>,
     /// The country of destination.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub destination: Option<String>,
     /// Up to five irregularities, the most severe first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -34,28 +35,29 @@ pub struct ResultOutline {
 }
 
 /// One irregularity of a control result, without its note.
+#[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 pub struct FoundIrregularity {
     /// Code of the list `irregularity-types`.
-    #[serde(rename = "type", default, skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "type", default)]
     pub irregularity: Option<String>,
     /// `minor`, `major` or `serious`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub severity: Option<String>,
     /// Code of the list `drug-types`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub drug: Option<String>,
     /// The description of the goods that were found.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub goods: Option<String>,
     /// The quantity that was found, as a decimal number.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub amount: Option<String>,
     /// The unit of that quantity (UN/ECE Recommendation 20).
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub unit: Option<String>,
     /// Code of the list `concealment-methods`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub concealment: Option<String>,
 }
 

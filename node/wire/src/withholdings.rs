@@ -31,6 +31,7 @@ pub struct WithholdingForm {
 }
 
 /// A party's decision on one operator's benefits at its own border.
+#[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 pub struct WithholdingAnswer {
     /// Lookup tag of the operator.
@@ -48,16 +49,15 @@ pub struct WithholdingAnswer {
     /// The party's reference for its decision; may be empty.
     pub reference: String,
     /// Id of the party's control result on which the decision rests.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub result: Option<String>,
     /// `private`: `class`, `reference` and `result` are not on the ledger, and only this node has
     /// them. `unavailable`: another node has them, or they are erased; `reference` then begins with
     /// `not-published`. Absent if they are on the ledger, where release 0.5 put them.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub grounds: Option<String>,
     /// For an extension, and for its lifting together with its source: the lookup tag of the linked
     /// operator on which a supervisor decided. Such an entry has no grounds of its own.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub extends: Option<String>,
     /// Whether only this node knows the extension, because the ledger had no entry for it at the
     /// requested times.

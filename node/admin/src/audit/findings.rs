@@ -43,13 +43,12 @@ pub(super) enum Evidence<'a> {
 }
 
 /// A file.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, Deserialize)]
 struct Kept {
     finding: Finding,
     /// In hexadecimal.
-    #[serde(skip_serializing_if = "Option::is_none")]
     block: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     note: Option<String>,
 }
 

@@ -70,6 +70,7 @@ pub struct Description {
 }
 
 /// One channel of a backup.
+#[serde_with::skip_serializing_none]
 #[derive(Debug, Serialize, Deserialize)]
 pub struct SavedChannel {
     /// Name of the channel.
@@ -83,11 +84,11 @@ pub struct SavedChannel {
     /// Whether the backup has the vault's key.
     pub vault_key: bool,
     /// The ledger, if the backup has it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub ledger: Option<SavedLedger>,
     /// Number of the member's own records that the ledger lists and the vault lacks; absent if they
     /// were not compared.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub missing_records: Option<u64>,
     /// Digest of those records; known only while the backup is created.
     #[serde(skip)]

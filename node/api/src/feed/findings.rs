@@ -69,6 +69,7 @@ impl From<&Finding> for FindingAnswer {
 }
 
 /// What became of a firm after a finding on it was replaced.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct Measures {
     /// Present and true if the result's findings no longer name this holder, as far as the node can
@@ -79,10 +80,8 @@ pub(crate) struct Measures {
     /// With a replaced finding: the time at which this member suspended, revoked or annulled the
     /// authorization after the result was first recorded, if that decision stands. Unix time in
     /// milliseconds.
-    #[serde(skip_serializing_if = "Option::is_none")]
     suspended_ms: Option<u64>,
     /// The same for this member's withholding of the holder's benefits.
-    #[serde(skip_serializing_if = "Option::is_none")]
     withheld_ms: Option<u64>,
 }
 

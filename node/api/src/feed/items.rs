@@ -35,6 +35,7 @@ pub(crate) struct FeedPage {
 }
 
 /// The present state of one key, or a mark. Ignore an item of an unknown kind.
+#[serde_with::skip_serializing_none]
 #[derive(Default, Serialize, ToSchema)]
 pub(crate) struct FeedItem {
     /// `authorization`, `record` or `finding`: store the item. `gone`: delete the key, which you
@@ -43,42 +44,33 @@ pub(crate) struct FeedItem {
     #[schema(example = "authorization")]
     kind: &'static str,
     /// `<type>/<member>/<number or id>`; absent for `reset` and `synced`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "authorization/uy-dna/UY-85")]
     key: Option<String>,
     /// `authorization`, `finding`, or the type of a record.
-    #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "type")]
     item_type: Option<&'static str>,
     /// The authorization with its status and eligibility.
-    #[serde(skip_serializing_if = "Option::is_none")]
     authorization: Option<FeedAuthorization>,
     /// The outline of a record's newest version.
-    #[serde(skip_serializing_if = "Option::is_none")]
     record: Option<RecordAnswer>,
     /// A digest that changes whenever the visible fields of the record do. Fetch the document only
     /// then.
-    #[serde(skip_serializing_if = "Option::is_none")]
     digest: Option<String>,
     /// Present if the record may be used for the requested `purpose`.
-    #[serde(rename = "use", skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "use")]
     usable: Option<FeedUse>,
     /// A partner's result with an irregularity that names an own AEO or a watched firm.
-    #[serde(skip_serializing_if = "Option::is_none")]
     finding: Option<FeedFinding>,
     /// With a `finding`, or a finding that is `gone`: the owner's correction or withdrawal of the
     /// last 90 days.
-    #[serde(skip_serializing_if = "Option::is_none")]
     revision: Option<FeedRevision>,
     /// With `gone`: the owner of the record.
-    #[serde(skip_serializing_if = "Option::is_none")]
     member: Option<String>,
     /// With `gone`: the id of the record.
-    #[serde(skip_serializing_if = "Option::is_none")]
     id: Option<String>,
     /// With `gone`: `erased`; `expired`, after the retention period; `not-held`, if the node does
     /// not have the newest version; `unrelated`, if a result no longer counts as a finding on these
     /// operators.
-    #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<&'static str>,
 }
 

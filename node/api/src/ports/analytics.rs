@@ -222,6 +222,7 @@ pub struct ModelWarning {
 }
 
 /// Contribution of one feature to a score.
+#[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Debug, Serialize, ToSchema)]
 pub struct ScoreReason {
     /// Name of the feature (docs/using/ANALYTICS.md).
@@ -231,11 +232,9 @@ pub struct ScoreReason {
     /// score.
     pub contribution: f64,
     /// Value of the feature; absent if the declaration lacks the fields for it.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub value: Option<f64>,
     /// Currency of a value that is the logarithm of an amount of money. Without a `value`, the
     /// amount has no exchange rate to this currency.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub currency: Option<String>,
     /// Number of controls on which a rate is based; 0 for features that are not rates.
     pub controls: u64,

@@ -12,6 +12,7 @@ use utoipa::ToSchema;
 
 /// Counts of the records exchanged between this node's member and a partner. Each time is the
 /// ledger time at which the oldest of the counted records was recorded, Unix time in milliseconds.
+#[serde_with::skip_serializing_none]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
 pub struct Deliveries {
     /// Number of records delivered to the partner and verified by the partner.
@@ -20,7 +21,6 @@ pub struct Deliveries {
     /// them.
     pub owed: u64,
     /// Recorded time of the oldest record that is pending delivery.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub owed_since_ms: Option<u64>,
     /// Number of `owed` records that this node has sent, with no reply since.
     pub sent: u64,
@@ -32,7 +32,6 @@ pub struct Deliveries {
     /// hold.
     pub lacking: u64,
     /// Recorded time of the oldest missing record.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub lacking_since_ms: Option<u64>,
 }
 

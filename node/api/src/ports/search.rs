@@ -160,13 +160,13 @@ pub struct LeftOut {
 
 /// The total quantity of one kind of goods, in results with the measure `seized` or `destroyed`. A
 /// country or a method is absent if the results do not state it, or if it is withheld.
+#[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
 pub struct SeizedQuantity {
     /// Code of the list `irregularity-types`.
     #[serde(rename = "type")]
     pub irregularity: String,
     /// Code of the list `drug-types`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub drug: Option<String>,
     /// The total, as a decimal number.
     pub amount: String,
@@ -176,13 +176,10 @@ pub struct SeizedQuantity {
     /// Number of results.
     pub count: u64,
     /// In `seized_by_route`: the country of dispatch.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub departure: Option<String>,
     /// In `seized_by_route`: the country of destination.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub destination: Option<String>,
     /// In `seized_by_concealment`: the code of the list `concealment-methods`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub concealment: Option<String>,
 }
 

@@ -42,6 +42,7 @@ const ROLE: Role = Role::Supervisor;
 const PAGE: u32 = 100;
 
 /// The terms of an agreement. The terms are immutable: different terms require a new agreement.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct TermsForm {
@@ -57,21 +58,21 @@ pub(crate) struct TermsForm {
     valid_from: String,
     /// Last day (UTC) of validity; absent if the agreement has no end date.
     #[schema(format = Date)]
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     valid_until: Option<String>,
     /// SHA-256 of the legal text, 64 hexadecimal characters.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     text: Option<String>,
     /// Retention period at a receiver, in days after the record was recorded. If absent, a receiver
     /// retains the record for as long as the owner allows.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     keep_days: Option<u32>,
     /// Id of an agreement that this agreement replaces between the parties that sign the new one.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     replaces: Option<String>,
     /// Rule for onward transfer of records by a receiver: `with-consent` (of the owner) or
     /// `national-authorities` (to these authorities). If absent, onward transfer is not allowed.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     onward: Option<String>,
     /// Whether each party needs four-eyes approval: one supervisor initials the agreement, and
     /// another supervisor signs within seven days.
@@ -305,22 +306,19 @@ pub(crate) struct AgreementAnswer {
 }
 
 /// The status of one party to an agreement. Times are ledger time, Unix time in milliseconds.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 struct PartyAnswer {
     /// Member id of the party.
     member: String,
     /// Time at which the first of two supervisors initialled the agreement; present until the
     /// second supervisor signs.
-    #[serde(skip_serializing_if = "Option::is_none")]
     initialled_ms: Option<u64>,
     /// Time since which the party is bound; absent until the party signs.
-    #[serde(skip_serializing_if = "Option::is_none")]
     signed_ms: Option<u64>,
     /// Time at which the party suspended the agreement; present only during the suspension.
-    #[serde(skip_serializing_if = "Option::is_none")]
     suspended_ms: Option<u64>,
     /// Time at which the party left the agreement permanently, or was removed from the channel.
-    #[serde(skip_serializing_if = "Option::is_none")]
     left_ms: Option<u64>,
 }
 
@@ -469,6 +467,7 @@ pub(crate) struct GrantsAnswer {
 }
 
 /// The sharing decision for one record type, with the reason.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 struct GrantAnswer {
     /// Record type.
@@ -478,10 +477,8 @@ struct GrantAnswer {
     /// `not-signed`, `agreement-ended`, `not-yet-valid` or `agreement-suspended`.
     reason: &'static str,
     /// Id of the agreement under which the records are shared.
-    #[serde(skip_serializing_if = "Option::is_none")]
     agreement: Option<String>,
     /// The agreement's sharing rule for this record type.
-    #[serde(skip_serializing_if = "Option::is_none")]
     share: Option<ShareForm>,
 }
 

@@ -14,15 +14,14 @@ pub(crate) struct ChannelsAnswer {
 }
 
 /// A channel other than `main`. The channel has the same API under `/channels/{name}`.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ChannelAnswer {
     /// Name of the channel.
     name: String,
     /// Genesis hash of the channel; absent if the channel failed to start.
-    #[serde(skip_serializing_if = "Option::is_none")]
     channel: Option<String>,
     /// Reason why the channel failed to start.
-    #[serde(skip_serializing_if = "Option::is_none")]
     problem: Option<String>,
 }
 

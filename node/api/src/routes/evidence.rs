@@ -29,6 +29,7 @@ pub(crate) struct EvidenceAnswer {
 }
 
 /// Evidence against a node.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct EvidenceItem {
     /// Number of the evidence entry at this node.
@@ -39,13 +40,11 @@ pub(crate) struct EvidenceItem {
     member: String,
     /// The misconduct that the evidence proves: `two-histories` (equivocation), `outvoted`,
     /// `two-blocks` or `bad-item`. Absent if only this node's ledger contradicts the accused node.
-    #[serde(skip_serializing_if = "Option::is_none")]
     misconduct: Option<&'static str>,
     /// Ledger time at which this node detected the misconduct, Unix time in milliseconds.
     noticed_ms: u64,
     /// Height of the block that recorded this kind of misconduct by the accused node; absent if the
     /// ledger has no such entry.
-    #[serde(skip_serializing_if = "Option::is_none")]
     notarized_height: Option<u64>,
     /// Size of the evidence file in bytes.
     bytes: usize,

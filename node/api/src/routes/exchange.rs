@@ -25,6 +25,7 @@ use crate::{
 };
 
 /// Status of the record exchange with all members.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ExchangeAnswer {
     /// One entry for each partner, sorted by member.
@@ -38,10 +39,8 @@ pub(crate) struct ExchangeAnswer {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     lost: Vec<LostRecords>,
     /// The own records with a file that is lost, or was never attached.
-    #[serde(skip_serializing_if = "Option::is_none")]
     lost_files: Option<LostRecords>,
     /// Present while the node has not heard from all nodes that may hold its member's records.
-    #[serde(skip_serializing_if = "Option::is_none")]
     recovery: Option<Recovery>,
 }
 
@@ -86,6 +85,7 @@ pub(crate) struct HoldersAnswer {
 }
 
 /// A node of a member to which a record was delivered. Times are Unix time in milliseconds.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(super) struct HolderAnswer {
     /// Id of the receiving member.
@@ -100,11 +100,9 @@ pub(super) struct HolderAnswer {
     verified: bool,
     /// Time at which the member declared on the ledger that the node has erased the record; absent
     /// until then.
-    #[serde(skip_serializing_if = "Option::is_none")]
     destroyed_ms: Option<u64>,
     /// The order to erase the record's replaced versions, with the node's declaration; absent
     /// without an order.
-    #[serde(skip_serializing_if = "Option::is_none")]
     replaced: Option<ReplacedErasure>,
     /// Reads of the record at that node, from the access reports that the node notarized and
     /// delivered, newest first.

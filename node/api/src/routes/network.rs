@@ -86,6 +86,7 @@ pub(crate) struct NodesAnswer {
 }
 
 /// A node, as seen by the responding node.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct NodeAnswer {
     /// Id of the node within the channel.
@@ -96,7 +97,6 @@ pub(crate) struct NodeAnswer {
     role: String,
     /// Ledger time at which the member retired the node, Unix time in milliseconds; absent while
     /// the node is active.
-    #[serde(skip_serializing_if = "Option::is_none")]
     retired_ms: Option<u64>,
     /// Addresses at which peers reach the node.
     addresses: Vec<String>,
@@ -111,21 +111,16 @@ pub(crate) struct NodeAnswer {
     /// Whether the node already counts toward the quorum. A promoted node catches up first.
     votes: bool,
     /// Number of Raft entries by which the node is behind; absent if unknown.
-    #[serde(skip_serializing_if = "Option::is_none")]
     lag: Option<u64>,
     /// Reason why the node's last connection was refused.
-    #[serde(skip_serializing_if = "Option::is_none")]
     refused: Option<String>,
     /// Time of the last sign of life, Unix time in milliseconds: now for a connected node,
     /// otherwise the time of the node's newest checkpoint here. Absent if there is none.
-    #[serde(skip_serializing_if = "Option::is_none")]
     last_contact_ms: Option<u64>,
     /// 0 if the node holds the whole history, otherwise the height from which it holds blocks;
     /// absent if unknown.
-    #[serde(skip_serializing_if = "Option::is_none")]
     history_from: Option<u64>,
     /// Software version; present only for the responding node.
-    #[serde(skip_serializing_if = "Option::is_none")]
     version: Option<&'static str>,
 }
 
@@ -162,6 +157,7 @@ pub(crate) async fn nodes(
 }
 
 /// The current status of a node.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct StatusAnswer {
     /// Name of network and channel.
@@ -181,7 +177,6 @@ pub(crate) struct StatusAnswer {
     /// Raft term.
     term: u64,
     /// Id of the leader, if known.
-    #[serde(skip_serializing_if = "Option::is_none")]
     leader: Option<u64>,
     /// Raft commit index.
     commit: u64,
@@ -196,14 +191,12 @@ pub(crate) struct StatusAnswer {
     /// Protocol version in force.
     protocol_version: u32,
     /// Reason why the node stopped executing blocks, if the node is halted.
-    #[serde(skip_serializing_if = "Option::is_none")]
     halted: Option<String>,
     /// Whether half of the members, or the leader, have a history that differs from this node's.
     disputed: bool,
     /// Ids of the active nodes whose misconduct is proven.
     convicted: Vec<u64>,
     /// The change of the signer set that awaits its seal, if there is one.
-    #[serde(skip_serializing_if = "Option::is_none")]
     seal: Option<PendingSeal>,
     /// The progress of the indexes that the node is loading; absent if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]

@@ -63,6 +63,7 @@ pub(crate) struct SearchParams {
 }
 
 /// The results of a search.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct SearchAnswer {
     /// Authorizations: first the matches by number or identifier, then the matches by name.
@@ -71,7 +72,6 @@ pub(crate) struct SearchAnswer {
     /// or further words.
     similar: Vec<OperatorHit>,
     /// Present if no operator matches, and the text seems to be a mistyped identifier.
-    #[serde(skip_serializing_if = "Option::is_none")]
     flaw: Option<FlawAnswer>,
     /// Private records.
     records: Vec<RecordHit>,
@@ -95,11 +95,11 @@ pub(crate) struct SearchAnswer {
     #[schema(required = false)]
     loading: Vec<LoadProgress>,
     /// Time of the next scheduled change of a matching authorization, Unix time in milliseconds.
-    #[serde(skip_serializing_if = "Option::is_none")]
     changes_ms: Option<u64>,
 }
 
 /// An authorization that matches a search.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 struct OperatorHit {
     /// Id of the member that granted the authorization.
@@ -110,20 +110,17 @@ struct OperatorHit {
     /// `annulled` or `issuer-left`.
     standing: &'static str,
     /// Time at which the issuer was removed from the network, if it was, Unix time in milliseconds.
-    #[serde(skip_serializing_if = "Option::is_none")]
     issuer_left_ms: Option<u64>,
     /// Legal name, if this node holds a record that the caller may read.
-    #[serde(skip_serializing_if = "Option::is_none")]
     name: Option<String>,
     /// The published identifier, or else the first identifier in that record.
-    #[serde(skip_serializing_if = "Option::is_none")]
     identifier: Option<IdentifierAnswer>,
     /// Present while the node's member withholds the holder's benefits.
-    #[serde(skip_serializing_if = "Option::is_none")]
     withheld: Option<WithholdingAnswer>,
 }
 
 /// A private record that matches a search.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 struct RecordHit {
     /// Record type.
@@ -134,20 +131,16 @@ struct RecordHit {
     /// Id of the record.
     id: String,
     /// The owner's reference, if this node holds it.
-    #[serde(skip_serializing_if = "Option::is_none")]
     reference: Option<String>,
     /// State of this member's copy, as for a record.
     #[schema(example = "current", required = false)]
     state: &'static str,
     /// Reason for which the record was withdrawn, if it was. Its findings then no longer hold.
-    #[serde(skip_serializing_if = "Option::is_none")]
     withdrawn: Option<&'static str>,
     /// The number of the last version that this node holds, if it lacks the owner's correction.
     /// That version no longer holds.
-    #[serde(skip_serializing_if = "Option::is_none")]
     replaces_held: Option<u32>,
     /// Terms of use of a partner's record; absent for own records.
-    #[serde(skip_serializing_if = "Option::is_none")]
     sharing: Option<Sharing>,
 }
 

@@ -49,6 +49,7 @@ pub(crate) struct SessionAnswer {
 }
 
 /// The account that the caller's credentials belong to.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct WhoAnswer {
     /// Name of the account.
@@ -62,10 +63,8 @@ pub(crate) struct WhoAnswer {
     /// Whether the account uses single sign-on, and therefore has no password.
     sso: bool,
     /// Latest time at which the session expires, Unix time in milliseconds.
-    #[serde(skip_serializing_if = "Option::is_none")]
     expires_ms: Option<u64>,
     /// Idle timeout: the session expires after this number of milliseconds without a request.
-    #[serde(skip_serializing_if = "Option::is_none")]
     idle_ms: Option<u64>,
 }
 

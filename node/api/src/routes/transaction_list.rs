@@ -61,20 +61,20 @@ pub(crate) struct TransactionListParams {
 }
 
 /// A page of transactions.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct TransactionListAnswer {
     /// The transactions, newest first.
     transactions: Vec<ListedTransaction>,
     /// Value of `cursor` for the next page; absent on the last page. A page may be short or empty
     /// although more results follow, because one request examines a limited number of transactions.
-    #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
     /// Height of the first block that was searched, if this node still lacks earlier blocks.
-    #[serde(skip_serializing_if = "Option::is_none")]
     history_from: Option<u64>,
 }
 
 /// An executed transaction.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 struct ListedTransaction {
     /// Id of the transaction.
@@ -94,15 +94,14 @@ struct ListedTransaction {
     /// Status: `committed` or `rejected`.
     status: &'static str,
     /// Error code, if the transaction was rejected.
-    #[serde(skip_serializing_if = "Option::is_none")]
     code: Option<String>,
     /// What the transaction is about. Absent if it was rejected, and for calls without such a
     /// subject, such as changes of keys and calls of custom contracts.
-    #[serde(skip_serializing_if = "Option::is_none")]
     subject: Option<TransactionSubject>,
 }
 
 /// What a committed transaction is about.
+#[serde_with::skip_serializing_none]
 #[derive(Default, Serialize, ToSchema)]
 struct TransactionSubject {
     /// `authorization`, `arrangement`, `agreement`, `table`, `document`, `proposal` or `record`.
@@ -113,16 +112,13 @@ struct TransactionSubject {
     id: String,
     /// The member that granted the authorization, or owns the table or record. Absent for a common
     /// table.
-    #[serde(skip_serializing_if = "Option::is_none")]
     member: Option<String>,
     /// Type of the record.
-    #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "type")]
     record_type: Option<&'static str>,
     /// Number of the authorization, also for the `aeo` record that has its details.
-    #[serde(skip_serializing_if = "Option::is_none")]
     number: Option<String>,
     /// With `names=true`: the operator's present name.
-    #[serde(skip_serializing_if = "Option::is_none")]
     name: Option<String>,
 }
 

@@ -81,6 +81,7 @@ pub(crate) struct WebhooksAnswer {
 }
 
 /// A webhook and its delivery status.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct WebhookAnswer {
     /// Id of the webhook.
@@ -101,12 +102,10 @@ pub(crate) struct WebhookAnswer {
     /// of the feed.
     cursor: String,
     /// Time of the last successful delivery since the node started, Unix time in milliseconds.
-    #[serde(skip_serializing_if = "Option::is_none")]
     delivered_ms: Option<u64>,
     /// Number of failed deliveries since the last successful delivery.
     failures: u32,
     /// Reason why the last delivery failed.
-    #[serde(skip_serializing_if = "Option::is_none")]
     problem: Option<String>,
 }
 

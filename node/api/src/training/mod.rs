@@ -39,6 +39,7 @@ use crate::{
 const END_WITHIN: Duration = Duration::from_secs(10);
 
 /// A training job.
+#[serde_with::skip_serializing_none]
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub(crate) struct TrainingJob {
     /// Id of the job.
@@ -52,11 +53,9 @@ pub(crate) struct TrainingJob {
     #[serde(flatten)]
     progress: TrainingProgress,
     /// Name of the registered model; present if the status is `done`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "risk/2")]
     model: Option<String>,
     /// Cause of the failure; present if the status is `failed`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<TrainingError>,
 }
 

@@ -15,6 +15,7 @@ use super::signature;
 use crate::{FileKey, clock::now_ms, json_file, ports::port::Cursor};
 
 /// A webhook as it is stored.
+#[serde_with::skip_serializing_none]
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Webhook {
@@ -28,12 +29,12 @@ pub(crate) struct Webhook {
     #[serde(default)]
     pub(crate) received: bool,
     /// Present if it gets the feed of current state, whose types are the `topics`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub(crate) feed: Option<FeedOptions>,
     /// What deliveries are signed with; never shown again after it was made.
     pub(crate) secret: String,
     /// The secret before the last rotation, which also signs until the overlap ends.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub(super) previous: Option<PreviousSecret>,
     /// When it was made, milliseconds since 1970.
     pub(crate) created_ms: u64,
@@ -41,10 +42,10 @@ pub(crate) struct Webhook {
     #[serde(with = "cursor_text")]
     pub(crate) cursor: Cursor,
     /// Last event of the delivery that is being sent, if that has more than one event.
-    #[serde(default, with = "cursor_text::optional", skip_serializing_if = "Option::is_none")]
+    #[serde(default, with = "cursor_text::optional")]
     pub(crate) sending_until: Option<Cursor>,
     /// When the receiver answered 410 Gone, which disables the webhook; Unix time in milliseconds.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub(crate) gone_ms: Option<u64>,
 }
 

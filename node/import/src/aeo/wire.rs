@@ -14,39 +14,29 @@ use crate::Place;
 
 /// A row of a list, with normalized values. `schemas/openapi.json` describes the fields, as
 /// `PlanRow`.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ListedRow {
     line: u64,
-    #[serde(skip_serializing_if = "Option::is_none")]
     position: Option<u32>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     scheme: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     identifier: Option<String>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     accept_irregular_rfc: bool,
-    #[serde(skip_serializing_if = "Option::is_none")]
     operator: Option<String>,
     number: String,
     types: Vec<String>,
     roles: Vec<String>,
     valid_from: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
     valid_until: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     consent: Option<bool>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     publish: Option<bool>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     status: Option<ListedStatus>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     decision: Option<Decision>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     name: Option<String>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     name_may_be_cut: bool,
-    #[serde(skip_serializing_if = "Option::is_none")]
     address: Option<Address>,
 }
 

@@ -17,16 +17,13 @@ const MAX_SOURCE_BYTES: usize = 200;
 
 /// How every partner reads a file. A layout with an unknown key is refused, so a later release can
 /// add keys safely.
+#[serde_with::skip_serializing_none]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Layout {
-    #[serde(skip_serializing_if = "Option::is_none")]
     sheet: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     encoding: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     separator: Option<char>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     heading_row: Option<u64>,
     /// Numbers of the code columns, from 1. A correlation table has the older edition first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -12,15 +12,14 @@ use crate::{
 const FULL_OVERLAP: u64 = 1_000_000_000_000;
 
 /// The fields of a record that annotators fill in.
+#[serde_with::skip_serializing_none]
 #[derive(Default, Serialize)]
 pub(super) struct Annotations {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     annotations: Vec<Annotation>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     agreement: Option<Agreement>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     consensus: Vec<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     adjudication: Option<Adjudication>,
 }
 

@@ -18,13 +18,13 @@ use crate::{
     world::countries::AIR,
 };
 
+#[serde_with::skip_serializing_none]
 #[derive(Serialize)]
 struct ControlResult {
     reference: String,
     kind: &'static str,
     controlled: String,
     entered: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
     place: Option<&'static str>,
     direction: &'static str,
     identifiers: Vec<Identifier>,
@@ -36,26 +36,20 @@ struct ControlResult {
     controls: &'static [&'static str],
     seals: &'static str,
     result: &'static str,
-    #[serde(skip_serializing_if = "Option::is_none")]
     lines: Option<Vec<Line>>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     irregularities: Option<[Finding; 1]>,
     measures: &'static [&'static str],
-    #[serde(skip_serializing_if = "Option::is_none")]
     recovered: Option<Money>,
     author: Author,
 }
 
+#[serde_with::skip_serializing_none]
 #[derive(Serialize)]
 struct Selection {
     reason: &'static str,
-    #[serde(skip_serializing_if = "Option::is_none")]
     rule: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     model: Option<&'static str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     score: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     suspicions: Option<[Suspicion; 1]>,
 }
 
@@ -65,16 +59,14 @@ struct Suspicion {
     verdict: &'static str,
 }
 
+#[serde_with::skip_serializing_none]
 #[derive(Serialize)]
 struct Line {
     line: u32,
     hs: &'static str,
     description: &'static str,
-    #[serde(skip_serializing_if = "Option::is_none")]
     origin: Option<&'static str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     net_mass: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     value: Option<Money>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     checked: BTreeMap<&'static str, Verdict>,
@@ -87,21 +79,16 @@ struct Verdict {
     found: Option<String>,
 }
 
+#[serde_with::skip_serializing_none]
 #[derive(Serialize)]
 struct Finding {
     r#type: &'static str,
     severity: &'static str,
-    #[serde(skip_serializing_if = "Option::is_none")]
     line: Option<u32>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     goods: Option<&'static str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     hs: Option<&'static str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     quantity: Option<Quantity>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     drug: Option<Drug>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     concealment: Option<&'static str>,
 }
 

@@ -32,23 +32,19 @@ struct Form {
     lines: Vec<Line>,
 }
 
+#[serde_with::skip_serializing_none]
 #[derive(Serialize)]
 struct Line {
     line: u32,
     hs: &'static str,
     description: &'static str,
-    #[serde(skip_serializing_if = "Option::is_none")]
     origin: Option<&'static str>,
     gross_mass: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
     net_mass: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     price: Option<Money>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     value: Option<Money>,
     preference: &'static str,
     duty_rate: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
     taxes: Option<Money>,
 }
 

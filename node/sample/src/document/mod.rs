@@ -46,11 +46,10 @@ struct Participant {
     identifier: Identifier,
 }
 
+#[serde_with::skip_serializing_none]
 #[derive(Serialize)]
 struct Route {
-    #[serde(skip_serializing_if = "Option::is_none")]
     departure: Option<&'static str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     via: Option<[&'static str; 1]>,
     destination: &'static str,
 }

@@ -62,14 +62,13 @@ struct Device {
     model: &'static str,
 }
 
+#[serde_with::skip_serializing_none]
 #[derive(Serialize)]
 struct Contents {
     declared: [Goods; 1],
-    #[serde(skip_serializing_if = "Option::is_none")]
     found: Option<[Goods; 1]>,
     weight: String,
     irregularities: Vec<&'static str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     concealment: Option<&'static str>,
     confirmed: &'static str,
 }

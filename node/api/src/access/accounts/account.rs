@@ -36,6 +36,7 @@ pub(crate) fn random_bytes<const N: usize>() -> [u8; N] {
 }
 
 /// A person or program that may use this node's interface.
+#[serde_with::skip_serializing_none]
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Account {
@@ -45,14 +46,14 @@ pub struct Account {
     #[serde(default)]
     pub(super) disabled: bool,
     /// Argon2id in PHC string format; absent while no password was set.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub(super) password: Option<String>,
     #[serde(default)]
     pub(super) tokens: Vec<ApiToken>,
     #[serde(with = "hash_text")]
     pub(super) pseudonym_seed: Hash,
     /// Present if the account uses single sign-on.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub(super) sso: Option<SsoIdentity>,
 }
 

@@ -35,6 +35,7 @@ pub enum Kind {
 }
 
 /// An audited action and the account that performed it.
+#[serde_with::skip_serializing_none]
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct Act {
     /// Time of the action by the node's clock, Unix time in milliseconds.
@@ -58,10 +59,10 @@ pub struct Act {
     #[schema(value_type = Object)]
     pub asked: Value,
     /// Height of the state that was read.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub height: Option<u64>,
     /// Number of records in the response; absent if the records are not counted.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub results: Option<u64>,
 }
 

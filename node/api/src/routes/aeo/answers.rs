@@ -77,6 +77,7 @@ impl From<Authorization> for AuthorizationAnswer {
 }
 
 /// The terms of an authorization.
+#[serde_with::skip_serializing_none]
 #[derive(Debug, Serialize, ToSchema)]
 pub(super) struct TermsAnswer {
     /// AEO types: `AEOC`, `AEOS`, or both.
@@ -85,15 +86,12 @@ pub(super) struct TermsAnswer {
     roles: Vec<String>,
     /// Last day (UTC) of validity; absent if the authorization has no end date.
     #[schema(format = Date)]
-    #[serde(skip_serializing_if = "Option::is_none")]
     valid_until: Option<String>,
     /// Whether the holder consents to benefits abroad.
     consent: bool,
     /// The operator's identifier; present only if the member's law makes the identifier public.
-    #[serde(skip_serializing_if = "Option::is_none")]
     identifier: Option<IdentifierAnswer>,
     /// Commitment of the private record, if there is one.
-    #[serde(skip_serializing_if = "Option::is_none")]
     record: Option<String>,
 }
 
@@ -126,15 +124,14 @@ impl From<aeo::PublicIdentifier> for IdentifierAnswer {
 }
 
 /// The status that `issuer-left` replaces.
+#[serde_with::skip_serializing_none]
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct OwnStanding {
     /// Only with the status `issuer-left`: the status by the issuer's own decisions,
     /// `not-yet-valid`, `valid` or `suspended`. The authorization is not in force, whatever this
     /// value.
-    #[serde(skip_serializing_if = "Option::is_none")]
     own_standing: Option<&'static str>,
     /// Time since which the authorization had `own_standing`, Unix time in milliseconds.
-    #[serde(skip_serializing_if = "Option::is_none")]
     own_since_ms: Option<u64>,
 }
 
@@ -148,6 +145,7 @@ impl OwnStanding {
 }
 
 /// An authorization with its status at the effective time.
+#[serde_with::skip_serializing_none]
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct StandingAnswer {
     #[serde(flatten)]
@@ -163,7 +161,6 @@ pub(crate) struct StandingAnswer {
     /// Time since which the authorization had these terms, Unix time in milliseconds.
     terms_since_ms: u64,
     /// Time at which the issuer was removed from the network, if it was, Unix time in milliseconds.
-    #[serde(skip_serializing_if = "Option::is_none")]
     issuer_left_ms: Option<u64>,
     #[serde(flatten)]
     own: OwnStanding,
@@ -174,7 +171,6 @@ pub(crate) struct StandingAnswer {
     withheld_by: Vec<WithholdingAnswer>,
     /// With `names=true`: the operator's name and identifiers, if this node holds a record that the
     /// caller may read.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) details: Option<OperatorDetailsAnswer>,
 }
 
@@ -219,6 +215,7 @@ impl From<Person> for PersonAnswer {
 }
 
 /// A change to an authorization.
+#[serde_with::skip_serializing_none]
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct TransitionAnswer {
     /// Kind of change: `certify`, `amend`, `suspend`, `reinstate`, `revoke`, `withdraw` or `annul`.
@@ -226,12 +223,10 @@ pub(crate) struct TransitionAnswer {
     /// Effective time as stated by the member, Unix time in milliseconds.
     effective_ms: u64,
     /// Reason class; absent for `certify`, and for `amend` unless it corrects the first day.
-    #[serde(skip_serializing_if = "Option::is_none")]
     class: Option<String>,
     /// The member's reference for its decision; may be empty.
     reference: String,
     /// The proposer, if the change had four-eyes approval.
-    #[serde(skip_serializing_if = "Option::is_none")]
     proposed_by: Option<PersonAnswer>,
     /// The person who made or approved the change.
     by: PersonAnswer,
@@ -254,6 +249,7 @@ impl From<Transition> for TransitionAnswer {
 }
 
 /// A revocation or annulment that awaits four-eyes approval by a second person of the member.
+#[serde_with::skip_serializing_none]
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct PendingAnswer {
     /// The operator's lookup tag.
@@ -266,7 +262,6 @@ pub(crate) struct PendingAnswer {
     action: String,
     /// Proposed effective time, Unix time in milliseconds. If absent, the change takes effect on
     /// approval.
-    #[serde(skip_serializing_if = "Option::is_none")]
     effective_ms: Option<u64>,
     /// Reason class.
     class: String,
@@ -284,7 +279,6 @@ pub(crate) struct PendingAnswer {
     expired: bool,
     /// With `names=true`: the operator's name and identifiers, if this node holds a record that the
     /// caller may read.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) details: Option<OperatorDetailsAnswer>,
 }
 
@@ -368,6 +362,7 @@ impl AliasAnswer {
 }
 
 /// A mutual recognition arrangement (MRA) with its history.
+#[serde_with::skip_serializing_none]
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct MraAnswer {
     /// Id of the arrangement.
@@ -385,12 +380,10 @@ pub(crate) struct MraAnswer {
     valid_from: String,
     /// Last day (UTC) of validity; absent if the arrangement has no end date.
     #[schema(format = Date)]
-    #[serde(skip_serializing_if = "Option::is_none")]
     valid_until: Option<String>,
     /// Pairs of parties for which the arrangement starts later than `valid_from`.
     activations: Vec<ActivationAnswer>,
     /// SHA-256 of the legal text.
-    #[serde(skip_serializing_if = "Option::is_none")]
     text: Option<String>,
     /// Id of the member that proposed the arrangement, and thereby accepted it.
     proposed_by: String,
@@ -482,23 +475,19 @@ impl From<Mra> for MraAnswer {
 
 /// The decoded payload of an event of the `aeo` contract. The event's topic determines which one of
 /// the fields is present.
+#[serde_with::skip_serializing_none]
 #[derive(Debug, Default, Serialize, ToSchema)]
 pub(crate) struct AeoPayload {
     /// Payload of `aeo.certified`, `aeo.amended`, `aeo.suspended`, `aeo.reinstated`, `aeo.revoked`,
     /// `aeo.withdrawn` and `aeo.annulled`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     transition: Option<TransitionAnswer>,
     /// Payload of `aeo.proposed` and `aeo.declined`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pending: Option<PendingAnswer>,
     /// Payload of `aeo.alias-declared` and `aeo.alias-retired`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     alias: Option<AliasAnswer>,
     /// Payload of `aeo.mra-proposed`, `aeo.mra-accepted` and `aeo.mra-left`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     mra: Option<MraAnswer>,
     /// Payload of `aeo.withheld` and `aeo.lifted`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     withholding: Option<WithholdingAnswer>,
 }
 

@@ -86,6 +86,7 @@ pub(crate) struct BenefitParams {
 }
 
 /// The decision on an operator's eligibility for MRA benefits.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct BenefitAnswer {
     /// Whether the operator is eligible for the benefit.
@@ -97,24 +98,18 @@ pub(crate) struct BenefitAnswer {
     /// The reason as a human-readable sentence.
     explanation: String,
     /// Time since which this result has applied, if known, Unix time in milliseconds.
-    #[serde(skip_serializing_if = "Option::is_none")]
     since_ms: Option<u64>,
     /// The authorization on which the decision is based, if any.
-    #[serde(skip_serializing_if = "Option::is_none")]
     authorization: Option<StandingAnswer>,
     /// The member's withholding of the operator's benefits, if one is in force.
-    #[serde(skip_serializing_if = "Option::is_none")]
     withheld: Option<WithholdingAnswer>,
     /// Time at which the issuer was removed from the network, if it was, Unix time in milliseconds.
-    #[serde(skip_serializing_if = "Option::is_none")]
     issuer_left_ms: Option<u64>,
     /// Time at which the granting party was removed from the network, if it was, Unix time in
     /// milliseconds.
-    #[serde(skip_serializing_if = "Option::is_none")]
     party_left_ms: Option<u64>,
     /// For the identifier of a branch that its company's authorizations cover: the identifier of
     /// the head office, about which the decision and a proof are.
-    #[serde(skip_serializing_if = "Option::is_none")]
     head_office: Option<String>,
     #[serde(flatten)]
     as_of: AsKnown,

@@ -38,16 +38,15 @@ pub(crate) struct EligibilityParams {
 }
 
 /// The eligibility of an authorization for benefits from this node's member.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct EligibilityAnswer {
     /// One entry for each arrangement to which this node's member and the issuer are both parties,
     /// sorted by id. Empty for the member's own authorizations.
     arrangements: Vec<ArrangementEligibility>,
     /// This member's withholding of the operator's benefits, if one is in force.
-    #[serde(skip_serializing_if = "Option::is_none")]
     withheld: Option<WithholdingAnswer>,
     /// Time at which the issuer was removed from the network, if it was, Unix time in milliseconds.
-    #[serde(skip_serializing_if = "Option::is_none")]
     issuer_left_ms: Option<u64>,
     #[serde(flatten)]
     as_of: AsKnown,

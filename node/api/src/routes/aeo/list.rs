@@ -104,6 +104,7 @@ pub(crate) struct ListParams {
 }
 
 /// A page of authorizations.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ListAnswer {
     /// The authorizations, sorted by operator, member and number. With the `member` filter, sorted
@@ -111,11 +112,9 @@ pub(crate) struct ListAnswer {
     authorizations: Vec<StandingAnswer>,
     /// Value of `cursor` for the next page; absent on the last page. A page may be short or empty
     /// although more results follow, because one request scans a limited number of authorizations.
-    #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
     /// With `changes`: the time of the next scheduled change of a listed authorization, Unix time
     /// in milliseconds.
-    #[serde(skip_serializing_if = "Option::is_none")]
     changes_ms: Option<u64>,
     #[serde(flatten)]
     as_of: AsKnown,

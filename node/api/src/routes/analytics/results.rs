@@ -55,6 +55,7 @@ pub(crate) struct ResultsAnswer {
 }
 
 /// The newest version of a control result that may be used for training.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 struct ResultAnswer {
     /// Id of the member that owns the result.
@@ -68,12 +69,10 @@ struct ResultAnswer {
     /// Ledger time of the version, Unix time in milliseconds.
     recorded_ms: u64,
     /// The agreement that allows training; absent for own results.
-    #[serde(skip_serializing_if = "Option::is_none")]
     agreement: Option<String>,
     /// Whether the agreement shares findings only. Do not use such results to compute rates.
     findings_only: bool,
     /// The document without the fields that the agreement withholds; absent in an outline.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     record: Option<Box<RawValue>>,
 }

@@ -72,17 +72,15 @@ pub(crate) struct ScoresAnswer {
 }
 
 /// The score of a declaration, or its validation errors.
+#[serde_with::skip_serializing_none]
 #[derive(Default, Serialize, ToSchema)]
 struct ScoreAnswer {
     /// The declaration's reference; absent if the declaration was refused.
-    #[serde(skip_serializing_if = "Option::is_none")]
     reference: Option<String>,
     /// Score of the riskiest line, from 0 to 1. Scores rank declarations; they are not
     /// probabilities.
-    #[serde(skip_serializing_if = "Option::is_none")]
     score: Option<f64>,
     /// Number of the riskiest line.
-    #[serde(skip_serializing_if = "Option::is_none")]
     line: Option<u16>,
     /// Whether the declaration is selected for a random control, regardless of its score. The
     /// selection is always the same for the same reference.
@@ -93,7 +91,6 @@ struct ScoreAnswer {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     threats: Vec<ThreatAnswer>,
     /// The money at stake; absent without a head for revenue, or without comparable amounts.
-    #[serde(skip_serializing_if = "Option::is_none")]
     at_stake: Option<MoneyAtStake>,
     /// Fields on which the model relies, and which some line lacks: `importer`, `exporter`,
     /// `declarant`, `departure`, `office`, `hs` (fewer than six digits), `origin`, `net_mass`,

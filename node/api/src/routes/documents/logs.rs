@@ -24,6 +24,7 @@ const PAGE: usize = 100;
 const MAX_ENTRIES: usize = 100 * PAGE;
 
 /// A border crossing under an ATA carnet.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct MovementView {
     /// Position among the carnet's movements, starting at 1.
@@ -38,14 +39,12 @@ pub(crate) struct MovementView {
     /// The goods that crossed the border.
     goods: Vec<GoodsForm>,
     /// Number on the voucher, if one was specified.
-    #[serde(skip_serializing_if = "Option::is_none")]
     voucher: Option<u32>,
     /// Whether the goods crossed after the carnet's last day.
     late: bool,
     /// Time of recording, Unix time in milliseconds.
     recorded_ms: u64,
     /// Time of the cancellation, Unix time in milliseconds. A cancelled movement does not count.
-    #[serde(skip_serializing_if = "Option::is_none")]
     cancelled_ms: Option<u64>,
 }
 

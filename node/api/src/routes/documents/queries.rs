@@ -58,6 +58,7 @@ pub(crate) struct DocumentParams {
 }
 
 /// The ledger's entry for a document.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct DocumentView {
     /// SHA-256 of the file. A file with this hash is unchanged.
@@ -69,10 +70,8 @@ pub(crate) struct DocumentView {
     /// `surrendered`. From the issuer's removal on, `issuer-left` replaces the first two.
     pub(super) standing: &'static str,
     /// Time at which the issuer was removed from the network, if it was, Unix time in milliseconds.
-    #[serde(skip_serializing_if = "Option::is_none")]
     issuer_left_ms: Option<u64>,
     /// `revoked`, `replaced` or `surrendered`, if that happened after the time `at`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     later_status: Option<&'static str>,
     /// Id of the member that issued the document.
     issuer: String,
@@ -83,19 +82,14 @@ pub(crate) struct DocumentView {
     /// First day (UTC) of validity.
     valid_from: String,
     /// Last day (UTC) of validity, if any.
-    #[serde(skip_serializing_if = "Option::is_none")]
     valid_until: Option<String>,
     /// Reason for the revocation, if the document was revoked.
-    #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<&'static str>,
     /// SHA-256 of the document that this document replaced.
-    #[serde(skip_serializing_if = "Option::is_none")]
     replaces: Option<String>,
     /// SHA-256 of the document that replaced this document.
-    #[serde(skip_serializing_if = "Option::is_none")]
     replaced_by: Option<String>,
     /// The current holder, if the document is a transferable title.
-    #[serde(skip_serializing_if = "Option::is_none")]
     title: Option<TitleView>,
     /// Current locations of the goods of an ATA carnet.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -105,7 +99,6 @@ pub(crate) struct DocumentView {
     movements: Vec<MovementView>,
     /// The ledger state on which the response is based; absent in a list, which has one `as_of` for
     /// all entries.
-    #[serde(skip_serializing_if = "Option::is_none")]
     as_of: Option<AsOf>,
 }
 

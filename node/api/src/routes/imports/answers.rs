@@ -27,19 +27,18 @@ pub(super) const USE_CLI: &str = "Split the file, or use `precinto record import
 const ERROR_FRAME: usize = 64;
 
 /// A table as the node understood it.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema, Deserialize)]
 pub(crate) struct ImportPreviewAnswer {
     /// Format of the file, for people.
     #[schema(example = "CSV (semicolons)")]
     format: String,
     /// Character encoding of a text file.
-    #[serde(skip_serializing_if = "Option::is_none")]
     encoding: Option<String>,
     /// The sheet of a workbook that was read.
-    #[serde(skip_serializing_if = "Option::is_none")]
     sheet: Option<String>,
     /// The sender of an XML message.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub(super) sender: Option<String>,
     /// Whether an XML message has only additions or changes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -55,7 +54,7 @@ pub(crate) struct ImportPreviewAnswer {
     pub(super) parties: Vec<ImportPartyAnswer>,
     /// For entries: the `role` to pass to the check: the requested one, or else that of the chosen
     /// party.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub(super) role: Option<String>,
     /// Headings of the columns that are not read.
     pub(super) unread: Vec<String>,
@@ -68,13 +67,12 @@ pub(crate) struct ImportPreviewAnswer {
     pub(super) notices: Vec<ImportNoticeAnswer>,
     /// Present if the columns do not fit, or the file needs a decision. There are no rows then:
     /// change the mapping and try again.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) problem: Option<ImportProblemAnswer>,
     /// With `problem`: the required fields that have no source.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) missing: Vec<String>,
     /// The draft of a mapping, if the request asked for one and the file is a table.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub(super) draft: Option<ImportDraftAnswer>,
     /// The rows by line. For a reference table: only the first 100 rows with codes, and the bad
     /// rows.
@@ -83,15 +81,13 @@ pub(crate) struct ImportPreviewAnswer {
     /// Number of rows in the file.
     pub(super) total_rows: u64,
     /// For a reference table: SHA-256 of the file.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) digest: Option<String>,
     /// For a reference table without errors: the `source` to publish, which has the file's layout
     /// if it needs one.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) source: Option<String>,
     /// For a reference table with errors: present if `table.skip_bad` settles them. Up to 20 lines
     /// are listed, as `accept_rows`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub(super) remedy: Option<RemedyAnswer>,
 }
 
@@ -110,6 +106,7 @@ pub(crate) struct ImportColumnAnswer {
 }
 
 /// A fact about the reading of a file.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema, Deserialize)]
 pub(crate) struct ImportNoticeAnswer {
     /// Kind of notice, such as `guessed-encoding`, `spelling`, `skipped-rows`, `equal-rows`,
@@ -119,16 +116,13 @@ pub(crate) struct ImportNoticeAnswer {
     detail: String,
     /// For `spelling`: how `value` is read (`day-first`, `month-first`, `decimal-point`,
     /// `decimal-comma`), or that the file has two conventions (`mixed-dates`, `mixed-decimals`).
-    #[serde(skip_serializing_if = "Option::is_none")]
     cause: Option<String>,
     /// The value that the notice concerns, or the list with which `detail` ends.
-    #[serde(skip_serializing_if = "Option::is_none")]
     value: Option<String>,
     /// For `spelling`: the line of `value`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     line: Option<u64>,
     /// The option with which the user can change the reading.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     remedy: Option<RemedyAnswer>,
 }
 
@@ -169,27 +163,24 @@ pub(crate) struct ImportProblemAnswer {
 }
 
 /// One row, or the adjacent rows that form one record.
+#[serde_with::skip_serializing_none]
 #[derive(Default, Serialize, ToSchema)]
 pub(crate) struct ImportRowAnswer {
     /// Lines of the file, from 1.
     pub(super) lines: Vec<u64>,
     /// Position of the first row among the rows, from 1. Present if rows share a line, as in
     /// compact JSON.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) position: Option<u32>,
     /// For a declaration with errors: its reference, if the rows have one.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) reference: Option<String>,
     /// The errors. A row with errors has neither `request` nor `document`. It has a `status_change`
     /// if it is in conflict and states a suspension or an end: send that request all the same.
     pub(super) errors: Vec<ImportErrorAnswer>,
     /// For authorizations, compared with the ledger: `new`, `amend`, `unchanged` or `conflict`.
     /// With `statuses`, also `status`: the row has a `status_change` and no `request`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) verdict: Option<&'static str>,
     /// With `amend`: `renewal`, `extension` (after the last day), `correction` (of the first day),
     /// or `consent` (only its withdrawal, after the end). Absent for other amendments.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) amendment: Option<&'static str>,
     /// With `amend`: the spans after the row's last day that keep their status, if the request is
     /// sent now. Warn the user.
@@ -198,14 +189,11 @@ pub(crate) struct ImportRowAnswer {
     pub(super) kept: Vec<KeptStatusAnswer>,
     /// With `new`: another member that has granted this number to this operator. Warn the user: the
     /// file may be a copy of that partner's list, and a grant can only be undone by an annulment.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) partner: Option<String>,
     /// With the cause `number-taken`: the authorization that the ledger has under another
     /// identifier.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) recorded: Option<ImportRecordedAnswer>,
     /// For authorizations: the differences from the ledger, for people.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) change: Option<String>,
     /// For authorizations: the fields that the import changes, as `change` describes them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -213,24 +201,18 @@ pub(crate) struct ImportRowAnswer {
     pub(super) differences: Vec<ImportDifferenceAnswer>,
     /// For authorizations: `proposed` if the row's name already awaits approval, or `not-stored` if
     /// the import cannot file the name; `change` then ends with the reason.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) name_status: Option<&'static str>,
     /// With `not-stored`: the reason.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) name_refusal: Option<ImportProblemAnswer>,
     /// For authorizations: the status of the authorization after the import.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) standing: Option<&'static str>,
     /// For authorizations: the row of `POST /v1/aeo/authorizations/batch` that makes the change.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     pub(super) request: Option<Box<RawValue>>,
     /// For authorizations, with `statuses`: what the import does about a status that differs from
     /// the ledger.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) status_change: Option<ImportStatusAnswer>,
     /// For entries: the row's value; empty if the row has values only in other columns.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) entry: Option<String>,
     /// For entries: all values of the row, in the order of `columns`, without empty ones at the
     /// end.
@@ -239,15 +221,12 @@ pub(crate) struct ImportRowAnswer {
     pub(super) cells: Vec<String>,
     /// For authorizations and reference tables: the values as they were understood, by name. For
     /// entries: the row of a check.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) understood: Option<BTreeMap<String, String>>,
     /// The record to file, or the declaration to score. For authorizations: the `aeo` record,
     /// unless it already has the row's name.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     pub(super) document: Option<Box<RawValue>>,
     /// The comparison of `document` with its record.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) comparison: Option<ComparisonAnswer>,
 }
 
@@ -282,6 +261,7 @@ pub(crate) struct ImportDifferenceAnswer {
 }
 
 /// A change of status that a row causes, or the reason why it causes none.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ImportStatusAnswer {
     /// With `request`: `suspend`, `grant-suspended`, `reinstate` or `revoke`. Without it:
@@ -291,15 +271,12 @@ pub(crate) struct ImportStatusAnswer {
     detail: String,
     /// The day (UTC) on which the suspension or reinstatement began that the change ends. Show it
     /// prominently: an outdated list would undo a colleague's decision.
-    #[serde(skip_serializing_if = "Option::is_none")]
     undoes: Option<String>,
     /// The time from which the change counts, Unix time in milliseconds: the row's `status_since`,
     /// within the contract's limits. If absent, the change counts from its recording.
-    #[serde(skip_serializing_if = "Option::is_none")]
     effective_ms: Option<u64>,
     /// The row of `POST /v1/aeo/authorizations/batch` that makes the change. If the row has a
     /// `request` too, send this one only after that one is committed.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     request: Option<Box<RawValue>>,
 }
@@ -319,13 +296,13 @@ impl From<StatusChange> for ImportStatusAnswer {
 }
 
 /// An error in a row.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ImportErrorAnswer {
     /// Line of the file, from 1.
     line: u64,
     /// Position of the row among the rows, from 1. Present if rows share a line, as in compact
     /// JSON.
-    #[serde(skip_serializing_if = "Option::is_none")]
     position: Option<u32>,
     /// Heading of the column; empty if the error concerns the whole row.
     field: String,
@@ -342,10 +319,8 @@ pub(crate) struct ImportErrorAnswer {
     /// For the code `conflict`: the kind of conflict, such as `number-taken`; see
     /// docs/using/IMPORT.md. Or else `rejected`: the row's request failed in a simulation, and
     /// `code` is that of the API's error.
-    #[serde(skip_serializing_if = "Option::is_none")]
     cause: Option<&'static str>,
     /// The option to which the hint refers.
-    #[serde(skip_serializing_if = "Option::is_none")]
     remedy: Option<RemedyAnswer>,
 }
 

@@ -30,6 +30,7 @@ pub(crate) struct ImportDraftAnswer {
 }
 
 /// A field of a draft.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, Deserialize, ToSchema)]
 pub(crate) struct ImportDraftFieldAnswer {
     /// Name of the field, as a mapping writes it.
@@ -39,7 +40,6 @@ pub(crate) struct ImportDraftFieldAnswer {
     /// and required only under its `condition`.
     state: String,
     /// The column that supplies the field, if it is a single one.
-    #[serde(skip_serializing_if = "Option::is_none")]
     column: Option<String>,
     /// The allowed values; empty unless they are few.
     allowed: Vec<String>,
@@ -47,11 +47,9 @@ pub(crate) struct ImportDraftFieldAnswer {
     /// them as they are.
     codes: Vec<ImportDraftCodeAnswer>,
     /// The other field whose values require this one.
-    #[serde(skip_serializing_if = "Option::is_none")]
     condition: Option<ImportDraftConditionAnswer>,
     /// The `when` that a constant for this field needs, because it describes a column that some
     /// rows leave empty.
-    #[serde(skip_serializing_if = "Option::is_none")]
     when: Option<String>,
     /// For an open field: the rules among which the user may choose, from the likeliest.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -36,6 +36,7 @@ impl From<Problem> for FaultAnswer {
 }
 
 /// A version of a record.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct RecordAnswer {
     /// Id of the member that owns the record.
@@ -50,25 +51,19 @@ pub(crate) struct RecordAnswer {
     /// Time at which the ledger recorded this version, Unix time in milliseconds.
     recorded_ms: u64,
     /// Reason for the withdrawal; absent unless the record is withdrawn.
-    #[serde(skip_serializing_if = "Option::is_none")]
     withdrawn: Option<&'static str>,
     /// The data on the ledger, which every member can see.
     public: PublicAnswer,
     /// Reporting delay; absent if the document at this node does not have the data for it.
-    #[serde(skip_serializing_if = "Option::is_none")]
     delay: Option<DelayAnswer>,
     /// The document as its author wrote it; absent if this node does not hold the document.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     pub(super) record: Option<Box<RawValue>>,
     /// In an outline: the owner's reference, if the document at this node has one.
-    #[serde(skip_serializing_if = "Option::is_none")]
     reference: Option<String>,
     /// In an outline: the time of the control or image, as the document at this node has it.
-    #[serde(skip_serializing_if = "Option::is_none")]
     happened: Option<String>,
     /// In the outline of a control result: its operators and goods. See the parameter `subjects`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     subject: Option<ControlSubject>,
     /// State of this member's copy. `current`; `uncovered`: no agreement in force covers it;
     /// `withdrawn`; `replaced`: a correction follows. Without a document also `expired`, after the
@@ -85,13 +80,11 @@ pub(crate) struct RecordAnswer {
     withheld: Vec<String>,
     /// Without a document: the number of the last version that this node holds of a partner's
     /// corrected record. That version no longer holds, and `reference` is taken from it.
-    #[serde(skip_serializing_if = "Option::is_none")]
     replaces_held: Option<u32>,
     /// Present and true if the owner has lost the document, and no partner could return it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     lost: bool,
     /// Terms of use of a partner's record; absent for own records.
-    #[serde(skip_serializing_if = "Option::is_none")]
     sharing: Option<Sharing>,
 }
 

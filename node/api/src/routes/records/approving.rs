@@ -50,6 +50,7 @@ pub(crate) struct WaitingAnswer {
 }
 
 /// A filing or withdrawal that one person of the member proposed.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 struct WaitingProposal {
     /// Id of the record.
@@ -59,10 +60,8 @@ struct WaitingProposal {
     /// Reason for the proposed withdrawal; absent if the proposal is to file the document. The
     /// value `replaced-versions` proposes to erase the replaced versions, of which `record` is the
     /// last; the record stays.
-    #[serde(skip_serializing_if = "Option::is_none")]
     withdrawal: Option<&'static str>,
     /// Number of the version that the proposal corrects or withdraws; absent for a new record.
-    #[serde(skip_serializing_if = "Option::is_none")]
     changes_version: Option<u32>,
     /// Pseudonym of the proposer.
     proposed_by: String,
@@ -72,7 +71,6 @@ struct WaitingProposal {
     /// Time of the proposal by this node's clock, Unix time in milliseconds.
     proposed_ms: u64,
     /// The document to file, or the document of the record to withdraw.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     record: Option<Box<RawValue>>,
 }

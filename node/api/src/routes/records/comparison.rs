@@ -7,6 +7,7 @@ use super::{answers::FaultAnswer, history::ChangeAnswer};
 use crate::ports::submission::{Comparison, RecordVerdict};
 
 /// A valid document, compared with the versions of its record.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ComparisonAnswer {
     /// The relation of the document to the record.
@@ -17,13 +18,11 @@ pub(crate) struct ComparisonAnswer {
     newest: u32,
     /// For `earlier`: the version that the document repeats. Absent if this node cannot compare the
     /// document with all earlier versions.
-    #[serde(skip_serializing_if = "Option::is_none")]
     repeats: Option<u32>,
     /// Up to 20 differences from the newest version, if this node holds that version.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     changes: Vec<ChangeAnswer>,
     /// Number of further or large differences that `changes` omits.
-    #[serde(skip_serializing_if = "Option::is_none")]
     more_changes: Option<usize>,
     /// Values that are valid, but probably mistaken.
     #[serde(skip_serializing_if = "Vec::is_empty")]

@@ -88,6 +88,7 @@ pub(crate) struct FiledAnswer {
 }
 
 /// The result of filing one document.
+#[serde_with::skip_serializing_none]
 #[derive(Default, Serialize, ToSchema)]
 pub(crate) struct FilingAnswer {
     /// Outcome: `good` (valid, only checked), `unchanged` (the ledger already has the same
@@ -95,25 +96,19 @@ pub(crate) struct FilingAnswer {
     /// `refused`.
     outcome: &'static str,
     /// Id of the record.
-    #[serde(skip_serializing_if = "Option::is_none")]
     id: Option<String>,
     /// Version number of the record.
-    #[serde(skip_serializing_if = "Option::is_none")]
     version: Option<u32>,
     /// The transaction that notarizes the record.
-    #[serde(skip_serializing_if = "Option::is_none")]
     transaction: Option<TransactionAnswer>,
     /// Id with which the approver refers to the proposal.
-    #[serde(skip_serializing_if = "Option::is_none")]
     proposal: Option<String>,
     /// All validation errors of the document.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     faults: Vec<FaultAnswer>,
     /// The error, if the document was refused although it may be valid.
-    #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<Problem>,
     /// For the outcome `good`: the comparison of the document with its record.
-    #[serde(skip_serializing_if = "Option::is_none")]
     comparison: Option<ComparisonAnswer>,
 }
 

@@ -53,21 +53,19 @@ const MAX_COUNTED_PAGES: usize = 10;
 const MAX_OPERATORS: usize = 64;
 
 /// A page of records.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct FoundAnswer {
     /// The records, newest first unless `oldest_first` is set.
     records: Vec<RecordAnswer>,
     /// Value of `cursor` for the next page; absent on the last page. A page may be short or empty
     /// although more results follow.
-    #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
     /// With `purpose`: the number of matching records that this page omits because they are not
     /// shared for that purpose.
-    #[serde(skip_serializing_if = "Option::is_none")]
     excluded: Option<u64>,
     /// On the first page: pass this value as `changed_since` to this node later to get every
     /// further change. A record may then be returned again.
-    #[serde(skip_serializing_if = "Option::is_none")]
     resume: Option<String>,
     /// Present and true if a searched firm has an unpublished identifier that this node does not
     /// know. Results that name only that identifier are missing: search for the identifier itself.
@@ -75,7 +73,6 @@ pub(crate) struct FoundAnswer {
     #[schema(required = false)]
     unknown_identifiers: bool,
     /// With `total=true`: the number of matching records on all pages.
-    #[serde(skip_serializing_if = "Option::is_none")]
     total: Option<RecordTotal>,
 }
 

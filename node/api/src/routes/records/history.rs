@@ -53,38 +53,35 @@ pub(crate) struct VersionsAnswer {
 }
 
 /// A record version with its changes, without its document.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 struct VersionAnswer {
     #[serde(flatten)]
     version: RecordAnswer,
     /// The author of the assessment and the method used, as stated in the document. Absent if the
     /// document does not state them, or this node does not hold the document.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     author: Option<Value>,
     /// Differences from the previous version, at most 200. Absent if this node does not hold both
     /// documents.
-    #[serde(skip_serializing_if = "Option::is_none")]
     changes: Option<Vec<ChangeAnswer>>,
     /// Number of further differences that `changes` omits.
-    #[serde(skip_serializing_if = "Option::is_none")]
     more_changes: Option<usize>,
     #[serde(flatten)]
     activation: ActivationReason,
 }
 
 /// A difference between two versions of a document.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(super) struct ChangeAnswer {
     /// Location of the difference, as a JSON pointer (RFC 6901).
     #[schema(example = "/irregularities/0/quantity/amount")]
     pointer: String,
     /// The previous value; absent if there was none.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(schema_with = changed_value)]
     before: Option<Value>,
     /// The new value; absent if there is none.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(schema_with = changed_value)]
     after: Option<Value>,
 }

@@ -89,6 +89,7 @@ pub(crate) struct MentionsAnswer {
 }
 
 /// A stored document that mentions the person or firm.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 struct MentionAnswer {
     /// Record type.
@@ -103,16 +104,12 @@ struct MentionAnswer {
     #[schema(example = "replaced")]
     state: &'static str,
     /// Number of the version that filed the document; absent for a draft.
-    #[serde(skip_serializing_if = "Option::is_none")]
     version: Option<u32>,
     /// Time at which the ledger recorded that version, Unix time in milliseconds.
-    #[serde(skip_serializing_if = "Option::is_none")]
     recorded_ms: Option<u64>,
     /// Number of the record's newest version; absent if the ledger does not have the record.
-    #[serde(skip_serializing_if = "Option::is_none")]
     newest_version: Option<u32>,
     /// Reason for which the record was withdrawn, if it was.
-    #[serde(skip_serializing_if = "Option::is_none")]
     withdrawn: Option<&'static str>,
     /// JSON pointers of the fields that match.
     places: Vec<String>,
@@ -120,7 +117,6 @@ struct MentionAnswer {
     #[schema(value_type = Object)]
     record: Box<RawValue>,
     /// Terms of use of a partner's record; absent for own records.
-    #[serde(skip_serializing_if = "Option::is_none")]
     sharing: Option<Sharing>,
     /// For an own record: the nodes that may have received the matching fields of this version,
     /// with their reads of the record. Only the owner knows the holders of a partner's record.

@@ -56,6 +56,7 @@ pub(crate) struct ChangesParams {
 }
 
 /// The changes that the caller has not dismissed.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ChangesAnswer {
     /// The changes: losses first, then those of watched operators, then the newest.
@@ -90,11 +91,9 @@ pub(crate) struct ChangesAnswer {
     #[schema(required = false)]
     results: Vec<ResultNotice>,
     /// Number of results, including those beyond `limit`; absent while the node cannot list them.
-    #[serde(skip_serializing_if = "Option::is_none")]
     total_results: Option<usize>,
     /// A value that changes whenever the whole list of results does. With `limit=0`, it shows news
     /// without a read.
-    #[serde(skip_serializing_if = "Option::is_none")]
     results_digest: Option<String>,
     /// For a supervisor: the member's own serious findings of the last 90 days whose exporter or
     /// importer is an eligible partner operator, the newest first. A withholding or its lifting
@@ -110,7 +109,6 @@ pub(crate) struct ChangesAnswer {
     #[schema(required = false)]
     findings: Vec<FindingNotice>,
     /// Number of findings, including those beyond `limit`; absent while the node cannot list them.
-    #[serde(skip_serializing_if = "Option::is_none")]
     total_findings: Option<usize>,
     #[serde(flatten)]
     unpermitted: Unpermitted,
@@ -122,13 +120,13 @@ pub(crate) struct ChangesAnswer {
     loading: Vec<LoadProgress>,
     /// The next time at which any authorization changes without a transaction, Unix time in
     /// milliseconds.
-    #[serde(skip_serializing_if = "Option::is_none")]
     changes_ms: Option<u64>,
     #[serde(flatten)]
     as_of: AsOf,
 }
 
 /// A loss or a gain of an authorization.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 struct StatusChange {
     /// The authorization with its present status.
@@ -147,11 +145,9 @@ struct StatusChange {
     benefits: Vec<TypeAndRole>,
     /// With a loss of `benefits` that left none: the reason code of `/v1/aeo/benefit` at
     /// `changed_ms`.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "no-consent")]
     reason: Option<&'static str>,
     /// The status to come.
-    #[serde(skip_serializing_if = "Option::is_none")]
     scheduled: Option<ScheduledStatus>,
     /// The present eligibility at this node's member, with its reason.
     #[schema(required = false)]
@@ -161,7 +157,6 @@ struct StatusChange {
     /// For a backdated loss of validity: its effective time, Unix time in milliseconds. Checks
     /// between this time and `changed_ms` still found the authorization valid, so review those
     /// consignments.
-    #[serde(skip_serializing_if = "Option::is_none")]
     backdated_ms: Option<u64>,
     /// Further past periods that lost their validity or benefits, and that the caller has not
     /// dismissed: oldest first. Earlier checks granted more for them, so review those consignments.
@@ -171,7 +166,6 @@ struct StatusChange {
     /// Whether the operator is on the caller's watch list.
     watched: bool,
     /// After a loss: another authorization of the operator that is valid now, such as a renewal.
-    #[serde(skip_serializing_if = "Option::is_none")]
     valid_instead: Option<AuthorizationRow>,
 }
 

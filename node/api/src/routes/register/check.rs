@@ -130,6 +130,7 @@ pub(crate) struct CheckAnswer {
 }
 
 /// The result for one entry.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 struct CheckRow {
     /// The entry, as it was sent. For a row: its identifier, or else its number or its name.
@@ -139,15 +140,12 @@ struct CheckRow {
     /// With `findings=true`: the number of own and partners' serious findings of the last 90 days
     /// that name the firm as exporter or importer. Absent unless the entry has one identifier,
     /// authorization number, legal name or confirmed name. Each is reported to its owner as a read.
-    #[serde(skip_serializing_if = "Option::is_none")]
     findings: Option<usize>,
     /// Id of the spelling, if the entry is only a similar or ambiguous name.
     /// `POST /v1/aeo/spellings` decides all rows with this id.
-    #[serde(skip_serializing_if = "Option::is_none")]
     spelling: Option<String>,
     /// The officer's decision on which the match `name` rests, if the entry is not the legal name
     /// of one operator.
-    #[serde(skip_serializing_if = "Option::is_none")]
     confirmed: Option<ConfirmedSpelling>,
 }
 

@@ -69,23 +69,20 @@ pub(crate) struct DeclarationsEligibility {
 }
 
 /// The result for one declaration.
+#[serde_with::skip_serializing_none]
 #[derive(Default, Serialize, ToSchema)]
 struct DeclarationEligibility {
     /// The declaration's reference; absent if the declaration was refused.
-    #[serde(skip_serializing_if = "Option::is_none")]
     reference: Option<String>,
     /// The time of acceptance, for which the results hold, Unix time in milliseconds.
-    #[serde(skip_serializing_if = "Option::is_none")]
     effective_ms: Option<u64>,
     /// One result for each operator of the declaration, in its order.
     operators: Vec<OperatorEligibility>,
     /// With `findings=true`: up to five serious findings, of the last 90 days on its exporter or
     /// importer, or of the last 30 days in its container. Those with the same HS subheading come
     /// first, then the newest.
-    #[serde(skip_serializing_if = "Option::is_none")]
     findings: Option<Vec<MatchedFinding>>,
     /// With `findings=true`: the number of such findings, including those beyond five.
-    #[serde(skip_serializing_if = "Option::is_none")]
     total_findings: Option<usize>,
     /// The validation errors of a refused declaration.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -98,16 +95,15 @@ struct DeclarationEligibility {
 }
 
 /// The result for one operator of a declaration.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 struct OperatorEligibility {
     /// The operator's role in the declaration.
     role: String,
     /// The supply chain role that was checked. Absent for a seller, buyer, consignor or consignee,
     /// whom no authorization covers as such.
-    #[serde(skip_serializing_if = "Option::is_none")]
     checked_as: Option<&'static str>,
     /// The result; absent if the operator was not checked.
-    #[serde(skip_serializing_if = "Option::is_none")]
     result: Option<CheckedAnswer>,
 }
 

@@ -100,6 +100,7 @@ pub(crate) struct RegisterParams {
 }
 
 /// A page of the register.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct RegisterAnswer {
     /// The authorizations.
@@ -107,7 +108,6 @@ pub(crate) struct RegisterAnswer {
     /// Number of matching authorizations in all pages.
     total: usize,
     /// Value of `cursor` for the next page; absent on the last page.
-    #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
     /// Whether names are missing because the node is still indexing them.
     indexing: bool,
@@ -117,7 +117,6 @@ pub(crate) struct RegisterAnswer {
     loading: Vec<LoadProgress>,
     /// The next time at which any authorization changes without a transaction, Unix time in
     /// milliseconds.
-    #[serde(skip_serializing_if = "Option::is_none")]
     changes_ms: Option<u64>,
     #[serde(flatten)]
     as_of: AsKnown,

@@ -39,6 +39,7 @@ use crate::{
 const FINDINGS_WAIT: Duration = Duration::from_secs(1);
 
 /// A partner's result that is new, corrected or withdrawn since the account last dismissed it.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(super) struct ResultNotice {
     /// Id of the member that owns the result.
@@ -54,7 +55,6 @@ pub(super) struct ResultNotice {
     #[schema(example = "new")]
     change: &'static str,
     /// The reason for a withdrawal.
-    #[serde(skip_serializing_if = "Option::is_none")]
     withdrawn: Option<&'static str>,
     /// Whether the document of a correction is shared, and has not arrived yet.
     awaited: bool,
@@ -63,16 +63,13 @@ pub(super) struct ResultNotice {
     /// `measure`: the member has suspended or withheld a firm of the replaced finding.
     concerns: Vec<&'static str>,
     /// The finding that holds now; absent if the result is cleared or withdrawn.
-    #[serde(skip_serializing_if = "Option::is_none")]
     finding: Option<NoticedFinding>,
     /// The first finding whose end the account has not dismissed; absent for a new one.
-    #[serde(skip_serializing_if = "Option::is_none")]
     before: Option<NoticedFinding>,
     /// The authorizations whose holders the result names or named.
     operators: Vec<NamedHolder>,
     /// Present if the node cannot read the firms of a replaced finding, for example after an
     /// erasure, and this member has taken measures since.
-    #[serde(skip_serializing_if = "Option::is_none")]
     unlinked_measures: Option<UnlinkedMeasures>,
 }
 
@@ -110,19 +107,17 @@ impl UnlinkedMeasures {
 }
 
 /// One version of a result with an irregularity.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 struct NoticedFinding {
     #[serde(flatten)]
     result: FindingAnswer,
     /// The owner's reference, unless it is withheld.
-    #[serde(skip_serializing_if = "Option::is_none")]
     reference: Option<String>,
     /// The content of the version. If it is absent, the node may not read the document, and does
     /// not know whether the finding is serious.
-    #[serde(skip_serializing_if = "Option::is_none")]
     subject: Option<ControlSubject>,
     /// Id of this member's result that prompted the control.
-    #[serde(skip_serializing_if = "Option::is_none")]
     prompted_by: Option<String>,
 }
 

@@ -20,6 +20,7 @@ use crate::routes::aeo::{
 const MAX_AUDITED: usize = 100;
 
 /// An authorization with its status at the effective time.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct AuthorizationRow {
     /// Id of the member that granted the authorization.
@@ -43,14 +44,11 @@ pub(crate) struct AuthorizationRow {
     #[schema(format = Date)]
     valid_from: String,
     /// Last day of validity, if there is one.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = Date)]
     valid_until: Option<String>,
     /// Legal name, if this node holds a record that the caller may read.
-    #[serde(skip_serializing_if = "Option::is_none")]
     name: Option<String>,
     /// The published identifier, or else the first identifier in that record.
-    #[serde(skip_serializing_if = "Option::is_none")]
     identifier: Option<IdentifierAnswer>,
 }
 
@@ -91,6 +89,7 @@ pub(crate) struct FlawAnswer {
 }
 
 /// The result for an identifier, an authorization number or a name.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema)]
 pub(crate) struct CheckedAnswer {
     /// How the entry names an operator. With a decision: `identifier`, `number`, `other-identifier`
@@ -102,7 +101,6 @@ pub(crate) struct CheckedAnswer {
     #[serde(flatten)]
     decision: DecisionAnswer,
     /// Always absent, because a withholding extends to the firm's other identifiers.
-    #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(deprecated)]
     firm_withheld: Option<WithholdingAnswer>,
     /// With a decision, the parts of the entry that fit the operator: `identifier`, `branch` (the
@@ -117,18 +115,15 @@ pub(crate) struct CheckedAnswer {
     #[schema(required = false)]
     unreadable_country: bool,
     /// The identifier as which the entry was read.
-    #[serde(skip_serializing_if = "Option::is_none")]
     read_as: Option<IdentifierAnswer>,
     /// The authorization that decides: the one with the entry's number, or the operator's one that
     /// comes closest to eligibility. Absent unless the entry names one operator.
-    #[serde(skip_serializing_if = "Option::is_none")]
     authorization: Option<AuthorizationRow>,
     /// The operator's other authorizations, or the candidates for a similar or ambiguous entry: up
     /// to 10, valid ones first.
     others: Vec<AuthorizationRow>,
     /// The reason why the entry is invalid. With the match `none`, the reason why it may be
     /// mistyped.
-    #[serde(skip_serializing_if = "Option::is_none")]
     flaw: Option<FlawAnswer>,
 }
 

@@ -42,19 +42,17 @@ pub struct Show {
 }
 
 /// What happened to a model and its data after training.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize)]
 pub(super) struct Life {
     history: Vec<StatusChange>,
     /// `None` for a withdrawn model, whose manifest is no longer served, and for a classifier if
     /// the account may not read reference data.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) changes: Option<Changes>,
     /// `None` for a withdrawn model and for a classifier.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) health: Option<ModelHealth>,
     /// For a federated model that is not withdrawn: `in-force`, or why its agreement does not bind
     /// all participants.
-    #[serde(skip_serializing_if = "Option::is_none")]
     agreement: Option<String>,
     /// The other participants of a federated model. Only they know the changes to their scans,
     /// which `changes` omits.
@@ -62,15 +60,14 @@ pub(super) struct Life {
     changes_unknown: Vec<String>,
 }
 
+#[serde_with::skip_serializing_none]
 #[derive(Serialize)]
 struct StatusChange {
     status: String,
     recorded_ms: u64,
     /// Pseudonym of the supervisor who activated the model.
-    #[serde(skip_serializing_if = "Option::is_none")]
     approved_by: Option<String>,
     /// The supervisor's reason for the activation.
-    #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<String>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     reason_unreadable: bool,

@@ -32,28 +32,26 @@ pub(super) struct ShownDocument {
     changes: Vec<ShownChange>,
 }
 
+#[serde_with::skip_serializing_none]
 #[derive(Debug, Serialize)]
 struct Stood {
     document_kind: &'static str,
     issuer: String,
     valid_from: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
     valid_until: Option<String>,
     standing: &'static str,
-    #[serde(skip_serializing_if = "Option::is_none")]
     issuer_left_ms: Option<u64>,
 }
 
+#[serde_with::skip_serializing_none]
 #[derive(Debug, Serialize)]
 struct ShownChange {
     action: &'static str,
     recorded_ms: u64,
     transaction: String,
     /// Why the document was revoked.
-    #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<&'static str>,
     /// Public key of who held the title from then on.
-    #[serde(skip_serializing_if = "Option::is_none")]
     holder: Option<String>,
 }
 

@@ -46,12 +46,11 @@ pub(super) struct ShownRecord {
 }
 
 /// A field that differs. An absent value means that the field is missing on that side.
+#[serde_with::skip_serializing_none]
 #[derive(Debug, Serialize)]
 struct Altered {
     pointer: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
     notarized: Option<serde_json::Value>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     found: Option<serde_json::Value>,
 }
 

@@ -129,6 +129,7 @@ pub struct Verify {
 }
 
 /// What was found, for machines.
+#[serde_with::skip_serializing_none]
 #[derive(Serialize)]
 struct Report<'a, T> {
     channel: String,
@@ -139,19 +140,17 @@ struct Report<'a, T> {
     log_root: String,
     epoch: u64,
     signer_set: u64,
-    #[serde(skip_serializing_if = "Option::is_none")]
     signers_replaced: Option<Replaced>,
     effective_ms: u64,
     known_ms: u64,
     /// Lookup tag of the operator, or SHA-256 of the document, that was asked about: what else is
     /// proven is no answer.
-    #[serde(skip_serializing_if = "Option::is_none")]
     about: Option<&'a str>,
     /// The answer to the question that the file stores.
-    #[serde(rename = "answer", skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "answer")]
     stored: Option<&'a Answered>,
     /// The answer to that question after the options changed it.
-    #[serde(rename = "answer_to_options", skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "answer_to_options")]
     asked: Option<&'a Answered>,
     proves: &'a [T],
 }

@@ -75,32 +75,30 @@ pub(super) enum Shown {
 }
 
 /// A proven transaction.
+#[serde_with::skip_serializing_none]
 #[derive(Debug, Serialize)]
 pub(super) struct ShownTransaction {
     pub(super) id: String,
     pub(super) contract: String,
     pub(super) method: String,
     pub(super) member: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) about: Option<About>,
     roles: Vec<String>,
     status: &'static str,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) code: Option<String>,
     height: u64,
     time_ms: u64,
 }
 
 /// Proven authorizations.
+#[serde_with::skip_serializing_none]
 #[derive(Debug, Serialize)]
 pub(super) struct ShownAuthorizations {
     /// The operator's lookup tag.
     pub(super) operator: String,
     /// The one member whose authorizations are proven, if not those of all are.
-    #[serde(skip_serializing_if = "Option::is_none")]
     by: Option<String>,
     /// The one authorization that the proof is about, if it is not about all of the operator's.
-    #[serde(skip_serializing_if = "Option::is_none")]
     number: Option<String>,
     /// How many are proven, recorded by then or later.
     recorded: usize,
@@ -112,26 +110,25 @@ pub(super) struct ShownAuthorizations {
     withholdings: Vec<WithholdingAnswer>,
 }
 
+#[serde_with::skip_serializing_none]
 #[derive(Debug, Serialize)]
 pub(super) struct ShownAuthorization {
     pub(super) member: String,
     pub(super) number: String,
     /// The holder's legal name in the issuer's record, if the proof discloses it.
-    #[serde(skip_serializing_if = "Option::is_none")]
     name: Option<String>,
     /// The identifier that the authorization publishes, after its scheme.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) identifier: Option<String>,
     types: Vec<String>,
     roles: Vec<String>,
     consent: bool,
     pub(super) standing: String,
     since_ms: u64,
-    #[serde(skip_serializing_if = "Option::is_none")]
     issuer_left_ms: Option<u64>,
     changes: Vec<ShownChange>,
 }
 
+#[serde_with::skip_serializing_none]
 #[derive(Debug, Serialize)]
 struct ShownChange {
     action: String,
@@ -139,12 +136,10 @@ struct ShownChange {
     phase: Phase,
     recorded_ms: u64,
     effective_ms: u64,
-    #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<String>,
     #[serde(skip)]
     valid_from: String,
     /// The last day of validity that the change recorded.
-    #[serde(skip_serializing_if = "Option::is_none")]
     valid_until: Option<String>,
     /// The issuer's reference of its decision.
     #[serde(skip_serializing_if = "String::is_empty")]

@@ -144,6 +144,7 @@ pub struct StatusRow {
 }
 
 /// What an import found and did: the document of `--json`.
+#[serde_with::skip_serializing_none]
 #[derive(Debug, Default, Serialize)]
 pub struct Report {
     /// The list.
@@ -168,7 +169,6 @@ pub struct Report {
     /// Lines whose city and country were not read, because they are not a complete address.
     pub unaddressed: Vec<u64>,
     /// With `--statuses`: the rows whose status differed from the ledger.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub statuses: Option<Vec<StatusRow>>,
     /// Rows that the ledger did not have.
     pub new: Vec<Understood>,
@@ -195,7 +195,6 @@ pub struct Report {
     /// Rows of which it is not known what became of them.
     pub unfinished: usize,
     /// The company names, if the list has any.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub names: Option<Names>,
 }
 
