@@ -14,7 +14,8 @@ use precinto_protocol::{
     aeo::{
         Alias, Date, Person,
         withholding::{
-            ChangeWithholding, ExtendWithholding, MAX_EXTENSIONS, RecordedWithholding, Withholding,
+            ChangeWithholding, EndedPeriod, ExtendWithholding, MAX_LIFTED_TOGETHER,
+            RecordedWithholding, Withholding,
         },
     },
     hash::Hash,
@@ -63,7 +64,11 @@ fn withhold(host: &mut dyn Host, decision: &Withholding, mra: Option<&str>) -> R
 /// extension.
 fn lift(host: &mut dyn Host, mut decision: Withholding, is_dated: bool) -> Result<()> {
     let open = open(host, &decision.operator, &decision.party)?;
-    let last = open.first().ok_or_else(|| not_withheld(&decision.party))?;
+    let last = &match open.into_iter().next() {
+        Some(last) => last,
+        None if is_dated => reopen_extension(host, &decision)?,
+        None => return Err(not_withheld(&decision.party)),
+    };
     let since = Date::of_ms(last.effective_ms);
     if decision.effective_ms < since.start_ms() {
         let message = format!("the withholding began on {since}, so it cannot end before that day");
@@ -79,32 +84,45 @@ fn lift(host: &mut dyn Host, mut decision: Withholding, is_dated: bool) -> Resul
     lift_extensions(host, last, &decision)
 }
 
+/// Repeats the ended extension that a release concerns, and returns it. Readers recognize a release
+/// by the extension that directly precedes it in the log.
+fn reopen_extension(host: &mut dyn Host, release: &Withholding) -> Result<Withholding> {
+    let starts = periods_after(host, release)?.into_iter().map(|period| period.start);
+    let extension = starts.filter(Withholding::is_automatic).max_by_key(precedence);
+    let extension = extension.ok_or_else(|| not_withheld(&release.party))?;
+    append(host, &extension);
+    Ok(extension)
+}
+
 /// Ends the extensions of a lifted withholding, also those whose release takes effect only later.
 fn lift_extensions(host: &mut dyn Host, lifted: &Withholding, lifting: &Withholding) -> Result<()> {
     for (key, _) in scan::all(host, &keys::extensions(&lifting.operator, &lifting.party)) {
         host.remove(&key);
         let Some(operator) = last_tag(&key) else { continue };
-        let end = lifting.extended_to(operator);
-        let (ended, others): (Vec<_>, Vec<_>) =
-            periods_after(host, &end)?.into_iter().partition(|it| it.is_of(lifted));
-        if ended.is_empty() {
-            continue;
-        }
-        // An event announces the lifting only if it makes the operator eligible now.
-        match ended.iter().any(Period::is_open) && !others.iter().any(Period::is_open) {
-            true => record(host, &end)?,
-            false => append(host, &end),
-        }
-        repeat(host, others)?;
+        end_extension(host, lifted, &lifting.extended_to(operator))?;
     }
     Ok(())
+}
+
+/// Records `end` for an operator's extension of `decided`, unless the extension has ended by then.
+fn end_extension(host: &mut dyn Host, decided: &Withholding, end: &Withholding) -> Result<()> {
+    let (ended, others): (Vec<_>, Vec<_>) =
+        periods_after(host, end)?.into_iter().partition(|period| period.is_of(decided));
+    if ended.is_empty() {
+        return Ok(());
+    }
+    // An event announces the lifting only if it makes the operator eligible now.
+    match ended.iter().any(Period::is_open) && !others.iter().any(Period::is_open) {
+        true => record(host, end)?,
+        false => append(host, end),
+    }
+    repeat(host, others)
 }
 
 /// Appends the periods that a lifting has ended too. Their order keeps each one whole, and the
 /// deciding one last.
 fn repeat(host: &mut dyn Host, mut periods: Vec<Period>) -> Result<()> {
-    let end_ms = |it: &Period| it.end.as_ref().map_or(u64::MAX, |it| it.effective_ms);
-    periods.sort_by_key(|it| (end_ms(it), precedence(&it.start)));
+    periods.sort_by_key(|period| (period.end_ms(), precedence(&period.start)));
     let deciding = periods.pop_if(|it| it.is_open());
     for Period { start, end } in periods {
         append(host, &start);
@@ -129,35 +147,86 @@ fn precedence(withholding: &Withholding) -> (bool, Reverse<u64>) {
 /// Records that a supervisor's withholding covers a linked operator. The contract cannot see the
 /// link: the party's node finds it, also in private records.
 pub(crate) fn extend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    let ExtendWithholding { operator, source, mra, follows } = decode_args(args)?;
+    let ExtendWithholding { operator, source, mra, follows, ended } = decode_args(args)?;
     let context = host.context();
     let signer = author(&context)?;
     let party = &signer.member;
-    let by = Person::of(signer);
     check_follows(host, &operator, party, Some(follows))?;
-    let of_source = open(host, &source, party)?;
-    let decided = of_source.first().filter(|it| !it.is_automatic());
-    let decided = decided.ok_or_else(|| not_withheld(party))?;
+    let decided = decided_period(host, &source, party, ended.map(|it| it.since_ms))?;
+    let until_ms = ended.map_or(u64::MAX, |it| it.until_ms);
+    let decided =
+        decided.filter(|it| until_ms <= it.end_ms()).ok_or_else(|| not_withheld(party))?;
+    if operator == source {
+        return Err(already_withheld(&decided.start));
+    }
     check_partner(host, party, &operator, Some(&mra))?;
-    let open = open(host, &operator, party)?;
-    if let Some(it) = open.iter().find(|it| source_of(it) == source) {
-        return Err(already_withheld(it));
-    }
     let extensions = keys::extensions(&source, party);
-    host.set(&extensions.with(operator.as_bytes()), &[]);
-    if scan::all(host, &extensions).len() > MAX_EXTENSIONS {
-        let message = format!("a withholding extends to at most {MAX_EXTENSIONS} operators");
-        return Err(Rejection::new(code::HISTORY_FULL, message));
+    if decided.is_open() && scan::all(host, &extensions).len() < MAX_LIFTED_TOGETHER {
+        host.set(&extensions.with(operator.as_bytes()), &[]);
     }
-    let extension = Withholding { by, ..decided.extended_to(operator) };
-    match open.first().filter(|it| precedence(it) >= precedence(&extension)) {
-        Some(deciding) => {
-            append(host, &extension);
-            record(host, deciding)?;
-        }
-        None => record(host, &extension)?,
+    let extension = Withholding { by: Person::of(signer), ..decided.start.extended_to(operator) };
+    match ended {
+        None => extend_open(host, &extension)?,
+        Some(ended) => extend_ended(host, &extension, ended, decided.end_ms())?,
     }
     encode_result(&())
+}
+
+/// Records an open extension, and keeps the operator's deciding withholding last in the log.
+fn extend_open(host: &mut dyn Host, extension: &Withholding) -> Result<()> {
+    let open = open(host, &extension.operator, &extension.party)?;
+    if let Some(recorded) = open.iter().find(|it| is_same_decision(it, extension)) {
+        return Err(already_withheld(recorded));
+    }
+    match open.first().filter(|it| precedence(it) >= precedence(extension)) {
+        Some(deciding) => {
+            append(host, extension);
+            record(host, deciding)
+        }
+        None => record(host, extension),
+    }
+}
+
+/// Records an extension for past days, or ends a recorded extension that outlasts its source.
+fn extend_ended(
+    host: &mut dyn Host,
+    extension: &Withholding,
+    EndedPeriod { since_ms, until_ms }: EndedPeriod,
+    source_end_ms: u64,
+) -> Result<()> {
+    let end = Withholding { is_withheld: false, effective_ms: until_ms, ..extension.clone() };
+    if periods_after(host, &end)?.iter().any(|period| period.is_of(extension)) {
+        // Only a supervisor may end an extension before its source.
+        if until_ms < source_end_ms {
+            return Err(already_withheld(extension));
+        }
+    } else if since_ms < until_ms && until_ms <= host.context().time_ms {
+        record(host, extension)?;
+    } else {
+        let message = "an ended extension must end after its start, and not in the future";
+        return Err(Rejection::new(code::EFFECTIVE_TIME_OUT_OF_RANGE, message));
+    }
+    end_extension(host, extension, &end)
+}
+
+/// Returns the period of a supervisor's last withholding of an operator. With `since_ms`, only the
+/// withholdings that took effect at that time count.
+fn decided_period(
+    host: &dyn Host,
+    operator: &Hash,
+    party: &str,
+    since_ms: Option<u64>,
+) -> Result<Option<Period>> {
+    let mut end: Option<Withholding> = None;
+    for entry in decisions(host, operator, party).rev() {
+        let entry = entry?.decision;
+        if !entry.is_withheld {
+            end = end.into_iter().chain([entry]).min_by_key(|it| it.effective_ms);
+        } else if !entry.is_automatic() && since_ms.is_none_or(|it| it == entry.effective_ms) {
+            return Ok(Some(Period { start: entry, end }));
+        }
+    }
+    Ok(None)
 }
 
 fn append(host: &mut dyn Host, decision: &Withholding) {
@@ -239,9 +308,11 @@ fn open(host: &dyn Host, operator: &Hash, party: &str) -> Result<Vec<Withholding
     Ok(open)
 }
 
-/// Returns the operator on which a supervisor decided.
-fn source_of(withholding: &Withholding) -> Hash {
-    withholding.source().unwrap_or(withholding.operator)
+/// Whether two entries stem from one decision of a supervisor. A second decision on the same
+/// operator with the same effective time corrects the first, and so counts as the same.
+fn is_same_decision(first: &Withholding, second: &Withholding) -> bool {
+    let source = |entry: &Withholding| entry.source().unwrap_or(entry.operator);
+    first.effective_ms == second.effective_ms && source(first) == source(second)
 }
 
 /// A withholding or an extension in an operator's log.
@@ -252,11 +323,13 @@ struct Period {
 }
 
 impl Period {
-    /// Whether the period stems from a decision. A second decision from the same time corrects the
-    /// first.
+    /// Whether the period stems from `decision`.
     fn is_of(&self, decision: &Withholding) -> bool {
-        source_of(&self.start) == source_of(decision)
-            && self.start.effective_ms == decision.effective_ms
+        is_same_decision(&self.start, decision)
+    }
+
+    fn end_ms(&self) -> u64 {
+        self.end.as_ref().map_or(u64::MAX, |it| it.effective_ms)
     }
 
     fn is_open(&self) -> bool {

@@ -3,10 +3,11 @@
 //! Every period in which an operator is withheld *implies* the same period for all operators that a
 //! [`search`] reaches.
 //!
-//! The node answers from the implied periods at once. It also records each open one on the ledger,
+//! The node answers from the implied periods at once. It also records each of them on the ledger,
 //! so that proofs and other nodes have it, and so that it outlasts the link.
 
 mod keys;
+mod missing;
 mod periods;
 mod search;
 
@@ -16,14 +17,14 @@ use std::{
 };
 
 use precinto_protocol::{
-    aeo::withholding::{ExtendWithholding, MAX_EXTENSIONS, Withholdings},
+    aeo::withholding::{ExtendWithholding, RecordedWithholding, Withholdings},
     hash::Hash,
 };
 
 pub use self::periods::without_repetitions;
 use self::{
     keys::{Keys, Spellings},
-    periods::{Period, decided_ms, end_ms, is_decided},
+    periods::{Period, is_decided, withholding_at},
     search::{Reached, Search},
 };
 use crate::{Checked, Checker, NameIndex, Register};
@@ -102,20 +103,18 @@ impl Extensions {
             if all.implied_for(&period.start.decision.operator).any(|it| period.is_within(it)) {
                 continue;
             }
-            let is_open_decision = is_decided(period.start) && period.end_ms() == u64::MAX;
-            for Reached { operator, known_ms, release } in search.reached(period) {
+            for Reached { operator, known_ms, releases } in search.reached(period) {
                 if arrangement(register, party, &operator).is_some() {
-                    all.imply(period.implied(operator, known_ms, release));
+                    all.imply(period.implied(operator, known_ms, &releases));
                 }
-                let last = recorded.log(&operator, party).last().map(|it| &it.decision);
-                if let Some(release) = release.filter(|_| is_open_decision)
-                    && last.is_some_and(|it| it.is_withheld && it.source() == Some(period.source))
+                if let Some(release) = releases.last()
+                    && awaits_release(recorded.log(&operator, party), period, release)
                 {
                     dependent.entry(release.decision.operator).or_default().insert(operator);
                 }
             }
         }
-        let missing = missing(&all, register, party);
+        let missing = missing::calls(&all, register, party);
         let extended = Arc::new(Extended { withholdings: Arc::new(all), missing, dependent });
         self.last = Some((revisions(register, checker.names), recorded.clone(), extended.clone()));
         extended
@@ -128,49 +127,18 @@ fn arrangement<'a>(register: &'a Register, party: &str, operator: &Hash) -> Opti
     authorizations.find_map(|it| register.arrangement_with(party, &it.member)).map(|it| &*it.id)
 }
 
-/// Returns a call for each operator with an open implied period that its own log lacks. Another
-/// withholding does not replace that entry, because a backdated lifting of the other would leave a
-/// gap.
-fn missing(all: &Withholdings, register: &Register, party: &str) -> Vec<ExtendWithholding> {
-    let mut earliest = BTreeMap::new();
-    let mut extended = extended(all, party);
-    for period in all.implied().filter(|it| end_ms(*it) == u64::MAX) {
-        let operator = period[0].decision.operator;
-        let Some(source) = period[0].decision.source() else { continue };
-        let Some(decided) = all.log(&source, party).last().filter(|it| is_decided(it)) else {
-            continue;
-        };
-        let since_ms = decided.decision.effective_ms;
-        let log = all.log(&operator, party).iter().rev();
-        let mut open = log.take_while(|it| it.decision.is_withheld);
-        if operator == source || open.any(|it| it.decision.source() == Some(source)) {
-            continue;
+/// Whether a lifting in `log`, at the time of another operator's `release`, would end an extension
+/// of `period`.
+fn awaits_release(
+    log: &[RecordedWithholding],
+    period: &Period<'_>,
+    release: &RecordedWithholding,
+) -> bool {
+    let is_extension = |entry: &RecordedWithholding| entry.decision.source() == Some(period.source);
+    let released_ms = release.decision.effective_ms.max(period.start.decision.effective_ms);
+    is_decided(period.start)
+        && match withholding_at(log, u64::MAX) {
+            Some(open) => period.end_ms() == u64::MAX && is_extension(open),
+            None => withholding_at(log, released_ms).is_some_and(is_extension),
         }
-        let operators = extended.entry(source).or_default();
-        if operators.len() < MAX_EXTENSIONS || operators.contains(&operator) {
-            operators.insert(operator);
-            let best = earliest.entry(operator).or_insert((since_ms, source));
-            *best = (since_ms, source).min(*best);
-        }
-    }
-    let call = |(operator, (_, source))| {
-        let mra = arrangement(register, party, &operator)?.into();
-        let follows = all.log(&operator, party).len().try_into().ok()?;
-        Some(ExtendWithholding { operator, source, mra, follows })
-    };
-    earliest.into_iter().filter_map(call).collect()
-}
-
-/// Returns the operators to which the last decision on each source was ever extended.
-fn extended(all: &Withholdings, party: &str) -> BTreeMap<Hash, BTreeSet<Hash>> {
-    let mut by_source = BTreeMap::<_, BTreeSet<_>>::new();
-    let own = all.logs().flatten().filter(|it| it.decision.party == party);
-    for entry in own.filter(|it| it.decision.is_withheld) {
-        if let Some(source) = entry.decision.source()
-            && entry.recorded_ms >= decided_ms(all.log(&source, party), u64::MAX)
-        {
-            by_source.entry(source).or_default().insert(entry.decision.operator);
-        }
-    }
-    by_source
 }

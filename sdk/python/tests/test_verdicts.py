@@ -94,6 +94,8 @@ class Routes:
         self.refused = {}
         """The questions of each story that a recorded entry made ineligible at the last step."""
         self.extensions = set()
+        self.can_record = False
+        """Whether the channel has a contract that records extensions."""
         self.failures = {}
         """The acts and the failure of each story that has ended, while the others go on."""
 
@@ -110,13 +112,24 @@ class Routes:
         entries = [f"{scheme} {value}" for story in stories for scheme, value in story.identifiers]
         for time in ({}, {"date": PAST.isoformat()}):
             self.party.post("aeo/check", {"entries": entries, **time})
+        if self.can_record:
+            eventually("the extensions are recorded", lambda: self.is_settled(list(expected)))
+        self.follow_feed()
+        self.issuer.get("aeo/mras/south", consistency="linearizable")
+
+    def is_settled(self, numbers):
+        """Whether the ledger has every extension, also those that cover only past days."""
+        times = ({}, {"date": PAST.isoformat()})
+        checks = [self.party.post("aeo/check", {"entries": numbers, **time}) for time in times]
+        return not any(row.get("withheld", {}).get("unrecorded") for it in checks for row in it["rows"])
+
+    def follow_feed(self):
         while True:
             page = self.party.get("feed", types="authorization", **self.cursor)
             self.copy |= {it["key"]: it for it in page["items"] if it["kind"] == "authorization"}
             self.cursor = {"after": page["next"]}
             if not page["more"]:
                 break
-        self.issuer.get("aeo/mras/south", consistency="linearizable")
 
     def compare(self, story):
         try:
@@ -256,6 +269,7 @@ def test_every_route_gives_one_verdict_whatever_the_issuer_does(network, tmp_pat
                 for member in (ISSUER, PARTY, "pe-sunat"):
                     run(network, member, "admin", f"proposal vote {proposal} yes")
                 eventually("the upgrade", lambda it=proposal: is_enacted(accounts[2], it))
+                routes.can_record = True
             routes.follow(stories)
             if node := RESTARTS.get(step):
                 network.kill(node)

@@ -208,7 +208,10 @@ class Story:
         if not (number := self.pick(it for it, row in self.seen.items() if "withheld" in row)):
             return None
         holder = self.granted[number].holder
-        self.party.commit("aeo/withholdings/lift", number=number, **{"class": "examination"})
+        dated = {}
+        if self.decided.get(holder) == -1 and self.random.random() < 0.5:
+            dated = {"effective": (PAST + timedelta(days=self.random.choice([-2, 2]))).isoformat()}
+        self.party.commit("aeo/withholdings/lift", number=number, **{"class": "examination"}, **dated)
         if self.decided.pop(holder, None) is None:
             source = self.seen[number]["withheld"]["extends"]
             of_source = next(
@@ -216,7 +219,7 @@ class Story:
             )
             self.released.add((holder, self.granted[of_source].holder))
             self.last_release = (self.granted[of_source].holder, source)
-        return f"lift {number}"
+        return f"lift {number} {dated}"
 
     def keys(self, holder, since, freed):
         aliases = {it: end for (it, of), end in self.aliases.items() if of == holder}

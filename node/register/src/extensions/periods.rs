@@ -41,10 +41,23 @@ pub fn without_repetitions(
     (0..log.len()).filter(|at| repeated(log, *at).is_none()).map(|at| &log[at])
 }
 
-/// Returns the recorded time of the supervisor's last withholding in a log by a time.
-pub(super) fn decided_ms(log: &[RecordedWithholding], by_ms: u64) -> u64 {
-    let mut decisions = without_repetitions(log).filter(|it| is_decided(it));
-    decisions.rfind(|it| it.recorded_ms <= by_ms).map_or(0, |it| it.recorded_ms)
+/// Returns the recorded time of the supervisor's decision from which `start` stems. An extension
+/// can be recorded after later decisions on its source, so a decision with its effective time is
+/// preferred.
+fn decided_ms(of_source: &[RecordedWithholding], start: &RecordedWithholding) -> u64 {
+    let decisions = without_repetitions(of_source).filter(|it| is_decided(it));
+    let earlier = decisions.filter(|it| it.recorded_ms <= start.recorded_ms);
+    let decision = earlier.max_by_key(|it| it.decision.effective_ms == start.decision.effective_ms);
+    decision.map_or(0, |it| it.recorded_ms)
+}
+
+/// Returns the withholding that a log has in force at an effective time.
+pub(super) fn withholding_at(
+    log: &[RecordedWithholding],
+    effective_ms: u64,
+) -> Option<&RecordedWithholding> {
+    let deciding = log.iter().rfind(|it| it.decision.effective_ms <= effective_ms);
+    deciding.filter(|it| it.decision.is_withheld)
 }
 
 /// Returns the effective time at which the liftings among some entries end a period.
@@ -75,7 +88,7 @@ impl<'a> Period<'a> {
                     liftings.push(entry);
                 }
             }
-            let decided_ms = decided_ms(of_source, repeated(log, at).unwrap_or(start).recorded_ms);
+            let decided_ms = decided_ms(of_source, repeated(log, at).unwrap_or(start));
             periods.push(Period { start, liftings, source, decided_ms });
         }
         periods
@@ -107,9 +120,9 @@ impl<'a> Period<'a> {
         &self,
         operator: Hash,
         known_ms: u64,
-        release: Option<&RecordedWithholding>,
+        releases: &[&RecordedWithholding],
     ) -> Vec<RecordedWithholding> {
-        let liftings = self.liftings.iter().copied().chain(release);
+        let liftings = self.liftings.iter().copied().chain(releases.iter().copied());
         let known = liftings.clone().filter(|it| it.recorded_ms <= known_ms);
         if end_ms(known) <= self.start.decision.effective_ms {
             return Vec::new();

@@ -22,7 +22,7 @@ use precinto_protocol::{
 
 use super::{
     keys::{Keys, Link},
-    periods::Period,
+    periods::{Period, end_ms},
 };
 use crate::Register;
 
@@ -31,8 +31,9 @@ pub(super) struct Reached<'a> {
     pub(super) operator: Hash,
     /// The ledger time since which the link is known.
     pub(super) known_ms: u64,
-    /// The release that ends the period for this operator. It may be that of another operator.
-    pub(super) release: Option<&'a RecordedWithholding>,
+    /// The releases that end the period for this operator, oldest first. They may be those of
+    /// another operator, through which this one is linked.
+    pub(super) releases: Vec<&'a RecordedWithholding>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -111,7 +112,7 @@ impl<'a> Search<'a> {
             let mut next = Path { node: node(link.to), known_ms, ..path };
             let entered = (next.node == Node::Operator(link.to)).then_some(link.to);
             for tag in link.identifier.into_iter().chain(entered) {
-                let until_ms = released.get(&tag).map_or(u64::MAX, |it| it.decision.effective_ms);
+                let until_ms = end_ms(released.get(&tag).into_iter().flatten().copied());
                 if until_ms < next.until_ms {
                     next = Path { until_ms, released: Some(tag), ..next };
                 }
@@ -133,8 +134,9 @@ impl<'a> Search<'a> {
                 }
                 Node::Operator(operator) => {
                     if operator != start.operator {
-                        let release = path.released.map(|it| released[&it]);
-                        reached.push(Reached { operator, known_ms: path.known_ms.0, release });
+                        let releases =
+                            path.released.map_or_else(Vec::new, |tag| released[&tag].clone());
+                        reached.push(Reached { operator, known_ms: path.known_ms.0, releases });
                     }
                     (self.keys.of(operator, start.effective_ms), self.neighbours(operator, period))
                 }
@@ -145,18 +147,17 @@ impl<'a> Search<'a> {
         reached
     }
 
-    /// Returns the tags that are released from a period's decision, each with its release.
-    fn released(&mut self, period: &Period<'_>) -> BTreeMap<Hash, &'a RecordedWithholding> {
+    /// Returns the tags that are released from a period's decision, each with its releases.
+    fn released(&mut self, period: &Period<'_>) -> BTreeMap<Hash, Vec<&'a RecordedWithholding>> {
         let releases = self.releases.get(&period.source).into_iter().flatten().copied();
-        let releases = Vec::from_iter(releases.filter(|it| it.recorded_ms > period.decided_ms));
-        let mut released = BTreeMap::new();
-        for release in &releases {
-            released.entry(release.decision.operator).or_insert(*release);
+        let mut released = BTreeMap::<_, Vec<_>>::new();
+        for release in releases.filter(|it| it.recorded_ms > period.decided_ms) {
+            released.entry(release.decision.operator).or_default().push(release);
         }
-        for release in releases {
-            let same = self.keys.same_identifier(release.decision.operator);
+        for (operator, releases) in released.clone() {
+            let same = self.keys.same_identifier(operator);
             for tag in same.iter().filter(|_| !same.contains(&period.source)) {
-                released.entry(*tag).or_insert(release);
+                released.entry(*tag).or_insert_with(|| releases.clone());
             }
         }
         released

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use precinto_protocol::{
     aeo::{
         AeoStatus, Alias, AliasMode, AsOf, Period, Person, PublicIdentifier, ReasonClass, Scheme,
-        withholding::{RecordedWithholding, Withholding, Withholdings},
+        withholding::{EndedPeriod, RecordedWithholding, Withholding, Withholdings},
     },
     hash::Hash,
     identity::KeyId,
@@ -287,4 +287,41 @@ fn a_question_reveals_that_a_retired_alias_was_an_operators_tin() {
     let checked = world.check(HEAD);
     assert!(world.with_checker(|it| extensions.learn(it, [&checked].into_iter())));
     assert_eq!(world.with_checker(|it| extensions.follow(it, BR)).missing.len(), 1);
+}
+
+/// Returns the period of each call that the node must still make.
+fn missing_periods(world: &World) -> Vec<Option<EndedPeriod>> {
+    extended(world).missing.iter().map(|call| call.ended).collect()
+}
+
+#[test]
+fn the_node_records_a_link_that_appears_after_the_lifting() {
+    let mut world = world();
+    decide(&mut world, "A", true, 50);
+    decide(&mut world, "A", false, 60);
+    declare(&mut world, UY, ["B", "A"], None);
+    let ended = Some(EndedPeriod { since_ms: day(50), until_ms: day(60) });
+    assert_eq!(missing_periods(&world), [ended]);
+    extend(&mut world, "A", "B", 50);
+    assert_eq!(missing_periods(&world), [ended], "the extension outlasts its source");
+    let end = decision(&world, "A", false, 60).extended_to(operator(&world, "B"));
+    record(&mut world, end);
+    assert_eq!(missing_periods(&world), []);
+    for released in [55, 52] {
+        extend(&mut world, "A", "B", 50);
+        decide(&mut world, "B", false, released);
+        assert_eq!(missing_periods(&world), []);
+        assert_eq!([released - 1, released].map(|it| withheld(&world, it)), ["A B", "A"]);
+    }
+}
+
+#[test]
+fn the_node_records_any_number_of_extensions() {
+    let mut world = world();
+    decide(&mut world, "A", true, 50);
+    for number in (0..70).map(|index| format!("N{index}")) {
+        world.grant(UY, &number, (Scheme::Aeo, &number), "");
+        declare(&mut world, UY, [&number, "A"], None);
+    }
+    assert_eq!(missing_periods(&world), [None; 70]);
 }

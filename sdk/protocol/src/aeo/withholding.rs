@@ -52,9 +52,9 @@ pub const WITHHOLDING_REVISION: u32 = 4;
 /// limit on the decisions.
 pub const EXTENDING_REVISION: u32 = 5;
 
-/// Extensions of one withholding that the ledger records. Its lifting must have room for an event
-/// about each.
-pub const MAX_EXTENSIONS: usize = 60;
+/// Maximum number of extensions that the contract lifts in the transaction that lifts their source,
+/// which must emit an event for each. The party's node lifts any further extensions afterwards.
+pub const MAX_LIFTED_TOGETHER: usize = 60;
 
 /// The class of an entry that publishes no grounds. Released verifiers require a class that they
 /// know.
@@ -80,6 +80,21 @@ pub struct ExtendWithholding {
     /// The number of the member's decisions on the linked operator that the node saw.
     #[n(3)]
     pub follows: u32,
+    /// The period of an extension that has already ended. `None` extends the source's open
+    /// withholding.
+    #[n(4)]
+    pub ended: Option<EndedPeriod>,
+}
+
+/// The effective times of an extension that has ended, as Unix time in milliseconds.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
+pub struct EndedPeriod {
+    /// The start of the source's withholding.
+    #[n(0)]
+    pub since_ms: u64,
+    /// The end of the source's withholding, or the earlier time of a release that cut the link.
+    #[n(1)]
+    pub until_ms: u64,
 }
 
 /// Arguments of the methods `withhold` and `lift`.

@@ -10,7 +10,7 @@ use precinto_protocol::{
     aeo::{
         AeoStatus, AeoType, AliasMode, AsOf, BenefitAnswer, BenefitQuery, DAY_MS, DeclareAlias,
         ReasonClass, SupplyChainRole,
-        withholding::{ChangeWithholding, ExtendWithholding, MAX_EXTENSIONS},
+        withholding::{ChangeWithholding, EndedPeriod, ExtendWithholding, MAX_LIFTED_TOGETHER},
     },
     call::ContractInput,
     cbor,
@@ -33,6 +33,7 @@ native_and_wasm![
     an_extension_ends_with_its_source_unless_a_supervisor_decided_on_it,
     an_extension_leaves_the_operators_own_periods_alone,
     a_withholding_with_all_its_extensions_can_be_lifted,
+    a_lifted_withholding_extends_for_its_days_until_a_supervisor_releases,
 ];
 
 /// Brazil has authorized operator 1, and has an arrangement with Chile and Uruguay.
@@ -214,8 +215,18 @@ fn decide_on(ledger: &mut MockLedger, method: &str, tag: u8, ms: Option<u64>) {
 
 /// Has Uruguay's node extend the withholding of operator 1.
 fn extend(ledger: &mut MockLedger, tag: u8, follows: u32) -> Result<Vec<u8>, Failure> {
+    extend_for(ledger, tag, follows, None)
+}
+
+fn extend_for(
+    ledger: &mut MockLedger,
+    tag: u8,
+    follows: u32,
+    ended: Option<EndedPeriod>,
+) -> Result<Vec<u8>, Failure> {
     let source = operator(1);
-    let args = ExtendWithholding { operator: operator(tag), source, mra: "mra".into(), follows };
+    let args =
+        ExtendWithholding { operator: operator(tag), source, mra: "mra".into(), follows, ended };
     ledger.call(&[signer("uy-dna", &[Role::Node])], "extend", &args)
 }
 
@@ -267,18 +278,53 @@ fn an_extension_leaves_the_operators_own_periods_alone(ledger: MockLedger) {
 
 fn a_withholding_with_all_its_extensions_can_be_lifted(ledger: MockLedger) {
     let mut ledger = arranged(ledger);
-    for method in ["withhold", "lift"].iter().cycle().take(201) {
+    for method in ["withhold", "lift"].iter().cycle().take(200) {
         decide_on(&mut ledger, method, 1, None);
     }
-    let last = MAX_EXTENSIONS as u8 + 1;
+    let last = MAX_LIFTED_TOGETHER as u8 + 2;
+    let since_ms = ledger.time_ms;
+    decide_on(&mut ledger, "withhold", 1, Some(since_ms));
     for tag in 2..=last {
         grant(&mut ledger, tag);
         extend(&mut ledger, tag, 0).expect("extended");
     }
-    grant(&mut ledger, last + 1);
-    assert_eq!(code_of(extend(&mut ledger, last + 1, 0)), code::HISTORY_FULL);
-    decide_on(&mut ledger, "lift", 1, None);
-    assert!((1..=last).all(|tag| reason(&ledger, "uy-dna", tag, None) == "due"));
+    ledger.time_ms += DAY_MS;
+    let until_ms = ledger.time_ms;
+    let ended = Some(EndedPeriod { since_ms, until_ms });
+    assert_eq!(code_of(extend_for(&mut ledger, last, 1, ended)), code::ALREADY_WITHHELD);
+    decide_on(&mut ledger, "lift", 1, Some(until_ms));
+    assert!((1..last).all(|tag| reason(&ledger, "uy-dna", tag, None) == "due"));
+    assert_eq!(reason_at(&ledger, last, until_ms), "withheld");
+    extend_for(&mut ledger, last, 1, ended).expect("lifted by the node");
+    assert_eq!([since_ms, until_ms].map(|ms| reason_at(&ledger, last, ms)), ["withheld", "due"]);
+}
+
+fn a_lifted_withholding_extends_for_its_days_until_a_supervisor_releases(ledger: MockLedger) {
+    let mut ledger = arranged(ledger);
+    grant(&mut ledger, 2);
+    ledger.time_ms += 30 * DAY_MS;
+    let now_ms = ledger.time_ms;
+    let ago = |days: u64| now_ms - days * DAY_MS;
+    let withheld = |ledger: &MockLedger| {
+        Vec::from_iter((0..12).filter(|days| reason_at(ledger, 2, ago(*days)) == "withheld"))
+    };
+    for (method, tag, days) in
+        [("withhold", 1, 10), ("lift", 1, 7), ("withhold", 2, 3), ("lift", 2, 2)]
+    {
+        decide_on(&mut ledger, method, tag, Some(ago(days)));
+    }
+    let period = |since, until| Some(EndedPeriod { since_ms: ago(since), until_ms: ago(until) });
+    for beyond_the_source in [None, period(11, 7), period(10, 6)] {
+        assert_eq!(code_of(extend_for(&mut ledger, 2, 2, beyond_the_source)), code::NOT_WITHHELD);
+    }
+    extend_for(&mut ledger, 2, 2, period(10, 7)).expect("extended");
+    assert_eq!(withheld(&ledger), [3, 8, 9, 10]);
+    for effective_ms in [None, Some(ago(3))] {
+        let refused = ledger.call(&supervisor("uy-dna"), "lift", &args(2, effective_ms));
+        assert_eq!(code_of(refused), code::NOT_WITHHELD);
+    }
+    decide_on(&mut ledger, "lift", 2, Some(ago(9)));
+    assert_eq!(withheld(&ledger), [3, 10]);
 }
 
 #[test]

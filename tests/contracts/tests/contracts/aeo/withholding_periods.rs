@@ -60,6 +60,7 @@ impl Firm {
                     source: operator(source),
                     mra: "mra".into(),
                     follows,
+                    ended: None,
                 };
                 self.ledger.call(&[signer("uy-dna", &[Role::Node])], "extend", &args).is_ok()
             };
@@ -71,7 +72,16 @@ impl Firm {
     /// extension.
     fn lift(&mut self, tag: u8, day: u64) {
         let open = self.periods.iter().filter(|it| it.operator == tag && it.days.end == OPEN);
-        let deciding = open.min_by_key(|it| (it.source != tag, it.days.start));
+        let extensions = self.periods.iter().filter(|it| it.operator == tag && it.source != tag);
+        let ended = Vec::from_iter(extensions.filter(|it| it.days.end > day.max(it.days.start)));
+        let first_ended = ended.iter().copied().min_by_key(|it| it.days.start);
+        let deciding = open.min_by_key(|it| (it.source != tag, it.days.start)).or(first_ended);
+        // The choice between two ended extensions from the same day is not specified.
+        if let Some(first) = deciding.filter(|it| it.days.end != OPEN)
+            && ended.iter().any(|it| it.days.start == first.days.start && it.source != first.source)
+        {
+            return;
+        }
         let lifted =
             deciding.filter(|it| it.days.start <= day).map(|it| (it.source, it.days.start));
         assert_eq!(self.decide("lift", tag, day), lifted.is_some());
