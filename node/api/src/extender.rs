@@ -40,15 +40,15 @@ use crate::{
 };
 
 /// Interval at which the task looks for missing extensions.
-const LOOK_EVERY: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Longest wait of a request for the recording of extensions.
 const RECORD_WAIT: Duration = Duration::from_secs(2);
 
 /// Pause before a call is repeated, so that a refusal cannot fill the ledger.
-const PAUSE: Duration = Duration::from_secs(5);
+const RETRY_PAUSE: Duration = Duration::from_secs(5);
 
-/// Calls that one attempt submits.
+/// Maximum number of calls that one attempt submits.
 const MAX_CALLS: usize = 100;
 
 /// Whether a request needs the names in the private records.
@@ -65,7 +65,8 @@ pub(crate) enum Naming {
 /// The register at one state of the ledger, with the removals that apply to it. The indexes wait
 /// for this to be dropped before they follow the ledger.
 pub(crate) struct Snapshot {
-    /// Present also if only the extensions needed them, whatever the caller may read.
+    /// The name index. It may be present only because the extensions needed it, so a route must
+    /// still check whether its caller may read names.
     pub(crate) names: Option<Held<NameIndex>>,
     pub(crate) register: Held<Register>,
     pub(crate) removals: Removals,
@@ -81,7 +82,7 @@ pub(crate) struct Extender {
     /// extension.
     has_decided: AtomicBool,
     extensions: Arc<Mutex<Extensions>>,
-    /// The calls of the last [`PAUSE`], with their times. The lock is held during an attempt.
+    /// The calls of the last [`RETRY_PAUSE`], with their times. The lock is held during an attempt.
     submitted: Mutex<Vec<(ExtendWithholding, Instant)>>,
 }
 
@@ -104,7 +105,7 @@ impl Extender {
         let weak = Arc::downgrade(&extender);
         tokio::spawn(async move {
             loop {
-                sleep(LOOK_EVERY).await;
+                sleep(POLL_INTERVAL).await;
                 let Some(it) = weak.upgrade().filter(|_| heights.has_changed().is_ok()) else {
                     return;
                 };
@@ -113,7 +114,7 @@ impl Extender {
                 {
                     let detail = error.problem().detail;
                     tracing::warn!(detail, "failed to extend the withholdings");
-                    sleep(PAUSE).await;
+                    sleep(RETRY_PAUSE).await;
                 }
             }
         });
@@ -131,7 +132,8 @@ impl Extender {
         }
     }
 
-    /// Like [`Extender::removals`], with only what the ledger has. It waits for no index.
+    /// Returns the removals and the recorded withholdings, without implied extensions. Unlike
+    /// [`Extender::removals`], this method waits for no index.
     pub(crate) async fn recorded(&self) -> Result<Removals, ApiError> {
         let member = self.node.member();
         let former = self.node.former_members().await?;
@@ -156,14 +158,14 @@ impl Extender {
         self.read(naming).await
     }
 
-    /// Tries for a short time to record the missing extensions. The task repeats and reports what
-    /// fails here.
+    /// Tries for a short time to record the missing extensions. After a failure, the background
+    /// task retries and logs the error.
     pub(crate) async fn settle(&self) {
         timeout(RECORD_WAIT, self.record()).await.ok();
     }
 
-    /// Lets the extensions [`learn`](Extensions::learn) from a question. Returns whether that may
-    /// change an answer.
+    /// Lets the extensions [learn](Extensions::learn) the links that a query reveals. Returns
+    /// whether a new link may change the query's result.
     pub(crate) async fn learn(&self, learn: impl FnOnce(&mut Extensions) -> bool) -> bool {
         learn(&mut *self.extensions.lock().await) && self.has_decided.load(Ordering::Relaxed)
     }
@@ -232,8 +234,8 @@ impl Extender {
             && revision(&*self.node).await? >= EXTENDING_REVISION)
     }
 
-    /// Submits the missing extensions, and waits for their outcomes. The contract refuses what
-    /// another node was first to record.
+    /// Submits the missing extensions, and waits for their outcomes. The contract refuses an
+    /// extension that another node has recorded first.
     async fn record(&self) -> Result<(), ApiError> {
         let mut submitted = self.submitted.lock().await;
         self.recorded().await?;
@@ -249,7 +251,7 @@ impl Extender {
             method: "extend".into(),
             args: cbor::encode(args),
         };
-        submitted.retain(|it| it.1.elapsed() < PAUSE);
+        submitted.retain(|it| it.1.elapsed() < RETRY_PAUSE);
         let new = extended.missing.iter().filter(|it| submitted.iter().all(|old| old.0 != **it));
         let new = Vec::from_iter(new.take(MAX_CALLS));
         if new.is_empty() {
@@ -258,7 +260,7 @@ impl Extender {
         submitted.extend(new.iter().map(|it| ((*it).clone(), Instant::now())));
         let ids = self.node.call_own(new.into_iter().map(call).collect()).await;
         let ids = ids.into_iter().collect::<Result<_, _>>()?;
-        self.node.wait(ids, Wait { attested: false, within: PAUSE }).await?;
+        self.node.wait(ids, Wait { attested: false, within: RETRY_PAUSE }).await?;
         Ok(())
     }
 }

@@ -29,32 +29,46 @@ use self::{
 };
 use crate::{Checked, Checker, NameIndex, Register};
 
-/// The decisions with everything that they imply for one party.
+/// The recorded decisions, with the extensions that they imply for one party.
 #[derive(Default)]
 pub struct Extended {
     /// All recorded decisions, and the party's implied periods.
     pub withholdings: Arc<Withholdings>,
     /// The extensions that the party's node must still record.
     pub missing: Vec<ExtendWithholding>,
-    /// The recorded extensions whose operators are linked with their sources only through a
-    /// released operator, by that one.
+    /// Maps each released operator to the operators that must be released too, because their only
+    /// link with the source passes through it.
     pub dependent: BTreeMap<Hash, BTreeSet<Hash>>,
 }
 
 /// The revisions of the register, of its arrangements and of the names.
-type Revisions = ((u64, u64), usize, Option<u64>);
-
-fn revisions(register: &Register, names: Option<&NameIndex>) -> Revisions {
-    let acceptances = register.mras().iter().map(|it| it.acceptances.len()).sum();
-    (register.identities(), acceptances, names.map(NameIndex::revision))
+#[derive(PartialEq)]
+struct Revisions {
+    identities: (u64, u64),
+    acceptances: usize,
+    names: Option<u64>,
 }
 
-/// Follows the register, the names and the decisions.
+fn revisions(register: &Register, names: Option<&NameIndex>) -> Revisions {
+    Revisions {
+        identities: register.identities(),
+        acceptances: register.mras().iter().map(|mra| mra.acceptances.len()).sum(),
+        names: names.map(NameIndex::revision),
+    }
+}
+
+/// A result of [`Extensions::follow`], with the inputs from which it was computed.
+struct CachedResult {
+    revisions: Revisions,
+    recorded: Arc<Withholdings>,
+    extended: Arc<Extended>,
+}
+
+/// Computes the extensions, and caches them until the register, the names or the decisions change.
 #[derive(Default)]
 pub struct Extensions {
     spellings: Spellings,
-    /// The last result, after what it was computed from.
-    last: Option<(Revisions, Arc<Withholdings>, Arc<Extended>)>,
+    last: Option<CachedResult>,
 }
 
 impl Extensions {
@@ -65,13 +79,15 @@ impl Extensions {
         names: Option<&NameIndex>,
         recorded: &Arc<Withholdings>,
     ) -> Option<Arc<Extended>> {
-        let (followed, decisions, extended) = self.last.as_ref()?;
-        let holds = *followed == revisions(register, names) && Arc::ptr_eq(decisions, recorded);
-        holds.then(|| extended.clone())
+        let last = self.last.as_ref()?;
+        let is_current =
+            last.revisions == revisions(register, names) && Arc::ptr_eq(&last.recorded, recorded);
+        is_current.then(|| last.extended.clone())
     }
 
-    /// Learns the links that the identifiers of some results reveal, where the ledger and the
-    /// records have only tags. Returns whether any is new, so that the results may be out of date.
+    /// Learns links from the identifiers in the results of a check. The ledger may have these
+    /// identifiers only as unrelated tags. Returns whether any link is new, in which case the
+    /// results may be out of date.
     pub fn learn<'a>(
         &mut self,
         checker: &Checker<'_>,
@@ -85,8 +101,8 @@ impl Extensions {
         is_new
     }
 
-    /// Extends the withholdings of `party` among the checker's recorded ones. The checker needs all
-    /// names that the node has.
+    /// Computes the extensions of the recorded withholdings of `party`. The checker must have the
+    /// node's whole name index.
     pub fn follow(&mut self, checker: &Checker<'_>, party: &str) -> Arc<Extended> {
         self.spellings.follow(checker);
         let register = checker.register;
@@ -116,7 +132,11 @@ impl Extensions {
         }
         let missing = missing::calls(&all, register, party);
         let extended = Arc::new(Extended { withholdings: Arc::new(all), missing, dependent });
-        self.last = Some((revisions(register, checker.names), recorded.clone(), extended.clone()));
+        self.last = Some(CachedResult {
+            revisions: revisions(register, checker.names),
+            recorded: recorded.clone(),
+            extended: extended.clone(),
+        });
         extended
     }
 }
@@ -127,8 +147,8 @@ fn arrangement<'a>(register: &'a Register, party: &str, operator: &Hash) -> Opti
     authorizations.find_map(|it| register.arrangement_with(party, &it.member)).map(|it| &*it.id)
 }
 
-/// Whether a lifting in `log`, at the time of another operator's `release`, would end an extension
-/// of `period`.
+/// Whether the operator of `log` still has an extension of `period` that another operator's
+/// `release` should end too.
 fn awaits_release(
     log: &[RecordedWithholding],
     period: &Period<'_>,

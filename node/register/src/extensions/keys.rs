@@ -22,7 +22,7 @@ use precinto_records::equivalent_identifier;
 
 use crate::{Checker, Links, links::read, register::Entry};
 
-/// A step to a key or an operator.
+/// An edge of the graph of operators and keys.
 #[derive(Clone, Copy)]
 pub(super) struct Link {
     pub(super) to: Hash,
@@ -49,23 +49,23 @@ struct Key {
     is_own: bool,
 }
 
-/// Returns the tags of an identifier's spellings, its own first. The flag is false for those of a
-/// branch's head office.
+/// Returns the tags of an identifier's spellings, starting with the identifier's own tag. Each tag
+/// has a flag, which is false if the tag belongs to the head office of a branch.
 fn spellings(checker: &Checker<'_>, identifier: &(Scheme, String)) -> Vec<(Hash, bool)> {
     let same = 1 + usize::from(equivalent_identifier(identifier.0, &identifier.1).is_some());
     checker.tags_of(identifier).into_iter().enumerate().map(|(at, it)| (it, at < same)).collect()
 }
 
-/// Finds the authorizations whose identifiers spell a tag. It never forgets one, so its results are
-/// only candidates.
+/// An index from a tag to the authorizations with an identifier that can be spelt as that tag.
+/// Entries are never removed, so the results are only candidates.
 #[derive(Default)]
 pub(super) struct Spellings {
     /// For each entry of the register, a digest of the identifiers that are indexed.
     indexed: Vec<u64>,
-    /// The first bytes of a spelling's tag, and the entry.
+    /// Pairs of the first bytes of a spelling's tag and the position of an entry in the register.
     entries: BTreeSet<(u64, usize)>,
-    /// The pairs of tags that questions have shown to be spellings, in both orders, with the flag
-    /// of [`spellings`].
+    /// The pairs of tags that queries have shown to be spellings of one identifier, in both orders,
+    /// each with the flag of [`spellings`].
     taught: BTreeMap<Hash, BTreeMap<Hash, bool>>,
 }
 
@@ -74,8 +74,8 @@ fn prefix(tag: &Hash) -> u64 {
 }
 
 impl Spellings {
-    /// Notes the spellings of an identifier that somebody asked about. The ledger must know its
-    /// tag, which bounds their number. Only tags are kept. Returns whether they are new.
+    /// Stores the tags of the spellings of a queried identifier, and returns whether any is new.
+    /// The identifier's tag must be on the ledger, which bounds the memory that queries can use.
     pub(super) fn learn(&mut self, checker: &Checker<'_>, identifier: &(Scheme, String)) -> bool {
         let all = spellings(checker, identifier);
         let asked = all[0].0;
@@ -153,7 +153,7 @@ impl<'a> Keys<'a> {
         holders
     }
 
-    /// Returns the keys that questions have shown to be spellings of a key.
+    /// Returns the keys that queries have shown to be spellings of `key`.
     pub(super) fn taught(&self, key: Hash) -> Vec<Link> {
         let others = self.spellings.taught.get(&key).into_iter().flat_map(BTreeMap::keys);
         others.map(|it| Link::direct(*it, 0)).collect()
@@ -208,7 +208,8 @@ impl<'a> Keys<'a> {
             let published = alias.identifier.as_ref().and_then(spelt).unwrap_or_default();
             let tags = [&[(alias.alias, true)], &published[..]].concat();
             let periods = alias.periods.iter();
-            // Another receiver's translation holds only at its own border.
+            // An alias that another member declared as a receiver applies only at that member's
+            // border.
             for period in
                 periods.filter(|it| it.mode != AliasMode::Receiver || alias.member == self.party)
             {

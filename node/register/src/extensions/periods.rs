@@ -5,10 +5,11 @@ use precinto_protocol::{
     hash::Hash,
 };
 
-/// One withholding or extension, with what ends it.
+/// One withholding or extension, with the liftings that end it.
 pub(super) struct Period<'a> {
     pub(super) start: &'a RecordedWithholding,
-    /// The later liftings that end the period, each earlier than the one before it.
+    /// The liftings that end the period, in the order of their recording. Each has an earlier
+    /// effective time than the previous one.
     liftings: Vec<&'a RecordedWithholding>,
     /// The operator on which a supervisor decided.
     pub(super) source: Hash,
@@ -21,8 +22,9 @@ pub(super) fn is_decided(entry: &RecordedWithholding) -> bool {
     entry.decision.is_withheld && !entry.decision.is_automatic()
 }
 
-/// Returns the entry that the entry at a position repeats. After a lifting or an extension, the
-/// contract repeats the operator's other withholdings, and such a repetition is no decision.
+/// Returns the original of the entry at position `at`, if that entry is a repetition. After a
+/// lifting or an extension, the contract repeats the operator's other withholdings, and such a
+/// repetition is not a new decision.
 fn repeated(log: &[RecordedWithholding], at: usize) -> Option<&RecordedWithholding> {
     let follows_directly = |at: usize| at > 0 && log[at - 1].recorded_ms == log[at].recorded_ms;
     if !follows_directly(at) {

@@ -42,7 +42,8 @@ enum Node {
     Key(Hash),
 }
 
-/// A path to a node. The greatest path withholds longest, and among those is known first.
+/// A path to a node of the graph. Paths are ordered so that the greatest one withholds the longest.
+/// Among equal periods, the greatest path is the one that was known first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Path {
     /// The earliest effective time of a release on the path.
@@ -50,7 +51,7 @@ struct Path {
     /// The ledger time since which every link on the path is known.
     known_ms: Reverse<u64>,
     node: Node,
-    /// The tag with that release.
+    /// The tag of the operator whose release sets `until_ms`.
     released: Option<Hash>,
 }
 
@@ -63,13 +64,13 @@ struct Recorded {
     until_ms: u64,
 }
 
-/// What the searches for all periods of one party share.
+/// The graph that the searches for all periods of one party share.
 pub(super) struct Search<'a> {
     register: &'a Register,
     keys: Keys<'a>,
     /// The releases from each source.
     releases: BTreeMap<Hash, Vec<&'a RecordedWithholding>>,
-    /// The extensions of each operator, and from it.
+    /// The links that recorded extensions state, in both directions, by operator.
     recorded: BTreeMap<Hash, Vec<Recorded>>,
 }
 

@@ -14,7 +14,7 @@ pub struct Withholdings {
     logs: BTreeMap<Hash, BTreeMap<MemberId, Vec<RecordedWithholding>>>,
     /// The recorded times, in the order of [`Withholdings::push`].
     recorded: Vec<u64>,
-    /// See [`Withholdings::imply`].
+    /// The [implied](Withholdings::imply) periods of each operator.
     implied: BTreeMap<Hash, Vec<Vec<RecordedWithholding>>>,
 }
 
@@ -68,9 +68,9 @@ impl Withholdings {
         Withholdings { logs, recorded: self.recorded.clone(), implied: BTreeMap::new() }
     }
 
-    /// Returns the party's decision on an operator: the last recorded one that
-    /// [applies](RecordedWithholding::applies), unless that does not withhold and an implied period
-    /// does.
+    /// Returns the party's decision on an operator, which is the last recorded one that
+    /// [applies](RecordedWithholding::applies). If no recorded withholding is in force, an implied
+    /// one takes precedence.
     pub fn deciding(
         &self,
         operator: &Hash,
@@ -104,7 +104,7 @@ impl Withholdings {
         strongest(all, |it| (it.decision.operator != own, it.decision.operator))
     }
 
-    /// Returns each extension that a supervisor lifted by itself, with that lifting.
+    /// Returns each extension from which a supervisor released the operator, with the release.
     pub fn releases(
         &self,
         operator: &Hash,
