@@ -8,7 +8,12 @@ use axum::{
     http::StatusCode,
     response::{IntoResponse, Response},
 };
-use precinto_protocol::outcome::{Outcome, Status};
+use precinto_protocol::{
+    aeo,
+    outcome::{Outcome, Status},
+};
+use precinto_wire::ledger::AsKnown;
+pub(crate) use precinto_wire::ledger::AsOf;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
@@ -16,7 +21,7 @@ use crate::{
     clock::now_ms,
     error::ApiError,
     http::limits::{DEFAULT_WAIT, MAX_WAIT},
-    ports::port::{Consistency, CutOff, NodePort, TransactionView, Wait},
+    ports::port::{Consistency, NodePort, TransactionView, Wait},
 };
 
 /// Status and details of a transaction, as known to a node.
@@ -86,7 +91,8 @@ pub(crate) struct OnBehalfAnswer {
 }
 
 impl TransactionAnswer {
-    /// Qualifies the status `unknown` if the node has only the blocks from height `first` on.
+    /// Adds the code `history-not-held` to the status `unknown` if the node lacks the blocks before
+    /// height `first`.
     pub(crate) fn searched_from(mut self, first: u64) -> TransactionAnswer {
         if first > 1 && self.status == Status::Unknown.to_string() {
             self.code = Some(crate::codes::HISTORY_NOT_HELD.into());
@@ -97,7 +103,7 @@ impl TransactionAnswer {
         self
     }
 
-    /// Whether the status can no longer change; otherwise the answer is "accepted" (202).
+    /// Whether the status can no longer change. Otherwise the HTTP status is 202 Accepted.
     pub(crate) fn is_final(&self) -> bool {
         self.status != Status::Pending.to_string() && self.status != Status::Unknown.to_string()
     }
@@ -174,12 +180,12 @@ pub(crate) struct WaitParams {
 pub(crate) enum WaitFor {
     /// A final status as this node executed it.
     Committed,
-    /// That as many members as the channel asks for signed a history with it.
+    /// As many members as the channel requires have signed a history that contains the transaction.
     Attested,
 }
 
 impl WaitParams {
-    /// What to wait for; `None` for nothing.
+    /// Validates the parameters, and returns the wait; `None` if the client does not wait.
     pub(crate) fn limit(&self) -> Result<Option<Wait>, ApiError> {
         let limit = self.timeout_ms.map_or(DEFAULT_WAIT, Duration::from_millis);
         match self.wait {
@@ -216,40 +222,51 @@ impl From<ConsistencyParam> for Consistency {
     }
 }
 
-/// The ledger state on which a response is based.
-#[derive(Debug, Clone, Copy, Serialize, ToSchema)]
-pub(crate) struct AsOf {
-    /// Height of the state that was read.
-    pub(crate) height: u64,
-    /// Ledger time of that height, Unix time in milliseconds.
-    pub(crate) time_ms: u64,
-    /// Age of that state by this node's clock, in milliseconds. An idle ledger writes a block at
-    /// least every minute.
-    pub(crate) age_ms: u64,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) cut_off: Option<CutOff>,
+/// The methods of [`AsOf`] that need the node or the protocol, on which `precinto-wire` does not
+/// depend.
+pub(crate) trait AsOfExt: Sized {
+    /// Describes the state at a height with its ledger time.
+    fn new(node: &dyn NodePort, height: u64, time_ms: u64) -> Self;
+
+    /// Describes the state at this node's newest block. Any later read is at least that recent.
+    async fn newest(node: &dyn NodePort) -> Result<Self, ApiError>;
+
+    /// Returns the effective and the recorded time of a query for the present.
+    fn present(self) -> aeo::AsOf;
 }
 
-impl AsOf {
-    /// As of a height and its ledger time.
-    pub(crate) fn new(node: &dyn NodePort, height: u64, time_ms: u64) -> AsOf {
+impl AsOfExt for AsOf {
+    fn new(node: &dyn NodePort, height: u64, time_ms: u64) -> AsOf {
         AsOf { height, time_ms, age_ms: now_ms().saturating_sub(time_ms), cut_off: node.cut_off() }
     }
 
-    /// Returns the time that a query means by "now": the ledger's, which stands still while the
-    /// node is cut off.
-    pub(crate) fn now_ms(self) -> u64 {
-        self.cut_off.map_or(self.time_ms, |it| it.now_ms.max(self.time_ms))
-    }
-
-    /// Returns the effective and the recorded time of a query for the present.
-    pub(crate) fn present(self) -> precinto_protocol::aeo::AsOf {
-        precinto_protocol::aeo::AsOf { effective_ms: self.now_ms(), recorded_ms: self.time_ms }
-    }
-
-    /// As of this node's newest block: what is read afterwards is at least that new.
-    pub(crate) async fn newest(node: &dyn NodePort) -> Result<AsOf, ApiError> {
+    async fn newest(node: &dyn NodePort) -> Result<AsOf, ApiError> {
         let status = node.status().await?;
         Ok(AsOf::new(node, status.height, status.time_ms))
+    }
+
+    fn present(self) -> aeo::AsOf {
+        aeo::AsOf { effective_ms: self.now_ms(), recorded_ms: self.time_ms }
+    }
+}
+
+/// The conversions between [`AsKnown`] and the protocol's pair of times.
+pub(crate) trait AsKnownExt {
+    /// Combines a ledger state with the requested times. The recorded time is capped at the time of
+    /// that state, which contains nothing later.
+    fn new(as_of: AsOf, requested: aeo::AsOf) -> Self;
+
+    /// Returns the effective and the recorded time.
+    fn times(self) -> aeo::AsOf;
+}
+
+impl AsKnownExt for AsKnown {
+    fn new(as_of: AsOf, requested: aeo::AsOf) -> AsKnown {
+        let known_ms = requested.recorded_ms.min(as_of.time_ms);
+        AsKnown { as_of, effective_ms: requested.effective_ms, known_ms }
+    }
+
+    fn times(self) -> aeo::AsOf {
+        aeo::AsOf { effective_ms: self.effective_ms, recorded_ms: self.known_ms }
     }
 }

@@ -96,3 +96,54 @@ impl FoundIrregularity {
         }
     }
 }
+
+/// The operators, the goods, the route and the irregularities of a control result. Withheld fields
+/// are left out.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct ControlSubject {
+    /// The operators, as the document has them.
+    pub operators: Vec<ControlledOperator>,
+    /// The declared HS codes, each once, in the order of the lines.
+    pub hs: Vec<String>,
+    /// The declared countries of origin, each once, in the order of the lines.
+    pub origins: Vec<String>,
+    /// The description of the goods of the first line.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub description: Option<String>,
+    /// The route and the irregularities.
+    #[serde(flatten)]
+    pub outline: ResultOutline,
+}
+
+/// An operator that a control result names.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct ControlledOperator {
+    /// Role in the consignment, such as `exporter`.
+    pub role: Option<String>,
+    /// Identifier scheme.
+    pub scheme: Option<String>,
+    /// The identifier.
+    pub value: String,
+}
+
+impl ControlSubject {
+    /// Reads the part of a document that the caller may read.
+    pub fn of(document: &Value) -> ControlSubject {
+        let entries = |list: &str| document[list].as_array().into_iter().flatten();
+        let distinct = |field: &str| {
+            let mut seen = std::collections::BTreeSet::new();
+            let values = entries("lines").filter_map(|line| line[field].as_str());
+            values.filter(|it| seen.insert(*it)).map(str::to_owned).collect()
+        };
+        let operators =
+            entries("operators").filter_map(|it| ControlledOperator::deserialize(it).ok());
+        let description = document["lines"][0]["description"].as_str().map(str::to_owned);
+        ControlSubject {
+            operators: operators.collect(),
+            hs: distinct("hs"),
+            origins: distinct("origin"),
+            description,
+            outline: ResultOutline::of(document),
+        }
+    }
+}

@@ -12,97 +12,38 @@ use precinto_protocol::{
 };
 use precinto_records::RecordType;
 use precinto_register::{Checked, Checker, Finding, FindingLinks, Holder, Linked, Named, View};
-use serde::Serialize;
-use utoipa::ToSchema;
+use precinto_wire::findings::{FindingAnswer, Measures, Unpermitted};
 
 use crate::{
     access::auth::Caller,
     error::ApiError,
     extender::Extender,
     http::limits::INDEX_WAIT,
-    model::AsOf,
+    model::{AsOf, AsOfExt},
     ports::{port::NodePort, reader::Reader, records::RecordsPort, search::SearchPort},
     routes::records::check_reader,
 };
 
-/// A control result with an irregularity.
-#[derive(Serialize, ToSchema)]
-pub(crate) struct FindingAnswer {
-    /// Id of the member that owns the result.
-    member: String,
-    /// Id of the record of type `control-result`.
-    id: String,
-    /// Number of the version, which is the newest unless the finding is replaced.
-    version: u32,
-    /// Time at which the ledger recorded that version, Unix time in milliseconds.
-    recorded_ms: u64,
-    /// Time of the control, Unix time in milliseconds; the start of its month if the time is
-    /// withheld.
-    controlled_ms: u64,
-    /// Day of that time where the control took place, `YYYY-MM-DD`.
-    #[schema(required = false)]
-    controlled_on: String,
-    /// Present and true if the time is withheld. Only the month of `controlled_on` is then known.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    #[schema(required = false)]
-    month_only: bool,
-    /// Whether an irregularity has the severity `serious`.
-    serious: bool,
-    /// Categories of the irregularities, such as `narcotics`.
-    categories: Vec<&'static str>,
-}
-
-impl From<&Finding> for FindingAnswer {
-    fn from(it: &Finding) -> FindingAnswer {
-        FindingAnswer {
-            member: it.key.0.clone(),
-            id: it.key.1.to_string(),
-            version: it.version,
-            recorded_ms: it.recorded_ms,
-            controlled_ms: it.controlled_ms,
-            controlled_on: it.controlled_on.to_string(),
-            month_only: it.is_month_only,
-            serious: it.is_serious,
-            categories: it.categories.iter().map(|it| it.name()).collect(),
-        }
+pub(crate) fn finding_answer(finding: &Finding) -> FindingAnswer {
+    FindingAnswer {
+        member: finding.key.0.clone(),
+        id: finding.key.1.to_string(),
+        version: finding.version,
+        recorded_ms: finding.recorded_ms,
+        controlled_ms: finding.controlled_ms,
+        controlled_on: finding.controlled_on.to_string(),
+        month_only: finding.is_month_only,
+        serious: finding.is_serious,
+        categories: finding.categories.iter().map(|it| it.name().to_owned()).collect(),
     }
 }
 
-/// What became of a firm after a finding on it was replaced.
-#[serde_with::skip_serializing_none]
-#[derive(Serialize, ToSchema)]
-pub(crate) struct Measures {
-    /// Present and true if the result's findings no longer name this holder, as far as the node can
-    /// read them.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    #[schema(required = false)]
-    former: bool,
-    /// With a replaced finding: the time at which this member suspended, revoked or annulled the
-    /// authorization after the result was first recorded, if that decision stands. Unix time in
-    /// milliseconds.
-    suspended_ms: Option<u64>,
-    /// The same for this member's withholding of the holder's benefits.
-    withheld_ms: Option<u64>,
-}
-
-impl From<&Holder> for Measures {
-    fn from(it: &Holder) -> Measures {
-        Measures {
-            former: it.is_former,
-            suspended_ms: it.suspended_ms,
-            withheld_ms: it.withheld_ms,
-        }
+pub(crate) fn measures_against(holder: &Holder) -> Measures {
+    Measures {
+        former: holder.is_former,
+        suspended_ms: holder.suspended_ms,
+        withheld_ms: holder.withheld_ms,
     }
-}
-
-/// The partners whose results are never findings.
-#[derive(Serialize, ToSchema)]
-pub(crate) struct Unpermitted {
-    /// Ids of the partners that share control results, but neither for `mutual-recognition` nor for
-    /// `joint-operation`. Their results are not among the findings.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schema(required = false)]
-    findings_not_permitted: Vec<String>,
 }
 
 /// The links of one channel, shared between requests.
@@ -133,7 +74,8 @@ impl Linking<'_> {
         }
     }
 
-    /// Returns the own authorizations and those of watched operators that a finding names.
+    /// Returns the authorizations that a finding names, if this member issued them or their
+    /// operator is watched.
     pub(crate) fn concerned(&self, it: &Linked, watched: &BTreeSet<Hash>) -> Vec<Named> {
         let concerns = |it: &&Named| it.member == self.party || watched.contains(&it.operator);
         it.named.iter().filter(concerns).cloned().collect()
@@ -150,10 +92,11 @@ impl Linker {
         Linker { node, search, records, extender, links: Mutex::default() }
     }
 
-    /// Reads the current links. The caller must hold neither the register nor the names.
+    /// Calls `read` with the current links. The caller must not hold a guard of the register or of
+    /// the name index.
     ///
     /// # Errors
-    /// `index-incomplete` if the findings or the names are not current `within` that time.
+    /// `index-incomplete` if the findings or the names are still loading after the time `within`.
     pub(crate) async fn read<T>(
         &self,
         within: Duration,
@@ -210,7 +153,8 @@ impl Linker {
         Ok(counts)
     }
 
-    /// Returns the partners whose results raise no alert, for a response that `has_findings`.
+    /// Returns the partners whose results may not raise alerts. The list is empty unless
+    /// `has_findings` is set.
     pub(crate) async fn unpermitted(&self, has_findings: bool) -> Result<Unpermitted, ApiError> {
         let findings_not_permitted =
             if has_findings { self.search.without_alerts().await? } else { Vec::new() };

@@ -5,6 +5,9 @@ use std::sync::Arc;
 
 use axum::{Json, extract::State, http::StatusCode};
 use precinto_protocol::{agreements::Reads, cbor, identity::Role, transaction::TransactionId};
+use precinto_wire::holders::{
+    HolderAnswer, HoldersAnswer, ReadByAnswer, ReadsAnswer, ToldAnswer, ToldReadsAnswer,
+};
 use serde::Serialize;
 use serde_json::json;
 use utoipa::ToSchema;
@@ -18,7 +21,7 @@ use crate::{
     ports::{
         exchange::{
             ExchangeStatus, Holder, LostRecords, OutstandingErasures, Partner, ReadBy, Recovery,
-            ReplacedErasure, Told,
+            Told,
         },
         records::RecordsPort,
     },
@@ -77,79 +80,13 @@ pub(crate) async fn rotate_key(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// The current and former holders of a record.
-#[derive(Serialize, ToSchema)]
-pub(crate) struct HoldersAnswer {
-    /// The holders, sorted by member and node.
-    holders: Vec<HolderAnswer>,
-}
-
-/// A node of a member to which a record was delivered. Times are Unix time in milliseconds.
-#[serde_with::skip_serializing_none]
-#[derive(Serialize, ToSchema)]
-pub(super) struct HolderAnswer {
-    /// Id of the receiving member.
-    member: String,
-    /// Id of the receiving node. Each node has its own copy.
-    node: u64,
-    /// Id of the agreement.
-    agreement: String,
-    /// Time of delivery.
-    given_ms: u64,
-    /// Whether the member has confirmed that its copy matches the notarized record.
-    verified: bool,
-    /// Time at which the member declared on the ledger that the node has erased the record; absent
-    /// until then.
-    destroyed_ms: Option<u64>,
-    /// The order to erase the record's replaced versions, with the node's declaration; absent
-    /// without an order.
-    replaced: Option<ReplacedErasure>,
-    /// Reads of the record at that node, from the access reports that the node notarized and
-    /// delivered, newest first.
-    readers: Vec<ReadByAnswer>,
-}
-
-/// Reads of a record at another member's node.
-#[derive(Serialize, ToSchema)]
-struct ReadByAnswer {
-    #[serde(flatten)]
-    reads: ReadsAnswer,
-    /// End of the period that the access report covers, in ledger time.
-    until_ms: u64,
-    /// Id of the transaction that notarized the access report.
-    transaction: String,
-}
-
-/// Reads of a record: the readers' roles, the purposes and the count.
-#[derive(Serialize, ToSchema)]
-struct ReadsAnswer {
-    /// The content that was read: `document`, or `file` for a file that belongs to the record.
-    #[schema(example = "document")]
-    content: String,
-    /// The readers' roles at their member.
-    #[schema(example = json!(["analyst"]))]
-    roles: Vec<String>,
-    /// Purposes that the covering agreement allowed at the time of the reads; empty if no agreement
-    /// covered the record any more.
-    #[schema(example = json!(["risk-model-training"]))]
-    purposes: Vec<String>,
-    /// Number of reads.
-    count: u32,
-    /// Present and true if an application read the record to train a risk model. Such reads have no
-    /// roles.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    training: bool,
-}
-
-impl From<Reads> for ReadsAnswer {
-    fn from(reads: Reads) -> ReadsAnswer {
-        ReadsAnswer {
-            content: reads.content.to_string(),
-            roles: reads.roles.iter().map(ToString::to_string).collect(),
-            purposes: reads.purposes.iter().map(ToString::to_string).collect(),
-            count: reads.count,
-            training: reads.is_training(),
-        }
+fn reads_answer(reads: Reads) -> ReadsAnswer {
+    ReadsAnswer {
+        content: reads.content.to_string(),
+        roles: reads.roles.iter().map(ToString::to_string).collect(),
+        purposes: reads.purposes.iter().map(ToString::to_string).collect(),
+        count: reads.count,
+        training: reads.is_training(),
     }
 }
 
@@ -159,7 +96,11 @@ impl From<Holder> for HolderAnswer {
             holder;
         let answer = |it: ReadBy| {
             let ReadBy { reads, until_ms, transaction } = it;
-            ReadByAnswer { reads: reads.into(), until_ms, transaction: transaction.to_string() }
+            ReadByAnswer {
+                reads: reads_answer(reads),
+                until_ms,
+                transaction: transaction.to_string(),
+            }
         };
         let readers = readers.into_iter().map(answer).collect();
         HolderAnswer {
@@ -201,47 +142,13 @@ pub(crate) async fn holders(
     Ok(Json(HoldersAnswer { holders: holders.into_iter().map(HolderAnswer::from).collect() }))
 }
 
-/// A partner node's access report for one period, with the proof that the node notarized exactly
-/// this report.
-#[derive(Serialize, ToSchema)]
-pub(crate) struct ToldAnswer {
-    /// Id of the reporting member.
-    member: String,
-    /// Id of the reporting node.
-    node: u64,
-    /// End of the period in ledger time, Unix time in milliseconds.
-    until_ms: u64,
-    /// Reads of the records of the caller's member that were not reported before.
-    reads: Vec<ToldReadsAnswer>,
-    /// The root hash that the transaction notarized.
-    root: String,
-    /// The list of reads as the node delivered it, in hexadecimal. docs/assurance/FORMATS.md
-    /// explains how `root` and `proof` relate to the list.
-    list: String,
-    /// The proof that links `list` to `root`.
-    proof: String,
-}
-
-/// Reads of one record.
-#[derive(Serialize, ToSchema)]
-struct ToldReadsAnswer {
-    /// Record type.
-    #[serde(rename = "type")]
-    #[schema(example = "control-result")]
-    record_type: String,
-    /// Id of the record.
-    id: String,
-    #[serde(flatten)]
-    reads: ReadsAnswer,
-}
-
 impl From<Told> for ToldAnswer {
     fn from(told: Told) -> ToldAnswer {
         let Told { member, reading, list, reads } = told;
         let answer = |it: Reads| ToldReadsAnswer {
             record_type: it.record_type.to_string(),
             id: it.id.to_string(),
-            reads: it.into(),
+            reads: reads_answer(it),
         };
         ToldAnswer {
             member,

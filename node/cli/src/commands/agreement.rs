@@ -12,9 +12,7 @@ use precinto_protocol::{
     records::Category,
 };
 use precinto_records::{FILED, Schema};
-use precinto_wire::agreements::TermChange;
-use serde::Deserialize;
-use serde_json::Value;
+use precinto_wire::{additions, agreements::TermChange};
 
 use super::{aeo::args::names, tx};
 use crate::{
@@ -269,11 +267,12 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
         output::json(&agreement);
         return Ok(());
     }
+    let added: additions::Agreement = agreement.decode()?;
     let Agreement { id, terms, parties } = agreement.value;
     let mut table = Table::new(["AGREEMENT", &id]);
     let mut row = |name: &str, value: String| table.row([name.to_owned(), value]);
-    for (at, share) in terms.shares.iter().enumerate() {
-        row("shared", in_words(share, &agreement.json["terms"]["shares"][at]));
+    for (share, added) in terms.shares.iter().zip(&added.terms.shares) {
+        row("shared", in_words(share, added));
     }
     if terms.shares.is_empty() {
         row("shared", NO_RECORDS.into());
@@ -290,15 +289,14 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
     }
     if let Some(replaced) = terms.replaces {
         row("replaces", replaced);
-        let changes = Option::<Vec<TermChange>>::deserialize(&agreement.json["changes"])?;
-        for change in changes.unwrap_or_default() {
-            row(&format!("  {}", change.effect), change_in_words(&change));
+        for change in added.changes.iter().flatten() {
+            row(&format!("  {}", change.effect), change_in_words(change));
         }
     }
     if terms.two_persons {
         row("approval", "four-eyes approval by each party".into());
     }
-    row("status", status(&agreement.json).into());
+    row("status", status(&added).into());
     for party in &parties {
         row(&format!("party {}", party.member), stands(party));
     }
@@ -307,8 +305,8 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
 }
 
 /// Returns the node's status of an agreement among all its parties, in words.
-fn status(agreement: &Value) -> &str {
-    match agreement["among_all"].as_str().unwrap_or("-") {
+fn status(agreement: &additions::Agreement) -> &str {
+    match agreement.among_all.as_deref().unwrap_or("-") {
         "in-force" => "in force",
         "not-signed" => "not signed by all",
         "not-yet-valid" => "not yet valid",
@@ -353,8 +351,8 @@ fn change_in_words(change: &TermChange) -> String {
     words
 }
 
-/// Says what is shared of one type of record. `sent` is the share as the node sent it.
-fn in_words(share: &Share, sent: &Value) -> String {
+/// Describes the terms for one record type. `added` has the newer fields of `share`.
+fn in_words(share: &Share, added: &additions::Share) -> String {
     let mut words = share.record_type.clone();
     if !share.chapters.is_empty() {
         let chapters: Vec<String> = share.chapters.iter().map(|it| format!("{it:02}")).collect();
@@ -369,7 +367,7 @@ fn in_words(share: &Share, sent: &Value) -> String {
     if !share.aeo_roles.is_empty() {
         words += &format!(", with role {}", share.aeo_roles.join(" or "));
     }
-    if sent["photos"] == true {
+    if added.photos {
         words += ", with photos";
     }
     if !share.withheld.is_empty() {
@@ -386,7 +384,9 @@ async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
     }
     let mut table =
         Table::new(["AGREEMENT", "SHARED", "FROM (UTC)", "UNTIL (UTC)", "PARTIES", "STATUS"]);
-    for (at, Agreement { id, terms, parties }) in answer.value.agreements.into_iter().enumerate() {
+    let added: additions::Agreements = answer.decode()?;
+    let agreements = answer.value.agreements.into_iter().zip(&added.agreements);
+    for (Agreement { id, terms, parties }, added) in agreements {
         let party = |it: &Party| match it {
             Party { left_ms: Some(_), .. } => format!("{} (left)", it.member),
             Party { suspended_ms: Some(_), .. } => format!("{} (suspended)", it.member),
@@ -400,7 +400,7 @@ async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
             terms.valid_from,
             terms.valid_until.unwrap_or_else(|| "-".into()),
             parties.iter().map(party).collect::<Vec<_>>().join(", "),
-            status(&answer.json["agreements"][at]).into(),
+            status(added).into(),
         ]);
     }
     output::table(&table);
@@ -419,11 +419,11 @@ async fn check(
         return Ok(());
     }
     let mut table = Table::new(["RECORDS", "SHARED", "AGREEMENT"]);
-    for (at, Grant { record_type, reason, agreement, share }) in
-        answer.value.grants.into_iter().enumerate()
-    {
+    let added: additions::Grants = answer.decode()?;
+    let grants = answer.value.grants.into_iter().zip(added.grants);
+    for (Grant { record_type, reason, agreement, share }, added) in grants {
         let records =
-            share.map_or(record_type, |it| in_words(&it, &answer.json["grants"][at]["share"]));
+            share.map_or(record_type, |it| in_words(&it, &added.share.unwrap_or_default()));
         let given = if reason == "granted" { "yes".into() } else { format!("no: {reason}") };
         table.row([records, given, agreement.unwrap_or_else(|| "-".into())]);
     }

@@ -7,6 +7,7 @@ use clap::{Args, Subcommand};
 use precinto_client::{Client, Request, types::User};
 use precinto_protocol::aeo::Date;
 use precinto_server::keyfile;
+use precinto_wire::additions;
 use serde_json::Value;
 
 use super::login::{new_password, password};
@@ -238,7 +239,8 @@ fn show(users: &Received<Vec<User>>, json: bool) -> anyhow::Result<()> {
         return Ok(());
     }
     let mut table = Table::new(["NAME", "ROLES", "STATUS", "PASSWORD", "TOKENS", "LAST USE (UTC)"]);
-    for (at, user) in users.iter().enumerate() {
+    let added: Vec<additions::User> = users.decode()?;
+    for (user, added) in users.iter().zip(added) {
         let tokens: Vec<_> = user.tokens.iter().map(|token| token.name.as_str()).collect();
         table.row([
             user.name.clone(),
@@ -246,13 +248,13 @@ fn show(users: &Received<Vec<User>>, json: bool) -> anyhow::Result<()> {
             if user.disabled { "disabled" } else { "enabled" }.to_owned(),
             match user.has_password {
                 true => "yes",
-                false if users.json[at]["sso"] == true => "sso",
+                false if added.sso => "sso",
                 false => "no",
             }
             .to_owned(),
             tokens.join(", "),
-            users.json[at]["last_used_ms"]
-                .as_u64()
+            added
+                .last_used_ms
                 .map_or_else(|| "none recorded".into(), |it| Date::of_ms(it).to_string()),
         ]);
     }

@@ -6,7 +6,7 @@
 use std::{mem, ops::Deref};
 
 use precinto_client::{ClientError, with_json};
-use serde::{Serialize, Serializer, ser::Error};
+use serde::{Serialize, Serializer, de::DeserializeOwned, ser::Error};
 use serde_json::Value;
 
 /// A response, or a part of one. It serializes as `value` does, plus the fields of the node's JSON
@@ -34,12 +34,27 @@ impl<T> Received<T> {
     pub fn part<U>(&self, field: &str, of: impl FnOnce(&T) -> U) -> Received<U> {
         Received { value: of(&self.value), json: self.json[field].clone() }
     }
+
+    /// Returns the items of the list that the JSON has as `field`, each with its own JSON.
+    pub fn parts<U>(&self, field: &str, items: impl FnOnce(&T) -> Vec<U>) -> Vec<Received<U>> {
+        let list = &self.json[field];
+        let items = items(&self.value).into_iter().enumerate();
+        items.map(|(index, value)| Received { value, json: list[index].clone() }).collect()
+    }
+
+    /// Decodes the node's JSON into a type of `precinto_wire`, which has the newer fields.
+    ///
+    /// # Errors
+    /// If the JSON does not fit that type.
+    pub fn decode<U: DeserializeOwned>(&self) -> serde_json::Result<U> {
+        U::deserialize(&self.json)
+    }
 }
 
 impl<T> Received<Vec<T>> {
     /// Creates an empty list.
     pub fn list() -> Received<Vec<T>> {
-        Received { value: Vec::new(), json: Value::Null }
+        Received { value: Vec::new(), json: Value::Array(Vec::new()) }
     }
 
     /// Appends the items that a page has as `field`, and returns the rest of the page.
@@ -102,6 +117,7 @@ fn complete(typed: &mut Value, sent: &Value) {
 
 #[cfg(test)]
 mod tests {
+    use precinto_wire::additions;
     use serde::Deserialize;
     use serde_json::json;
 
@@ -136,5 +152,54 @@ mod tests {
             all.gather(page(json!({ "items": items })), "items", |it| &mut it.items);
         }
         assert_eq!(json!(all), json!([{ "id": 1 }, { "id": 2, "new": 2 }, { "id": 3, "new": 3 }]));
+    }
+
+    fn has_field(document: &Value, schema: &Value, field: &str) -> bool {
+        if let Some(reference) = schema["$ref"].as_str() {
+            let target = document.pointer(reference.trim_start_matches('#')).unwrap();
+            return has_field(document, target, field);
+        }
+        let mut parts =
+            [&schema["allOf"], &schema["oneOf"]].into_iter().filter_map(Value::as_array).flatten();
+        schema["properties"].get(field).is_some()
+            || parts.any(|part| has_field(document, part, field))
+    }
+
+    #[test]
+    fn every_field_of_a_partial_view_is_in_the_openapi_document() {
+        let document: Value =
+            serde_json::from_str(include_str!("../../../../schemas/openapi.json")).unwrap();
+        let views = [
+            ("AgreementsAnswer", json!(additions::Agreements::default())),
+            ("AgreementAnswer", json!(additions::Agreement::default())),
+            ("TermsForm", json!(additions::Terms::default())),
+            ("ShareForm", json!(additions::Share::default())),
+            ("GrantsAnswer", json!(additions::Grants::default())),
+            ("GrantAnswer", json!(additions::Grant::default())),
+            ("AuditAnswer", json!(additions::AuditPage::<()>::default())),
+            ("ListAnswer", json!(additions::Authorizations::default())),
+            ("StandingAnswer", json!(additions::Authorization::default())),
+            ("FoundOperatorsAnswer", json!(additions::FoundOperators::default())),
+            ("BenefitAnswer", json!(additions::Benefit::default())),
+            ("EligibilityAnswer", json!(additions::Eligibility::default())),
+            ("DeclarationEligibility", json!(additions::Declaration::<()>::default())),
+            ("SearchAnswer", json!(additions::Search::default())),
+            ("OperatorHit", json!(additions::OperatorHit::default())),
+            ("WatchAnswer", json!(additions::WatchList::default())),
+            ("FoundAnswer", json!(additions::RecordPage::default())),
+            ("RecordAnswer", json!(additions::Record::default())),
+            ("FactsAnswer", json!(additions::ModelFacts::default())),
+            ("ScanPage", json!(additions::ScanPage::default())),
+            ("ScanOutline", json!(additions::Scan::default())),
+            ("LibraryReport", json!(additions::LibraryReport::default())),
+            ("LabelCount", json!(additions::Label::default())),
+            ("UserAnswer", json!(additions::User::default())),
+        ];
+        for (name, view) in views {
+            let schema = &document["components"]["schemas"][name];
+            for field in view.as_object().unwrap().keys() {
+                assert!(has_field(&document, schema, field), "{name} has no field {field}");
+            }
+        }
     }
 }

@@ -9,38 +9,16 @@ use precinto_protocol::{
     outcome::Event,
     proof::{ISSUER_LEFT, Removals},
 };
-use precinto_wire::withholdings::WithholdingAnswer;
+use precinto_wire::{
+    authorizations::{IdentifierAnswer, OwnStanding},
+    ledger::AsKnown,
+    withholdings::WithholdingAnswer,
+};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::names::OperatorDetailsAnswer;
-use crate::{model::AsOf, routes::register::withheld};
-
-/// The ledger state and the bitemporal times on which a response is based.
-#[derive(Debug, Clone, Copy, Serialize, ToSchema)]
-pub(crate) struct AsKnown {
-    #[serde(flatten)]
-    as_of: AsOf,
-    /// Effective time that the response describes, Unix time in milliseconds.
-    effective_ms: u64,
-    /// Recorded time: only data that the ledger had recorded by this time is used. Unix time in
-    /// milliseconds.
-    known_ms: u64,
-}
-
-impl AsKnown {
-    /// A state of the ledger, asked as of two times. It has recorded nothing later than its own
-    /// time.
-    pub(in crate::routes) fn new(as_of: AsOf, asked: aeo::AsOf) -> AsKnown {
-        let known_ms = asked.recorded_ms.min(as_of.time_ms);
-        AsKnown { as_of, effective_ms: asked.effective_ms, known_ms }
-    }
-
-    /// Returns the effective and the recorded time.
-    pub(in crate::routes) fn times(self) -> aeo::AsOf {
-        aeo::AsOf { effective_ms: self.effective_ms, recorded_ms: self.known_ms }
-    }
-}
+use crate::{model::AsKnownExt, routes::register::withheld};
 
 /// The public part of an authorization as recorded.
 #[derive(Debug, Serialize, ToSchema)]
@@ -102,45 +80,28 @@ impl From<Terms> for TermsAnswer {
             roles: names(&terms.roles),
             valid_until: terms.valid_until.map(|date| date.to_string()),
             consent: terms.consent,
-            identifier: terms.identifier.map(IdentifierAnswer::from),
+            identifier: terms.identifier.map(identifier_answer),
             record: terms.record.map(|hash| hash.to_hex()),
         }
     }
 }
 
-/// A published identifier.
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct IdentifierAnswer {
-    /// Identifier scheme.
-    scheme: String,
-    /// Normalized identifier.
-    value: String,
+pub(crate) fn identifier_answer(identifier: aeo::PublicIdentifier) -> IdentifierAnswer {
+    IdentifierAnswer { scheme: identifier.scheme, value: identifier.value }
 }
 
-impl From<aeo::PublicIdentifier> for IdentifierAnswer {
-    fn from(identifier: aeo::PublicIdentifier) -> IdentifierAnswer {
-        IdentifierAnswer { scheme: identifier.scheme, value: identifier.value }
+/// Returns the issuer's own status of an authorization, if `shown_status` is `issuer-left` and
+/// therefore hides it.
+pub(crate) fn own_standing(
+    shown_status: &str,
+    authorization: &aeo::StandingAuthorization,
+) -> OwnStanding {
+    if shown_status != ISSUER_LEFT {
+        return OwnStanding::default();
     }
-}
-
-/// The status that `issuer-left` replaces.
-#[serde_with::skip_serializing_none]
-#[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct OwnStanding {
-    /// Only with the status `issuer-left`: the status by the issuer's own decisions,
-    /// `not-yet-valid`, `valid` or `suspended`. The authorization is not in force, whatever this
-    /// value.
-    own_standing: Option<&'static str>,
-    /// Time since which the authorization had `own_standing`, Unix time in milliseconds.
-    own_since_ms: Option<u64>,
-}
-
-impl OwnStanding {
-    /// Returns what the status `shown` hides of an authorization.
-    pub(in crate::routes) fn behind(shown: &str, of: &aeo::StandingAuthorization) -> OwnStanding {
-        let own = (shown == ISSUER_LEFT).then_some((of.standing.name(), of.since_ms));
-        let (own_standing, own_since_ms) = own.unzip();
-        OwnStanding { own_standing, own_since_ms }
+    OwnStanding {
+        own_standing: Some(authorization.standing.name().into()),
+        own_since_ms: Some(authorization.since_ms),
     }
 }
 
@@ -183,7 +144,7 @@ impl StandingAnswer {
         let (status, since_ms) = removals.authorization(&standing, as_of.times());
         StandingAnswer {
             issuer_left_ms: removals.removed_ms(&standing.authorization.member, as_of.known_ms),
-            own: OwnStanding::behind(status, &standing),
+            own: own_standing(status, &standing),
             withheld_by: withheld::by_partners(removals, &standing, as_of.times()),
             authorization: standing.authorization.into(),
             standing: status.into(),
@@ -354,7 +315,7 @@ impl AliasAnswer {
             operator: alias.operator.to_hex(),
             member: alias.member,
             mode,
-            identifier: alias.identifier.map(IdentifierAnswer::from),
+            identifier: alias.identifier.map(identifier_answer),
             periods,
             in_force,
         })

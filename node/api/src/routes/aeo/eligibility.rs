@@ -4,18 +4,20 @@ use axum::{Json, extract::State};
 use precinto_protocol::aeo::{
     self, eligibility::Eligibility, query::NumberQuery, verdict::Inquiry,
 };
-use precinto_wire::withholdings::WithholdingAnswer;
+use precinto_wire::{
+    authorizations::ArrangementEligibility, ledger::AsKnown, withholdings::WithholdingAnswer,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{answers::AsKnown, queries::by_number};
+use super::queries::by_number;
 use crate::{
     access::reading::Reading,
     error::ApiError,
     extender::{Naming, Snapshot},
     http::extract::{ApiPath, ApiQuery},
-    model::ConsistencyParam,
+    model::{AsKnownExt, AsOfExt, ConsistencyParam},
     routes::{common::times, register::withheld},
     state::AppState,
 };
@@ -52,25 +54,6 @@ pub(crate) struct EligibilityAnswer {
     as_of: AsKnown,
 }
 
-/// Eligibility under one mutual recognition arrangement (MRA).
-#[derive(Serialize, ToSchema)]
-pub(crate) struct ArrangementEligibility {
-    /// Id of the arrangement.
-    mra: String,
-    /// Whether at least one pair of the authorization's types and roles is eligible.
-    due: bool,
-    /// Reason code, as in `/v1/aeo/benefit`, of the pair that comes closest to eligibility.
-    #[schema(example = "suspended")]
-    reason: String,
-    /// Time since which `reason` has applied, if known, Unix time in milliseconds.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    since_ms: Option<u64>,
-    /// The eligible AEO types.
-    types: Vec<String>,
-    /// The eligible supply chain roles.
-    roles: Vec<String>,
-}
-
 /// Checks an authorization's eligibility for MRA benefits under every arrangement with its issuer.
 #[utoipa::path(
     get, path = "/v1/aeo/numbers/{member}/{number}/eligibility", operation_id = "eligibility", tag = "aeo",
@@ -102,7 +85,7 @@ pub(crate) async fn eligibility(
     let verdict = inquiry.verdict(std::slice::from_ref(&standing), register.mras(), &removals);
     let mut arrangements = verdict.map(|it| it.arrangements).unwrap_or_default();
     arrangements.sort_by(|one, other| one.query.mra.cmp(&other.query.mra));
-    let arrangements = arrangements.into_iter().map(Into::into).collect();
+    let arrangements = arrangements.into_iter().map(arrangement_eligibility).collect();
     reading.record(asked, at.height, 1)?;
     let issuer_left_ms = removals.removed_ms(issuer, as_of.recorded_ms);
     let withheld = withheld::in_force(&removals, &standing, &[], [], &party, as_of);
@@ -114,15 +97,15 @@ pub(crate) async fn eligibility(
     }))
 }
 
-impl From<Eligibility> for ArrangementEligibility {
-    fn from(Eligibility { query, answer, types, roles, .. }: Eligibility) -> Self {
-        ArrangementEligibility {
-            mra: query.mra,
-            due: answer.is_due(),
-            reason: answer.reason_name().into(),
-            since_ms: answer.since_ms,
-            types: types.iter().map(ToString::to_string).collect(),
-            roles: roles.iter().map(ToString::to_string).collect(),
-        }
+pub(crate) fn arrangement_eligibility(
+    Eligibility { query, answer, types, roles, .. }: Eligibility,
+) -> ArrangementEligibility {
+    ArrangementEligibility {
+        mra: query.mra,
+        due: answer.is_due(),
+        reason: answer.reason_name().into(),
+        since_ms: answer.since_ms,
+        types: types.iter().map(ToString::to_string).collect(),
+        roles: roles.iter().map(ToString::to_string).collect(),
     }
 }

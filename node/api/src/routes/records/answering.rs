@@ -2,9 +2,8 @@
 
 use jiff::Timestamp;
 use precinto_protocol::agreements::Onward;
-use serde::Serialize;
+use precinto_wire::mentions::AnswerPart;
 use serde_json::Value;
-use utoipa::ToSchema;
 
 use crate::{Holder, ports::records::Mentioning};
 
@@ -21,21 +20,6 @@ pub(super) struct Scope<'a> {
     pub(super) selection: bool,
 }
 
-/// The part of the answer that one document contributes.
-#[derive(Serialize, ToSchema)]
-pub(super) struct AnswerPart {
-    /// The rows, with the cells of `columns`. The rows about holders repeat for each version of a
-    /// record: write them once.
-    pub(super) rows: Vec<Vec<String>>,
-    /// What the rows omit: `record` for a partner's record, or `selection` for the reasons for a
-    /// control or a withholding.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) left_out: Option<&'static str>,
-    /// For a partner's record: the onward transfers that its agreements permit, `with-consent` or
-    /// `national-authorities`. Empty if they forbid any.
-    pub(super) onward: Vec<&'static str>,
-}
-
 impl Scope<'_> {
     /// Whether the answer has a member's records and entries.
     pub(super) fn includes(&self, owner: &str) -> bool {
@@ -44,14 +28,15 @@ impl Scope<'_> {
 
     pub(super) fn part(&self, found: &Mentioning, state: &str, mut document: Value) -> AnswerPart {
         let Mentioning { record, notarized, newest, holders, .. } = found;
-        let mut onward: Vec<_> = found.onward.iter().flatten().copied().map(Onward::name).collect();
+        let mut onward: Vec<_> =
+            found.onward.iter().flatten().copied().map(Onward::name).map(str::to_owned).collect();
         onward.sort_unstable();
         onward.dedup();
         if !self.includes(&record.owner) {
-            return AnswerPart { rows: Vec::new(), left_out: Some("record"), onward };
+            return AnswerPart { rows: Vec::new(), left_out: Some("record".into()), onward };
         }
         let reasons = document.as_object_mut().filter(|_| !self.selection);
-        let left_out = reasons.and_then(|it| it.remove(SELECTION)).map(|_| SELECTION);
+        let left_out = reasons.and_then(|it| it.remove(SELECTION)).map(|_| SELECTION.to_owned());
 
         let withdrawn = newest.as_ref().and_then(|it| it.withdrawn);
         let mut facts = Vec::from_iter(withdrawn.map(|it| ("withdrawn".into(), it.name().into())));

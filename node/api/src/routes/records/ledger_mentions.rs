@@ -8,41 +8,14 @@ use precinto_protocol::{
     cbor,
 };
 use precinto_register::Firm;
-use serde::Serialize;
-use utoipa::ToSchema;
+use precinto_wire::mentions::{AnswerPart, LedgerMention};
 
-use super::answering::{AnswerPart, Scope, time};
+use super::answering::{Scope, time};
 use crate::{
     error::ApiError,
     grounds::{self, Place},
     state::AppState,
 };
-
-/// One member's entries on an operator. No erasure reaches the ledger.
-#[derive(Serialize, ToSchema)]
-pub(super) struct LedgerMention {
-    /// `authorization`, with its changes; or `withholding`, for a member's decisions on the
-    /// operator's benefits.
-    #[schema(example = "withholding")]
-    kind: &'static str,
-    /// Id of the member that recorded the entries.
-    member: String,
-    /// Id of the member that granted the authorization.
-    issuer: String,
-    /// Number of the authorization. For a withholding, it is one of the operator's authorizations.
-    number: String,
-    /// Number of entries.
-    entries: usize,
-    /// Time at which the ledger recorded the last entry, Unix time in milliseconds.
-    recorded_ms: u64,
-    /// Whether this node keeps grounds of the decisions outside the ledger. A supervisor can erase
-    /// those.
-    erasable_grounds: bool,
-    /// Whether the ledger has grounds of the decisions, which release 0.5 put there.
-    permanent_grounds: bool,
-    /// The entries' part of the answer to a request for access.
-    answer: AnswerPart,
-}
 
 /// Facts, each as an item and its value.
 type Facts = Vec<(&'static str, String)>;
@@ -151,7 +124,7 @@ fn decisions(log: &[RecordedWithholding], of: &Authorization, scope: &Scope<'_>)
     mention.erasable_grounds = places.contains(&Place::Private);
     mention.permanent_grounds = places.contains(&Place::Ledger);
     if !scope.selection && places.iter().any(|it| *it != Place::Unavailable) {
-        mention.answer.left_out.get_or_insert("selection");
+        mention.answer.left_out.get_or_insert_with(|| "selection".into());
     }
     mention
 }
@@ -177,7 +150,7 @@ fn mention(
     }
     let is_included = scope.includes(member);
     LedgerMention {
-        kind,
+        kind: kind.into(),
         member: member.into(),
         issuer: of.member.clone(),
         number: of.number.clone(),
@@ -187,7 +160,7 @@ fn mention(
         permanent_grounds: false,
         answer: AnswerPart {
             rows: if is_included { rows } else { Vec::new() },
-            left_out: (!is_included).then_some("record"),
+            left_out: (!is_included).then(|| "record".into()),
             onward: Vec::new(),
         },
     }

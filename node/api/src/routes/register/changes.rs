@@ -12,19 +12,25 @@ use precinto_protocol::{
     identity::Role,
 };
 use precinto_register::{ArrangementChange, Cause, Change, Holder, Named, PastLoss, View};
-use precinto_wire::withholdings::WithholdingRow;
-use serde::{Deserialize, Serialize};
+use precinto_wire::{
+    changes::{
+        ArrangementNotice, ChangesAnswer, PastLossAnswer, ScheduledStatus, StatusChange,
+        TypeAndRole,
+    },
+    findings::FindingNotice,
+};
+use serde::Deserialize;
 use serde_json::json;
-use utoipa::{IntoParams, ToSchema};
+use utoipa::IntoParams;
 
 use super::{
     Reader,
     notices::{
-        AgreementNotice, open_agreements, open_arrangements, open_changes, open_extensions,
-        open_losses, open_withholdings,
+        open_agreements, open_arrangements, open_changes, open_extensions, open_losses,
+        open_withholdings,
     },
-    results::{NamedHolder, OpenResults, ResultNotice, open_results, show},
-    rows::{AuthorizationRow, DecisionAnswer, Rows},
+    results::{OpenResults, named_holder, open_results, show},
+    rows::Rows,
     watch,
     withheld::Case,
 };
@@ -32,13 +38,13 @@ use crate::{
     access::{auth::Caller, reading::Reading},
     error::ApiError,
     extender::Naming,
-    feed::findings::{FindingAnswer, Unpermitted},
+    feed::findings::finding_answer,
     http::{
         extract::ApiQuery,
         limits::{DEFAULT_PAGE, MAX_BATCH},
     },
-    model::AsOf,
-    ports::loading::{LoadProgress, progress},
+    model::{AsKnownExt, AsOf, AsOfExt},
+    ports::loading::progress,
     state::AppState,
 };
 
@@ -53,175 +59,6 @@ pub(crate) struct ChangesParams {
     /// Maximum number of changes, of withholdings, of results and of findings: up to 1000,
     /// default 50. With 0, the response has only the counts, and reads no name.
     limit: Option<u32>,
-}
-
-/// The changes that the caller has not dismissed.
-#[serde_with::skip_serializing_none]
-#[derive(Serialize, ToSchema)]
-pub(crate) struct ChangesAnswer {
-    /// The changes: losses first, then those of watched operators, then the newest.
-    changes: Vec<StatusChange>,
-    /// Number of changes, including those beyond `limit`.
-    total: usize,
-    /// Number of these changes that concern watched operators.
-    watched: usize,
-    /// The arrangements that began or ended with a partner: ends first.
-    #[schema(required = false)]
-    arrangements: Vec<ArrangementNotice>,
-    /// Partners' withholdings of the benefits of own AEOs, then the liftings of the last 90 days.
-    #[schema(required = false)]
-    withholdings: Vec<WithholdingRow>,
-    /// Number of those, including the ones beyond `limit`.
-    #[schema(required = false)]
-    total_withholdings: usize,
-    /// For a supervisor: the operators to which the node has extended one of the member's
-    /// withholdings, the newest first. Dismiss an entry by naming it in `withholdings`.
-    #[schema(required = false)]
-    extensions: Vec<WithholdingRow>,
-    /// Number of those, including the ones beyond `limit`.
-    #[schema(required = false)]
-    total_extensions: usize,
-    /// Partners' suspensions of the member's sharing agreements and departures from them, of the
-    /// last 90 days.
-    #[schema(required = false)]
-    agreements: Vec<AgreementNotice>,
-    /// Partners' results of the last 90 days that are serious, answer an own result, or name an own
-    /// AEO or a watched firm, and the corrections and withdrawals of such results. Those with
-    /// `concerns` come first, then corrections and withdrawals.
-    #[schema(required = false)]
-    results: Vec<ResultNotice>,
-    /// Number of results, including those beyond `limit`; absent while the node cannot list them.
-    total_results: Option<usize>,
-    /// A value that changes whenever the whole list of results does. With `limit=0`, it shows news
-    /// without a read.
-    results_digest: Option<String>,
-    /// For a supervisor: the member's own serious findings of the last 90 days whose exporter or
-    /// importer is an eligible partner operator, the newest first. A withholding or its lifting
-    /// removes an operator. Dismiss an entry by naming it in `findings`.
-    #[schema(required = false)]
-    own_findings: Vec<FindingNotice>,
-    /// Number of those, including the ones beyond `limit`.
-    #[schema(required = false)]
-    total_own_findings: usize,
-    /// The part of `results` that holds now and names an own AEO or a watched authorization:
-    /// serious ones first, then the newest. This list does not say when a finding ends, so use
-    /// `results` instead.
-    #[schema(required = false)]
-    findings: Vec<FindingNotice>,
-    /// Number of findings, including those beyond `limit`; absent while the node cannot list them.
-    total_findings: Option<usize>,
-    #[serde(flatten)]
-    unpermitted: Unpermitted,
-    /// Whether names or findings are missing because the node is still indexing them.
-    indexing: bool,
-    /// The progress of the indexes that the node is loading, while `indexing` is true.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schema(required = false)]
-    loading: Vec<LoadProgress>,
-    /// The next time at which any authorization changes without a transaction, Unix time in
-    /// milliseconds.
-    changes_ms: Option<u64>,
-    #[serde(flatten)]
-    as_of: AsOf,
-}
-
-/// A loss or a gain of an authorization.
-#[serde_with::skip_serializing_none]
-#[derive(Serialize, ToSchema)]
-struct StatusChange {
-    /// The authorization with its present status.
-    authorization: AuthorizationRow,
-    /// `true` for a loss, `false` for a gain.
-    lost: bool,
-    /// `status`: the validity was lost or regained. `eligibility`: `benefits` were lost or gained,
-    /// while the authorization stayed valid. `scheduled`: the validity will be lost, as `scheduled`
-    /// says. `backdated`: the status stayed, but `past_losses` lists past periods that lost
-    /// something.
-    #[schema(example = "status", required = false)]
-    cause: &'static str,
-    /// The benefits that were lost or gained.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schema(required = false)]
-    benefits: Vec<TypeAndRole>,
-    /// With a loss of `benefits` that left none: the reason code of `/v1/aeo/benefit` at
-    /// `changed_ms`.
-    #[schema(example = "no-consent")]
-    reason: Option<&'static str>,
-    /// The status to come.
-    scheduled: Option<ScheduledStatus>,
-    /// The present eligibility at this node's member, with its reason.
-    #[schema(required = false)]
-    decision: DecisionAnswer,
-    /// Time of the change, Unix time in milliseconds. A backdated change counts from its recording.
-    changed_ms: u64,
-    /// For a backdated loss of validity: its effective time, Unix time in milliseconds. Checks
-    /// between this time and `changed_ms` still found the authorization valid, so review those
-    /// consignments.
-    backdated_ms: Option<u64>,
-    /// Further past periods that lost their validity or benefits, and that the caller has not
-    /// dismissed: oldest first. Earlier checks granted more for them, so review those consignments.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schema(required = false)]
-    past_losses: Vec<PastLossAnswer>,
-    /// Whether the operator is on the caller's watch list.
-    watched: bool,
-    /// After a loss: another authorization of the operator that is valid now, such as a renewal.
-    valid_instead: Option<AuthorizationRow>,
-}
-
-/// A past period for which a check now grants less than it once did.
-#[derive(Serialize, ToSchema)]
-struct PastLossAnswer {
-    /// `status`: the authorization is no longer valid in the period. `eligibility`: it is valid,
-    /// but lost benefits.
-    cause: &'static str,
-    /// Start of the period, Unix time in milliseconds.
-    from_ms: u64,
-    /// First time after the period, Unix time in milliseconds.
-    until_ms: u64,
-}
-
-/// A type and a role for which benefits can be due.
-#[derive(Serialize, ToSchema)]
-struct TypeAndRole {
-    /// AEO type.
-    #[serde(rename = "type")]
-    aeo_type: &'static str,
-    /// Supply chain role.
-    role: &'static str,
-}
-
-/// A status that is recorded and not yet in effect.
-#[derive(Serialize, ToSchema)]
-struct ScheduledStatus {
-    /// The status, such as `suspended`.
-    standing: &'static str,
-    /// Time at which it takes effect, Unix time in milliseconds.
-    effective_ms: u64,
-}
-
-/// The start or the end of an arrangement with one partner.
-#[derive(Serialize, ToSchema)]
-struct ArrangementNotice {
-    /// Id of the arrangement.
-    mra: String,
-    /// Id of the partner.
-    partner: String,
-    /// `true` if the arrangement ended.
-    lost: bool,
-    /// Time of the change, Unix time in milliseconds.
-    changed_ms: u64,
-    /// Number of the partner's valid authorizations that the arrangement covers or covered.
-    authorizations: usize,
-}
-
-/// A partner's result with an irregularity that names an own AEO or a watched operator.
-#[derive(Serialize, ToSchema)]
-struct FindingNotice {
-    #[serde(flatten)]
-    result: FindingAnswer,
-    /// The authorizations whose holders the result names.
-    operators: Vec<NamedHolder>,
 }
 
 /// Lists the changes of status and eligibility, and partners' results, that the caller has not
@@ -269,7 +106,8 @@ pub(crate) async fn list(
     let view = View { register, removals: &reader.removals, party: &own, now };
     let open = open_changes(&view, &watch);
     let changes_ms = register.next_turn_ms();
-    let arrangements = open_arrangements(&view, &watch).into_iter().map(Into::into).collect();
+    let arrangements =
+        open_arrangements(&view, &watch).into_iter().map(arrangement_notice).collect();
     let agreements = open_agreements(&signed, &view, &watch);
     let total = open.len();
     let watched = open.iter().filter(|it| is_watched(it.authorization)).count();
@@ -334,26 +172,27 @@ pub(crate) async fn list(
         let (backdated_ms, losses) = past;
         let watched = is_watched(&verdict.authorization);
         let (authorization, decision) = rows.verdict(verdict);
-        let (cause, benefits, reason, scheduled) = describe(cause);
+        let cause_name = cause.name();
+        let CauseDetails { benefits, reason, scheduled } = cause_details(cause);
         let valid_instead = instead.map(|it| rows.authorization(it));
         StatusChange {
             authorization,
             lost,
-            cause,
+            cause: cause_name.into(),
             benefits,
             reason,
             scheduled,
             decision,
             changed_ms,
             backdated_ms,
-            past_losses: losses.into_iter().map(Into::into).collect(),
+            past_losses: losses.into_iter().map(past_loss_answer).collect(),
             watched,
             valid_instead,
         }
     });
     let operator = |(verdict, holder): (Verdict, Holder)| {
         let watched = is_watched(&verdict.authorization);
-        NamedHolder::new(&rows, verdict, holder, watched)
+        named_holder(&rows, verdict, holder, watched)
     };
     let mut documents = documents.into_iter();
     let results = results.iter().zip(holders);
@@ -362,7 +201,7 @@ pub(crate) async fn list(
     });
     let [findings, own_findings] = [findings, own_findings].map(|all| {
         let notices = all.into_iter().map(|(finding, named)| FindingNotice {
-            result: (&*finding).into(),
+            result: finding_answer(&finding),
             operators: named.into_iter().map(operator).collect(),
         });
         Vec::from_iter(notices)
@@ -392,36 +231,45 @@ pub(crate) async fn list(
     }))
 }
 
-fn describe(
-    cause: Cause,
-) -> (&'static str, Vec<TypeAndRole>, Option<&'static str>, Option<ScheduledStatus>) {
-    let name = cause.name();
+/// The fields of a [`StatusChange`] that depend on its cause.
+#[derive(Default)]
+struct CauseDetails {
+    benefits: Vec<TypeAndRole>,
+    reason: Option<String>,
+    scheduled: Option<ScheduledStatus>,
+}
+
+fn cause_details(cause: Cause) -> CauseDetails {
     match cause {
-        Cause::Status | Cause::Backdated => (name, Vec::new(), None, None),
+        Cause::Status | Cause::Backdated => CauseDetails::default(),
         Cause::Eligibility(benefits, reason) => {
-            let pairs =
-                benefits.iter().map(|it| TypeAndRole { aeo_type: it.0.name(), role: it.1.name() });
-            (name, pairs.collect(), reason, None)
+            let benefits = benefits.iter().map(|(aeo_type, role)| TypeAndRole {
+                aeo_type: aeo_type.name().into(),
+                role: role.name().into(),
+            });
+            CauseDetails {
+                benefits: benefits.collect(),
+                reason: reason.map(str::to_owned),
+                scheduled: None,
+            }
         }
-        Cause::Scheduled(standing, effective_ms) => (
-            name,
-            Vec::new(),
-            None,
-            Some(ScheduledStatus { standing: standing.name(), effective_ms }),
-        ),
+        Cause::Scheduled(standing, effective_ms) => CauseDetails {
+            scheduled: Some(ScheduledStatus { standing: standing.name().into(), effective_ms }),
+            ..CauseDetails::default()
+        },
     }
 }
 
-impl From<PastLoss> for PastLossAnswer {
-    fn from(loss: PastLoss) -> PastLossAnswer {
-        let cause = if loss.stays_valid { "eligibility" } else { "status" };
-        PastLossAnswer { cause, from_ms: loss.period_ms.start, until_ms: loss.period_ms.end }
+fn past_loss_answer(loss: PastLoss) -> PastLossAnswer {
+    let cause = if loss.stays_valid { "eligibility" } else { "status" };
+    PastLossAnswer {
+        cause: cause.into(),
+        from_ms: loss.period_ms.start,
+        until_ms: loss.period_ms.end,
     }
 }
 
-impl From<ArrangementChange> for ArrangementNotice {
-    fn from(change: ArrangementChange) -> ArrangementNotice {
-        let ArrangementChange { mra, partner, lost, changed_ms, authorizations } = change;
-        ArrangementNotice { mra, partner, lost, changed_ms, authorizations }
-    }
+fn arrangement_notice(change: ArrangementChange) -> ArrangementNotice {
+    let ArrangementChange { mra, partner, lost, changed_ms, authorizations } = change;
+    ArrangementNotice { mra, partner, lost, changed_ms, authorizations }
 }

@@ -13,14 +13,14 @@ use precinto_protocol::{
     proof::list::{ListProof, ListRow, ListSubject, MAX_LIST_BYTES, MAX_LIST_ROWS},
 };
 use precinto_register::{Checked, Checker, Entry, Match, Part, Register};
-use precinto_wire::spellings::ConfirmedSpelling;
-use serde::{Deserialize, Serialize};
+use precinto_wire::checks::{CheckAnswer, CheckRow};
+use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
     Reader,
     releasing::{not_recorded, provable},
-    rows::{CheckedAnswer, Rows, audited, public, shown},
+    rows::{Rows, audited, public, shown},
     spellings,
 };
 use crate::{
@@ -28,15 +28,12 @@ use crate::{
     codes,
     error::ApiError,
     extender::Naming,
-    feed::findings::Unpermitted,
     grounds::discloses_grounds,
     http::extract::{ApiJson, ApiQuery},
+    model::AsKnownExt,
     ports::proof::{self, ProofParam},
     routes::{
-        aeo::{
-            answers::AsKnown,
-            names::{Names, key},
-        },
+        aeo::names::{Names, key},
         common::{fields, times},
     },
     state::AppState,
@@ -105,48 +102,6 @@ pub(crate) struct CheckParams {
     /// `true`: add `findings` to the rows. A proof has none.
     #[serde(default)]
     findings: bool,
-}
-
-/// The results of a list.
-#[derive(Serialize, ToSchema)]
-pub(crate) struct CheckAnswer {
-    /// One row for each entry, in the order of the request.
-    rows: Vec<CheckRow>,
-    /// Number of eligible rows.
-    eligible: usize,
-    /// The role that was checked; absent for any role.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    role: Option<&'static str>,
-    /// Whether the caller may read names. If not, no entry matches by name or by another
-    /// identifier.
-    names: bool,
-    /// Number of the ledger's authorizations whose name this node does not have for the caller. A
-    /// name cannot find them.
-    unnamed: usize,
-    #[serde(flatten)]
-    unpermitted: Unpermitted,
-    #[serde(flatten)]
-    as_of: AsKnown,
-}
-
-/// The result for one entry.
-#[serde_with::skip_serializing_none]
-#[derive(Serialize, ToSchema)]
-struct CheckRow {
-    /// The entry, as it was sent. For a row: its identifier, or else its number or its name.
-    entry: String,
-    #[serde(flatten)]
-    result: CheckedAnswer,
-    /// With `findings=true`: the number of own and partners' serious findings of the last 90 days
-    /// that name the firm as exporter or importer. Absent unless the entry has one identifier,
-    /// authorization number, legal name or confirmed name. Each is reported to its owner as a read.
-    findings: Option<usize>,
-    /// Id of the spelling, if the entry is only a similar or ambiguous name.
-    /// `POST /v1/aeo/spellings` decides all rows with this id.
-    spelling: Option<String>,
-    /// The officer's decision on which the match `name` rests, if the entry is not the legal name
-    /// of one operator.
-    confirmed: Option<ConfirmedSpelling>,
 }
 
 /// Checks the status and the eligibility of up to 10,000 operators.
@@ -245,7 +200,7 @@ pub(crate) async fn check(
         CheckRow { entry, result: rows.checked(checked), findings, spelling, confirmed }
     };
     let rows = texts.into_iter().zip(results).zip(counts).zip(decisions).map(row).collect();
-    let role = inquiry.role.map(|it| it.name());
+    let role = inquiry.role.map(|it| it.name().to_owned());
     let unpermitted = state.feed.findings.unpermitted(params.findings).await?;
     let answer =
         CheckAnswer { rows, eligible, role, names: has_names, unnamed, unpermitted, as_of };

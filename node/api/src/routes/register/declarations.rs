@@ -4,25 +4,29 @@ use axum::{Json, extract::State};
 use precinto_protocol::aeo::{self, SupplyChainRole, verdict::Inquiry};
 use precinto_records::{MAX_PROBLEMS, Problem as Fault, RecordType, parse_time, read_declaration};
 use precinto_register::{Checked, Checker, Matching, Shipment};
+use precinto_wire::{
+    checks::OperatorEligibility,
+    findings::{MatchedFinding, Unpermitted},
+};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
     Reader,
-    rows::{CheckedAnswer, Rows, audited, shown},
+    rows::{Rows, audited, shown},
 };
 use crate::{
     access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
     extender::Naming,
-    feed::findings::{FindingAnswer, Unpermitted},
+    feed::findings::finding_answer,
     http::{
         extract::{ApiJson, ApiQuery},
         limits::INDEX_WAIT,
     },
-    model::AsOf,
+    model::{AsOf, AsOfExt},
     routes::{
         analytics::scoring::{ScoreForm, read_list},
         records::{answers::FaultAnswer, check_reader},
@@ -43,16 +47,6 @@ pub(crate) struct DeclarationsParams {
     /// a status or an eligibility, and are reported to their owners as reads.
     #[serde(default)]
     findings: bool,
-}
-
-/// A serious finding that has a firm or a container in common with a declaration.
-#[derive(Serialize, ToSchema)]
-struct MatchedFinding {
-    #[serde(flatten)]
-    result: FindingAnswer,
-    /// The parts of the declaration that the result has too: `exporter`, `importer`, `container`
-    /// and `subheading`.
-    matched: Vec<&'static str>,
 }
 
 /// The eligibility of the operators in declarations.
@@ -92,19 +86,6 @@ struct DeclarationEligibility {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     warnings: Vec<FaultAnswer>,
-}
-
-/// The result for one operator of a declaration.
-#[serde_with::skip_serializing_none]
-#[derive(Serialize, ToSchema)]
-struct OperatorEligibility {
-    /// The operator's role in the declaration.
-    role: String,
-    /// The supply chain role that was checked. Absent for a seller, buyer, consignor or consignee,
-    /// whom no authorization covers as such.
-    checked_as: Option<&'static str>,
-    /// The result; absent if the operator was not checked.
-    result: Option<CheckedAnswer>,
 }
 
 /// A valid declaration: its reference, its time of acceptance, and each operator's role and result.
@@ -184,7 +165,7 @@ pub(crate) async fn check(
             rows.as_of.effective_ms = effective_ms;
             let operator = |(role, checked): (String, Option<(SupplyChainRole, Checked)>)| {
                 let (checked_as, result) =
-                    checked.map(|it| (it.0.name(), rows.checked(it.1))).unzip();
+                    checked.map(|it| (it.0.name().to_owned(), rows.checked(it.1))).unzip();
                 OperatorEligibility { role, checked_as, result }
             };
             let operators = operators.into_iter().map(operator).collect();
@@ -203,8 +184,8 @@ pub(crate) async fn check(
     let pairs = declarations.iter_mut().zip(matches.into_iter().flatten());
     for (declaration, (total, found)) in pairs.filter(|it| it.0.faults.is_empty()) {
         let answer = |Matching { finding, matched }| MatchedFinding {
-            result: (&*finding).into(),
-            matched: matched.into_iter().collect(),
+            result: finding_answer(&finding),
+            matched: matched.into_iter().map(str::to_owned).collect(),
         };
         declaration.findings = Some(found.into_iter().map(answer).collect());
         declaration.total_findings = Some(total);

@@ -16,7 +16,7 @@ use crate::{
     codes,
     error::ApiError,
     http::{extract::ApiJson, limits::MAX_WATCHED},
-    model::AsOf,
+    model::{AsOf, AsOfExt},
     routes::common::fields,
     state::AppState,
     watching::Watch,

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use axum::{Json, extract::State};
 use precinto_records::RecordType;
+use precinto_wire::findings::{FindingAnswer, Unpermitted};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
@@ -11,7 +12,7 @@ use utoipa::{IntoParams, ToSchema};
 use crate::{
     access::{auth::Caller, reading::Reading},
     error::ApiError,
-    feed::findings::{FindingAnswer, Unpermitted},
+    feed::findings::finding_answer,
     http::{extract::ApiQuery, limits::INDEX_WAIT},
     routes::{
         common::fields::{self, Wrong},
@@ -69,7 +70,7 @@ pub(crate) async fn list(
     found.sort_by_key(|it| Reverse(it.controlled_ms));
     found.truncate(MAX_LISTED);
     reading.record(json!({ "operator": params.operator }), height, found.len())?;
-    let findings = found.iter().map(|it| (&**it).into()).collect();
+    let findings = found.iter().map(|finding| finding_answer(finding)).collect();
     super::results::show(&state, &caller, found).await?;
     Ok(Json(FindingsAnswer { findings, total, unpermitted: linker.unpermitted(true).await? }))
 }

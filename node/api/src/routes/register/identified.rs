@@ -6,13 +6,15 @@ use precinto_protocol::{
     proof::Removals,
 };
 use precinto_register::{Checked, Match, Part};
+use precinto_wire::ledger::AsKnown;
 
 use super::{Reader, reads_names};
 use crate::{
     access::auth::Caller,
     error::ApiError,
     extender::Naming,
-    routes::aeo::{answers::AsKnown, fields::Operator, names::Names},
+    model::AsKnownExt,
+    routes::aeo::{fields::Operator, names::Names},
     state::AppState,
 };
 

@@ -10,15 +10,15 @@ use precinto_protocol::{
     proof::ISSUER_LEFT,
 };
 use precinto_register::{Filter, Order, SortKey};
+use precinto_wire::{
+    authorizations::{AuthorizationRow, DecisionAnswer},
+    ledger::{AsKnown, LoadProgress},
+};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{
-    Reader,
-    rows::{AuthorizationRow, DecisionAnswer, Rows},
-    watch,
-};
+use super::{Reader, rows::Rows, watch};
 use crate::{
     access::{auth::Caller, reading::Reading},
     codes,
@@ -28,9 +28,9 @@ use crate::{
         extract::ApiQuery,
         limits::{DEFAULT_PAGE, MAX_BATCH},
     },
-    ports::loading::{LoadProgress, progress},
+    model::AsKnownExt,
+    ports::loading::progress,
     routes::{
-        aeo::answers::AsKnown,
         common::{
             fields::{self, Wrong},
             times,

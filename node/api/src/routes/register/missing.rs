@@ -6,20 +6,21 @@ use axum::{
 };
 use precinto_import::aeo::{Completeness, Missing};
 use precinto_protocol::aeo::{StandingAuthorization, query::NumberQuery};
+use precinto_wire::authorizations::AuthorizationRow;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
 
 use super::{
     Reader,
-    rows::{AuthorizationRow, Rows, audited},
+    rows::{Rows, audited},
 };
 use crate::{
     access::{auth::Caller, reading::Reading},
     error::ApiError,
     extender::Naming,
     http::{extract::ApiJson, limits::MAX_BATCH},
-    model::ConsistencyParam,
+    model::{AsKnownExt, ConsistencyParam},
     routes::{
         aeo::fields::number,
         common::{calls::ask, fields::optional},

@@ -28,12 +28,10 @@ use precinto_protocol::{
 };
 use precinto_records::RecordType;
 use precinto_register::{Checked, Checker, Extensions, NameIndex, Register};
+use precinto_wire::ledger::AsKnown;
 
 use super::{
-    aeo::{
-        answers::AsKnown,
-        names::{Names, may_read},
-    },
+    aeo::names::{Names, may_read},
     records::check_reader,
 };
 use crate::{
@@ -41,9 +39,8 @@ use crate::{
     error::ApiError,
     extender::{Naming, Snapshot},
     http::limits::{CHECK_SLICE, INDEX_WAIT},
-    model::AsOf,
-    ports::port::NodePort,
-    ports::search::Held,
+    model::{AsKnownExt, AsOf, AsOfExt},
+    ports::{port::NodePort, search::Held},
     state::AppState,
 };
 

@@ -7,8 +7,7 @@ use precinto_protocol::{
     agreements::{Agreement, Party},
 };
 use precinto_register::{ANNOUNCED_MS, ArrangementChange, Cause, Change, PastLoss, View};
-use serde::Serialize;
-use utoipa::ToSchema;
+use precinto_wire::changes::AgreementNotice;
 
 use super::{watch, withheld};
 use crate::watching::Watch;
@@ -112,19 +111,6 @@ pub(super) fn open_extensions<'a>(view: &View<'a>, watch: &Watch) -> Vec<withhel
     open
 }
 
-/// A partner's suspension of a sharing agreement, or its departure from one.
-#[derive(Serialize, ToSchema)]
-pub(super) struct AgreementNotice {
-    /// Id of the agreement.
-    agreement: String,
-    /// Id of the partner.
-    partner: String,
-    /// `suspended` or `left`.
-    change: &'static str,
-    /// Time of the change, Unix time in milliseconds.
-    changed_ms: u64,
-}
-
 /// Returns the partners' recent suspensions of the member's agreements and departures from them,
 /// the newest first.
 pub(super) fn open_agreements(
@@ -150,7 +136,7 @@ pub(super) fn open_agreements(
         (is_open && !had_ended && partner.signed_ms.is_some()).then(|| AgreementNotice {
             agreement: of.id.clone(),
             partner: partner.member.clone(),
-            change,
+            change: change.into(),
             changed_ms,
         })
     };

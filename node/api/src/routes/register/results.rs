@@ -16,21 +16,21 @@ use precinto_records::RecordType;
 use precinto_register::{
     Audience, Concern, Finding, FindingKey, Holder, Measure, Named, Notice, ResultChange, View,
 };
-use serde::Serialize;
-use serde_json::Value;
-use utoipa::ToSchema;
-
-use super::{
-    notices::key,
-    rows::{AuthorizationRow, DecisionAnswer, Rows},
-    watch,
+use precinto_wire::{
+    findings::{
+        MeasuredAuthorization, NamedHolder, NoticedFinding, ResultNotice, UnlinkedMeasures,
+    },
+    results::ControlSubject,
 };
+use serde_json::Value;
+
+use super::{notices::key, rows::Rows, watch};
 use crate::{
     access::auth::Caller,
     error::ApiError,
-    feed::findings::{FindingAnswer, Measures},
+    feed::findings::{finding_answer, measures_against},
     http::limits::MAX_WATCHED,
-    routes::records::{check_reader, subject::ControlSubject},
+    routes::records::check_reader,
     state::AppState,
     watching::Watch,
 };
@@ -38,111 +38,26 @@ use crate::{
 /// Longest wait for the findings, before a response says that they are missing.
 const FINDINGS_WAIT: Duration = Duration::from_secs(1);
 
-/// A partner's result that is new, corrected or withdrawn since the account last dismissed it.
-#[serde_with::skip_serializing_none]
-#[derive(Serialize, ToSchema)]
-pub(super) struct ResultNotice {
-    /// Id of the member that owns the result.
-    member: String,
-    /// Id of the record of type `control-result`.
-    id: String,
-    /// Number of its newest version.
-    version: u32,
-    /// Time at which the ledger recorded that version, Unix time in milliseconds.
-    recorded_ms: u64,
-    /// `new`; `corrected`; `moved`, if a correction names other firms; `cleared`, if a correction
-    /// has no irregularity; `withdrawn`.
-    #[schema(example = "new")]
-    change: &'static str,
-    /// The reason for a withdrawal.
-    withdrawn: Option<&'static str>,
-    /// Whether the document of a correction is shared, and has not arrived yet.
-    awaited: bool,
-    /// Why the result comes first. `route`: the route names this member's country. `own-aeo` and
-    /// `watched`: the result names such a firm. `answer`: an own result prompted the control.
-    /// `measure`: the member has suspended or withheld a firm of the replaced finding.
-    concerns: Vec<&'static str>,
-    /// The finding that holds now; absent if the result is cleared or withdrawn.
-    finding: Option<NoticedFinding>,
-    /// The first finding whose end the account has not dismissed; absent for a new one.
-    before: Option<NoticedFinding>,
-    /// The authorizations whose holders the result names or named.
-    operators: Vec<NamedHolder>,
-    /// Present if the node cannot read the firms of a replaced finding, for example after an
-    /// erasure, and this member has taken measures since.
-    unlinked_measures: Option<UnlinkedMeasures>,
+/// Maximum number of authorizations that [`UnlinkedMeasures`] lists.
+const MAX_LISTED_MEASURES: usize = 10;
+
+fn unlinked_measures(later: &[Measure]) -> Option<UnlinkedMeasures> {
+    let listed = later.iter().take(MAX_LISTED_MEASURES).cloned();
+    let authorizations =
+        listed.map(|Measure { member, number, .. }| MeasuredAuthorization { member, number });
+    (!later.is_empty())
+        .then(|| UnlinkedMeasures { total: later.len(), authorizations: authorizations.collect() })
 }
 
-/// This member's standing suspensions, revocations, annulments and withholdings since a result was
-/// first recorded. The node cannot tell whether the result named any of these firms.
-#[derive(Clone, Serialize, ToSchema)]
-struct UnlinkedMeasures {
-    /// Number of the authorizations.
-    total: usize,
-    /// The first ten authorizations, in the order of the measures.
-    authorizations: Vec<MeasuredAuthorization>,
-}
-
-/// An authorization against which this member has taken a measure.
-#[derive(Clone, Serialize, ToSchema)]
-struct MeasuredAuthorization {
-    /// Id of the issuer.
-    member: String,
-    /// Authorization number.
-    number: String,
-}
-
-impl UnlinkedMeasures {
-    const LISTED: usize = 10;
-
-    fn of(later: &[Measure]) -> Option<UnlinkedMeasures> {
-        let listed = later.iter().take(Self::LISTED).cloned();
-        let authorizations =
-            listed.map(|Measure { member, number, .. }| MeasuredAuthorization { member, number });
-        (!later.is_empty()).then(|| UnlinkedMeasures {
-            total: later.len(),
-            authorizations: authorizations.collect(),
-        })
-    }
-}
-
-/// One version of a result with an irregularity.
-#[serde_with::skip_serializing_none]
-#[derive(Serialize, ToSchema)]
-struct NoticedFinding {
-    #[serde(flatten)]
-    result: FindingAnswer,
-    /// The owner's reference, unless it is withheld.
-    reference: Option<String>,
-    /// The content of the version. If it is absent, the node may not read the document, and does
-    /// not know whether the finding is serious.
-    subject: Option<ControlSubject>,
-    /// Id of this member's result that prompted the control.
-    prompted_by: Option<String>,
-}
-
-/// An authorization whose holder a finding names.
-#[derive(Serialize, ToSchema)]
-pub(super) struct NamedHolder {
-    /// The holder's role in the consignment.
-    role: String,
-    /// The authorization with its present status.
-    authorization: AuthorizationRow,
-    /// The present eligibility at this node's member, with its reason.
-    #[schema(required = false)]
-    decision: DecisionAnswer,
-    /// Whether the operator is on the caller's watch list.
+pub(super) fn named_holder(
+    rows: &Rows,
+    verdict: Verdict,
+    holder: Holder,
     watched: bool,
-    #[serde(flatten)]
-    measures: Measures,
-}
-
-impl NamedHolder {
-    pub(super) fn new(rows: &Rows, verdict: Verdict, holder: Holder, watched: bool) -> NamedHolder {
-        let (authorization, decision) = rows.verdict(verdict);
-        let measures = Measures::from(&holder);
-        NamedHolder { role: holder.named.role, authorization, decision, watched, measures }
-    }
+) -> NamedHolder {
+    let (authorization, decision) = rows.verdict(verdict);
+    let measures = measures_against(&holder);
+    NamedHolder { role: holder.named.role, authorization, decision, watched, measures }
 }
 
 /// A [`Notice`] that does not borrow the index.
@@ -167,7 +82,7 @@ impl OpenResult {
             is_awaited: notice.is_awaited(),
             concerns: notice.concerns(view, audience).collect(),
             holders: notice.holders(view),
-            unlinked: UnlinkedMeasures::of(notice.unlinked(view, audience)),
+            unlinked: unlinked_measures(notice.unlinked(view, audience)),
         }
     }
 
@@ -193,7 +108,7 @@ impl OpenResult {
             let document =
                 if it.is_read { documents.next().unwrap_or_default() } else { Value::Null };
             Some(NoticedFinding {
-                result: (&**it).into(),
+                result: finding_answer(it),
                 reference: document["reference"].as_str().map(str::to_owned),
                 subject: (!document.is_null()).then(|| ControlSubject::of(&document)),
                 prompted_by: it.prompted_by.as_ref().map(|it| it.1.to_string()),
@@ -204,10 +119,10 @@ impl OpenResult {
             id: self.newest.key.1.to_string(),
             version: self.newest.version,
             recorded_ms: self.newest.recorded_ms,
-            change: self.change.name(),
-            withdrawn: self.withdrawn.map(|it| it.name()),
+            change: self.change.name().into(),
+            withdrawn: self.withdrawn.map(|it| it.name().to_owned()),
             awaited: self.is_awaited,
-            concerns: self.concerns.iter().map(|it| it.name()).collect(),
+            concerns: self.concerns.iter().map(|it| it.name().to_owned()).collect(),
             finding,
             before,
             operators,

@@ -7,125 +7,21 @@ use precinto_protocol::{
     proof::Removals,
 };
 use precinto_register::{Checked, Flaw};
-use precinto_wire::withholdings::{WithheldAuthorization, WithholdingAnswer};
-use serde::Serialize;
-use utoipa::ToSchema;
+use precinto_wire::{
+    authorizations::{AuthorizationRow, DecisionAnswer},
+    checks::{CheckedAnswer, FlawAnswer},
+    withholdings::WithheldAuthorization,
+};
 
 use super::withheld;
 use crate::routes::aeo::{
-    IdentifierAnswer, OwnStanding, eligibility::ArrangementEligibility, names::Names,
+    answers::{identifier_answer, own_standing},
+    eligibility::arrangement_eligibility,
+    names::Names,
 };
 
 /// Authorizations that one line of the audit trail names.
 const MAX_AUDITED: usize = 100;
-
-/// An authorization with its status at the effective time.
-#[serde_with::skip_serializing_none]
-#[derive(Serialize, ToSchema)]
-pub(crate) struct AuthorizationRow {
-    /// Id of the member that granted the authorization.
-    member: String,
-    /// Authorization number.
-    number: String,
-    /// Lookup tag of the operator.
-    operator: String,
-    /// Status: `not-yet-valid`, `valid`, `suspended`, `expired`, `revoked`, `withdrawn`, `annulled`
-    /// or `issuer-left`.
-    standing: &'static str,
-    /// Time since which the authorization had this status, Unix time in milliseconds.
-    since_ms: u64,
-    #[serde(flatten)]
-    own: OwnStanding,
-    /// AEO types.
-    types: Vec<&'static str>,
-    /// Supply chain roles.
-    roles: Vec<&'static str>,
-    /// First day of validity.
-    #[schema(format = Date)]
-    valid_from: String,
-    /// Last day of validity, if there is one.
-    #[schema(format = Date)]
-    valid_until: Option<String>,
-    /// Legal name, if this node holds a record that the caller may read.
-    name: Option<String>,
-    /// The published identifier, or else the first identifier in that record.
-    identifier: Option<IdentifierAnswer>,
-}
-
-/// Whether this node's member owes MRA benefits.
-#[derive(Default, Serialize, ToSchema)]
-pub(crate) struct DecisionAnswer {
-    /// Whether benefits are due under at least one arrangement.
-    eligible: bool,
-    /// A reason code of `/v1/aeo/benefit`, such as `due`, `suspended` or `withheld`;
-    /// `own-authorization` if this node's member is the issuer; `no-arrangement` if it has no
-    /// arrangement with the issuer. An entry that names no single operator has `similar`,
-    /// `ambiguous`, `not-found`, `wrong-check-digit`, `damaged-identifier`, `empty` or `too-long`.
-    /// If a part contradicts the others: `identifier-differs`, `number-differs`, `name-differs` or
-    /// `country-differs`. A name beside an unreadable country has `country-unreadable`.
-    #[schema(example = "due")]
-    reason: &'static str,
-    /// The result under each arrangement with the issuer, closest to eligibility first.
-    arrangements: Vec<ArrangementEligibility>,
-    /// This member's withholding of the operator's benefits, if one is in force.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    withheld: Option<WithholdingAnswer>,
-    /// For an own authorization: the partners' withholdings of its holder's benefits that are in
-    /// force.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schema(required = false)]
-    withheld_by: Vec<WithholdingAnswer>,
-}
-
-/// The reason why a text is not the identifier that it seems to be.
-#[derive(Serialize, ToSchema)]
-pub(crate) struct FlawAnswer {
-    /// `wrong-check-digit`, `damaged-identifier`, `empty` or `too-long`.
-    code: &'static str,
-    /// The identifier schemes that the text seems to be of; may be empty.
-    schemes: Vec<&'static str>,
-    /// The cause, in English.
-    explanation: String,
-}
-
-/// The result for an identifier, an authorization number or a name.
-#[serde_with::skip_serializing_none]
-#[derive(Serialize, ToSchema)]
-pub(crate) struct CheckedAnswer {
-    /// How the entry names an operator. With a decision: `identifier`, `number`, `other-identifier`
-    /// (only the issuer's private record lists it) or `name` (the legal name with its legal form,
-    /// or a confirmed spelling). Never eligible: `similar`, `ambiguous`, `none` and `invalid`.
-    #[serde(rename = "match")]
-    #[schema(example = "identifier")]
-    matched: &'static str,
-    #[serde(flatten)]
-    decision: DecisionAnswer,
-    /// Always absent, because a withholding extends to the firm's other identifiers.
-    #[schema(deprecated)]
-    firm_withheld: Option<WithholdingAnswer>,
-    /// With a decision, the parts of the entry that fit the operator: `identifier`, `branch` (the
-    /// identifier of a branch, which led to the head office), `number`, `name` and `country`. A
-    /// part that the node cannot compare is absent.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schema(required = false)]
-    evidence: Vec<&'static str>,
-    /// Whether the row has a country that is no known name or code, and that was therefore not
-    /// compared.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    #[schema(required = false)]
-    unreadable_country: bool,
-    /// The identifier as which the entry was read.
-    read_as: Option<IdentifierAnswer>,
-    /// The authorization that decides: the one with the entry's number, or the operator's one that
-    /// comes closest to eligibility. Absent unless the entry names one operator.
-    authorization: Option<AuthorizationRow>,
-    /// The operator's other authorizations, or the candidates for a similar or ambiguous entry: up
-    /// to 10, valid ones first.
-    others: Vec<AuthorizationRow>,
-    /// The reason why the entry is invalid. With the match `none`, the reason why it may be
-    /// mistyped.
-    flaw: Option<FlawAnswer>,
-}
 
 /// What the rows of one response share.
 pub(crate) struct Rows {
@@ -137,16 +33,16 @@ pub(crate) struct Rows {
 impl Rows {
     pub(super) fn authorization(&self, standing: StandingAuthorization) -> AuthorizationRow {
         let (status, since_ms) = self.removals.authorization(&standing, self.as_of);
-        let own = OwnStanding::behind(status, &standing);
+        let own = own_standing(status, &standing);
         let it = standing.authorization;
         let details = self.names.get(&it.member, &it.number);
         AuthorizationRow {
             operator: it.operator.to_hex(),
-            standing: status,
+            standing: status.into(),
             since_ms,
             own,
-            types: it.terms.types.iter().map(|it| it.name()).collect(),
-            roles: it.terms.roles.iter().map(|it| it.name()).collect(),
+            types: it.terms.types.iter().map(|it| it.name().to_owned()).collect(),
+            roles: it.terms.roles.iter().map(|it| it.name().to_owned()).collect(),
             valid_from: it.valid_from.to_string(),
             valid_until: it.terms.valid_until.map(|it| it.to_string()),
             name: details.map(|it| it.name.clone()),
@@ -154,7 +50,7 @@ impl Rows {
                 .terms
                 .identifier
                 .or_else(|| details?.identifiers.first().cloned())
-                .map(Into::into),
+                .map(identifier_answer),
             member: it.member,
             number: it.number,
         }
@@ -163,7 +59,7 @@ impl Rows {
     /// Returns the authorization of a verdict, and its decision.
     pub(crate) fn verdict(&self, verdict: Verdict) -> (AuthorizationRow, DecisionAnswer) {
         let eligible = verdict.is_due();
-        let reason = verdict.reason();
+        let reason = verdict.reason().to_owned();
         let of = &verdict.authorization;
         let party = verdict.arrangements.first();
         let withheld = party.and_then(|it| {
@@ -180,7 +76,7 @@ impl Rows {
             true => withheld::by_partners(&self.removals, of, self.as_of),
             false => Vec::new(),
         };
-        let arrangements = verdict.arrangements.into_iter().map(Into::into).collect();
+        let arrangements = verdict.arrangements.into_iter().map(arrangement_eligibility).collect();
         (
             self.authorization(verdict.authorization),
             DecisionAnswer { eligible, reason, arrangements, withheld, withheld_by },
@@ -190,30 +86,33 @@ impl Rows {
     pub(super) fn withheld(&self, standing: &StandingAuthorization) -> WithheldAuthorization {
         let AuthorizationRow { member, number, operator, standing, name, .. } =
             self.authorization(standing.clone());
-        WithheldAuthorization { member, number, operator, standing: standing.into(), name }
+        WithheldAuthorization { member, number, operator, standing, name }
     }
 
     pub(super) fn checked(&self, checked: Checked) -> CheckedAnswer {
-        let undecided = DecisionAnswer { reason: checked.reason(), ..DecisionAnswer::default() };
+        let undecided =
+            DecisionAnswer { reason: checked.reason().into(), ..DecisionAnswer::default() };
         let (authorization, decision) = checked.verdict.map(|it| self.verdict(it)).unzip();
         let read_as = checked.subjects.into_iter().find_map(|it| it.1);
         CheckedAnswer {
-            matched: checked.matched.name(),
+            matched: checked.matched.name().into(),
             decision: decision.unwrap_or(undecided),
             firm_withheld: None,
-            evidence: checked.evidence.iter().map(|it| it.name()).collect(),
+            evidence: checked.evidence.iter().map(|it| it.name().to_owned()).collect(),
             unreadable_country: checked.unreadable_country,
-            read_as: read_as.map(|it| public(it).into()),
+            read_as: read_as.map(|it| identifier_answer(public(it))),
             authorization,
             others: checked.others.into_iter().map(|it| self.authorization(it)).collect(),
-            flaw: checked.flaw.map(Into::into),
+            flaw: checked.flaw.map(flaw_answer),
         }
     }
 }
 
-impl From<Flaw> for FlawAnswer {
-    fn from(Flaw { code, schemes, explanation }: Flaw) -> FlawAnswer {
-        FlawAnswer { code, schemes: schemes.iter().map(|it| it.name()).collect(), explanation }
+pub(crate) fn flaw_answer(Flaw { code, schemes, explanation }: Flaw) -> FlawAnswer {
+    FlawAnswer {
+        code: code.into(),
+        schemes: schemes.iter().map(|it| it.name().to_owned()).collect(),
+        explanation,
     }
 }
 

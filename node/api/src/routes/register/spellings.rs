@@ -25,6 +25,7 @@ use crate::{
     error::ApiError,
     extender::Naming,
     http::{extract::ApiJson, limits::MAX_SPELLINGS},
+    model::AsKnownExt,
     routes::{common::fields, records::check_reader},
     spellings::Stored,
     state::AppState,

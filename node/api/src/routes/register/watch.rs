@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use axum::{Json, extract::State};
 use precinto_protocol::{hash::Hash, records::RecordId};
 use precinto_records::firm::canonical;
+use precinto_wire::authorizations::WatchedFirm;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -48,17 +49,6 @@ pub(crate) struct WatchAnswer {
     /// The operators that were added by their identifier.
     #[schema(required = false)]
     firms: Vec<WatchedFirm>,
-}
-
-/// A firm that is watched by its identifier.
-#[derive(Serialize, ToSchema)]
-struct WatchedFirm {
-    /// Lookup tag of the firm.
-    operator: String,
-    /// The scheme and the identifier, such as `duns 804700300`. A branch is watched as its head
-    /// office. Absent if this node lacks the key with which it was stored.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    identifier: Option<String>,
 }
 
 /// Returns the operators that the caller watches.

@@ -30,6 +30,7 @@ use crate::{
         extract::ApiQuery,
         limits::{DEFAULT_PAGE, MAX_BATCH},
     },
+    model::AsKnownExt,
     routes::{
         common::fields::{self, Wrong},
         filters::check_member,

@@ -3,21 +3,15 @@
 use std::collections::BTreeMap;
 
 use clap::Args;
-use precinto_client::{
-    Client, Request,
-    types::{FindingNotice, PartnerFinding, StatusChange, StatusChanges},
-};
+use precinto_client::{Client, Request};
 
-use precinto_wire::withholdings::WithholdingRow;
-use serde::Deserialize;
-use serde_json::{Value, json};
-
-use super::{
-    check::yes_or_no,
-    own_findings,
-    results::{self, ResultNotice},
-    withholding,
+use precinto_wire::{
+    changes::{AgreementNotice, ChangesAnswer, StatusChange},
+    findings::{FindingAnswer, Unpermitted},
 };
+use serde_json::json;
+
+use super::{check::yes_or_no, own_findings, results, withholding};
 use crate::{
     commands::network::print_as_of,
     output::{self, Table, loading::OPERATORS, received::Receive},
@@ -35,75 +29,38 @@ pub struct Changes {
     dismiss: bool,
 }
 
-/// The fields of the response that the Rust client's type lacks.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct Further {
-    changes: Vec<Backdating>,
-    withholdings: Vec<WithholdingRow>,
-    total_withholdings: usize,
-    extensions: Vec<WithholdingRow>,
-    total_extensions: usize,
-    agreements: Vec<AgreementNotice>,
-    results: Vec<ResultNotice>,
-    total_results: Option<usize>,
-    own_findings: Vec<FindingNotice>,
-    total_own_findings: usize,
-}
-
-#[derive(Deserialize)]
-struct AgreementNotice {
-    agreement: String,
-    partner: String,
-    change: String,
-    changed_ms: u64,
-}
-
-#[derive(Deserialize)]
-struct Backdating {
-    backdated_ms: Option<u64>,
-    #[serde(default)]
-    past_losses: Vec<PastLoss>,
-}
-
-#[derive(Deserialize)]
-struct PastLoss {
-    cause: String,
-    from_ms: u64,
-    until_ms: u64,
-}
-
 impl Changes {
     /// Lists the changes, and dismisses them if requested.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let request = || client.aeo_changes(self.limit).received();
-        let mut open = OPERATORS.when_complete(client, request, |it| it.indexing).await?;
-        let further = Further::deserialize(&open.json)?;
+        let mut response = OPERATORS.when_complete(client, request, |it| it.indexing).await?;
+        let open: ChangesAnswer = response.decode()?;
         if json {
-            output::json(&open)
+            output::json(&response);
         } else {
-            print_changes(&open, &further)
+            print_changes(&open);
+            print_as_of(&response.as_of);
         }
-        warn_of_unpermitted(&open.json);
-        if further.total_results.is_none() {
+        warn_of_unpermitted(&open.unpermitted);
+        if open.total_results.is_none() {
             output::notice(format_args!("warning: the node did not list partners' findings"));
         }
         if self.dismiss {
             if !json {
                 // The text shows only `results`, whose first rows may be others.
-                open.value.findings.clear();
+                response.value.findings.clear();
             }
-            client.aeo_dismiss_listed(&open).await?;
-            dismiss_further(client, &further).await?;
+            client.aeo_dismiss_listed(&response).await?;
+            dismiss_newer_notices(client, &open).await?;
             let changes = open.changes.len()
                 + open.arrangements.len()
-                + further.withholdings.len()
-                + further.extensions.len()
-                + further.agreements.len();
+                + open.withholdings.len()
+                + open.extensions.len()
+                + open.agreements.len();
             output::notice(format_args!(
                 "Dismissed {}{}",
                 output::counted(changes, "change"),
-                and_results(further.results.len(), further.own_findings.len())
+                and_results(open.results.len(), open.own_findings.len())
             ));
         }
         Ok(())
@@ -111,20 +68,20 @@ impl Changes {
 }
 
 /// Dismisses the notices that the Rust client does not know.
-async fn dismiss_further(client: &Client, further: &Further) -> anyhow::Result<()> {
-    let withholdings = further.withholdings.iter().chain(&further.extensions).map(|it| &it.last);
+async fn dismiss_newer_notices(client: &Client, open: &ChangesAnswer) -> anyhow::Result<()> {
+    let withholdings = open.withholdings.iter().chain(&open.extensions).map(|it| &it.last);
     let withholdings = withholdings.map(
         |it| json!({ "party": it.party, "operator": it.operator, "recorded_ms": it.recorded_ms }),
     );
-    let agreements = further.agreements.iter();
+    let agreements = open.agreements.iter();
     let agreements = agreements.map(|it| json!({ "agreement": it.agreement, "partner": it.partner, "changed_ms": it.changed_ms }));
-    let own = further.own_findings.iter().map(|it| &it.result);
+    let own = open.own_findings.iter().map(|it| &it.result);
     let own =
         own.map(|it| json!({ "member": it.member, "id": it.id, "recorded_ms": it.recorded_ms }));
     let lists = [
         ("withholdings", Vec::from_iter(withholdings)),
         ("agreements", agreements.collect()),
-        ("findings", further.results.iter().map(ResultNotice::dismissal).chain(own).collect()),
+        ("findings", open.results.iter().map(results::dismissal).chain(own).collect()),
     ];
     // An earlier node refuses the name of a list that it never sends.
     let form = BTreeMap::from_iter(lists.into_iter().filter(|it| !it.1.is_empty()));
@@ -136,13 +93,13 @@ async fn dismiss_further(client: &Client, further: &Further) -> anyhow::Result<(
 
 /// Returns the partners whose results a response's findings leave out, because no agreement permits
 /// alerts.
-pub(super) fn unpermitted(response: &Value) -> Option<String> {
-    let partners = response["findings_not_permitted"].as_array()?.iter().filter_map(Value::as_str);
-    Some(Vec::from_iter(partners).join(", "))
+pub(super) fn unpermitted_partners(unpermitted: &Unpermitted) -> Option<String> {
+    let partners = &unpermitted.findings_not_permitted;
+    (!partners.is_empty()).then(|| partners.join(", "))
 }
 
-pub(super) fn warn_of_unpermitted(response: &Value) {
-    if let Some(partners) = unpermitted(response) {
+pub(super) fn warn_of_unpermitted(unpermitted: &Unpermitted) {
+    if let Some(partners) = unpermitted_partners(unpermitted) {
         output::notice(format_args!(
             "warning: findings of {partners} may be missing, or may not name their firms. Alerts \
              need an agreement in force for mutual-recognition or joint-operation that shares /operators. Of several \
@@ -160,12 +117,14 @@ fn and_results(of_partners: usize, own: usize) -> String {
 /// Says what an authorization lost or gained, and why.
 fn describe(change: &StatusChange) -> String {
     let word = if change.lost { "lost" } else { "gained" };
-    let decision = change.decision.as_ref();
-    let refusal = decision.filter(|it| !it.eligible).map(|it| it.reason.as_str());
+    let decision = &change.decision;
+    // An older node sends no decision, which leaves the reason empty.
+    let is_refused = !decision.eligible && !decision.reason.is_empty();
+    let refusal = is_refused.then_some(decision.reason.as_str());
     if let Some(it) = &change.scheduled {
         return format!("{} from {}", it.standing, output::time(it.effective_ms));
     }
-    if change.cause.as_deref() == Some("backdated") {
+    if change.cause == "backdated" {
         return "backdated loss".into();
     }
     if !change.benefits.is_empty() {
@@ -185,13 +144,13 @@ fn describe(change: &StatusChange) -> String {
 }
 
 /// Returns the day of a finding's control, its severity with its categories, its owner and its id.
-pub(super) fn finding_cells(it: &PartnerFinding) -> [String; 4] {
+pub(super) fn finding_cells(it: &FindingAnswer) -> [String; 4] {
     let found =
         format!("{}{}", it.categories.join("+"), if it.serious { " (serious)" } else { "" });
     [results::controlled(&it.controlled_on, it.month_only), found, it.member.clone(), it.id.clone()]
 }
 
-fn print_changes(open: &StatusChanges, further: &Further) {
+fn print_changes(open: &ChangesAnswer) {
     let mut table = Table::new([
         "CHANGED (UTC)",
         "CHANGE",
@@ -201,8 +160,9 @@ fn print_changes(open: &StatusChanges, further: &Further) {
         "NAME",
         "WATCHED",
     ]);
-    for (change, past) in open.changes.iter().zip(&further.changes) {
-        let backdated = past.backdated_ms.map(|it| format!(", backdated to {}", output::time(it)));
+    for change in &open.changes {
+        let backdated =
+            change.backdated_ms.map(|it| format!(", backdated to {}", output::time(it)));
         let described = describe(change) + &backdated.unwrap_or_default();
         let it = change.authorization.clone();
         let name = output::plain(it.name.as_deref().unwrap_or("-"));
@@ -213,8 +173,8 @@ fn print_changes(open: &StatusChanges, further: &Further) {
     if !table.is_empty() {
         output::table(&table);
     }
-    for (change, past) in open.changes.iter().zip(&further.changes) {
-        for period in &past.past_losses {
+    for change in &open.changes {
+        for period in &change.past_losses {
             let loss = if period.cause == "status" {
                 "no longer counts as valid"
             } else {
@@ -239,27 +199,27 @@ fn print_changes(open: &StatusChanges, further: &Further) {
             it.authorizations
         ));
     }
-    withholding::print(&further.withholdings, false);
-    if !further.extensions.is_empty() {
+    withholding::print(&open.withholdings, false);
+    if !open.extensions.is_empty() {
         output::line(format_args!(
             "Your withholdings extend to these linked operators. If one is another firm, release it with `precinto aeo lift`."
         ));
-        withholding::print(&further.extensions, false);
+        withholding::print(&open.extensions, false);
     }
-    for AgreementNotice { agreement, partner, change, changed_ms } in &further.agreements {
+    for AgreementNotice { agreement, partner, change, changed_ms } in &open.agreements {
         output::line(format_args!(
             "{partner} {change} the sharing agreement {agreement} at {} UTC: no records are exchanged with {partner} under it",
             output::time(*changed_ms)
         ));
     }
-    own_findings::print(&further.own_findings);
-    results::print(&further.results);
-    let results = further.total_results.unwrap_or(0);
+    own_findings::print(&open.own_findings);
+    results::print(&open.results);
+    let results = open.total_results.unwrap_or(0);
     let rest = if open.changes.len() < open.total
-        || further.withholdings.len() < further.total_withholdings
-        || further.extensions.len() < further.total_extensions
-        || further.results.len() < results
-        || further.own_findings.len() < further.total_own_findings
+        || open.withholdings.len() < open.total_withholdings
+        || open.extensions.len() < open.total_extensions
+        || open.results.len() < results
+        || open.own_findings.len() < open.total_own_findings
     {
         "; more are available: use --limit or --dismiss"
     } else {
@@ -270,16 +230,15 @@ fn print_changes(open: &StatusChanges, further: &Further) {
         output::counted(
             open.total
                 + open.arrangements.len()
-                + further.total_withholdings
-                + further.total_extensions
-                + further.agreements.len(),
+                + open.total_withholdings
+                + open.total_extensions
+                + open.agreements.len(),
             "change"
         ),
         open.watched,
-        and_results(results, further.total_own_findings)
+        and_results(results, open.total_own_findings)
     ));
     if open.indexing {
         output::notice(format_args!("The node is still indexing names, so they are missing"));
     }
-    print_as_of(&open.as_of);
 }

@@ -7,7 +7,7 @@ use precinto_client::{
     types::{CheckedDeclaration, Fault},
 };
 use precinto_records::{Problem, read_declaration};
-use serde::Deserialize;
+use precinto_wire::{additions, findings::Unpermitted};
 use serde_json::{json, value::RawValue};
 
 use super::{changes::finding_cells, check::cells};
@@ -35,7 +35,7 @@ pub(super) async fn run(
 ) -> anyhow::Result<()> {
     let documents = documents::read(file)?;
     let mut checked = Received::list();
-    let mut unpermitted = json!({});
+    let mut unpermitted = Unpermitted::default();
     for batch in batches(&documents) {
         // A text that is not JSON cannot be part of a request. The node refuses the null in its
         // place.
@@ -46,8 +46,9 @@ pub(super) async fn run(
         let answer = OPERATORS
             .shown(client, client.aeo_check_declarations_with(&texts, findings).received())
             .await?;
-        if let Some(partners) = answer.json.get("findings_not_permitted") {
-            unpermitted["findings_not_permitted"] = partners.clone();
+        let in_batch: Unpermitted = answer.decode()?;
+        if !in_batch.findings_not_permitted.is_empty() {
+            unpermitted = in_batch;
         }
         checked.gather(answer, "declarations", |it| &mut it.declarations);
     }
@@ -70,11 +71,11 @@ pub(super) async fn run(
             ));
         }
     }
-    for (at, document) in documents.iter().enumerate() {
-        let warnings = Option::<Vec<Fault>>::deserialize(&checked.json[at]["warnings"])?;
-        for Fault { pointer, code, hint } in warnings.unwrap_or_default() {
+    let declarations: Vec<additions::Declaration<Fault>> = checked.decode()?;
+    for (document, declaration) in documents.iter().zip(&declarations) {
+        for Fault { pointer, code, hint } in &declaration.warnings {
             let line = &document.place;
-            let hint = output::plain(&hint);
+            let hint = output::plain(hint);
             output::notice(format_args!("warning: line {line}: {pointer:?} {hint} [{code}]"));
         }
     }
@@ -86,14 +87,14 @@ pub(super) async fn run(
     let refused = checked.iter().filter(|it| !it.faults.is_empty()).count();
     super::changes::warn_of_unpermitted(&unpermitted);
     if json {
-        let mut document = unpermitted;
+        let mut document = json!(unpermitted);
         document["declarations"] = json!(checked);
         document["refused"] = refused.into();
         output::json(&document);
     } else {
-        print(&checked);
+        print(&declarations);
         if findings {
-            print_findings(&checked);
+            print_findings(&declarations);
         }
     }
     if refused > 0 {
@@ -103,7 +104,7 @@ pub(super) async fn run(
     Ok(())
 }
 
-fn print(checked: &[CheckedDeclaration]) {
+fn print(checked: &[additions::Declaration<Fault>]) {
     let mut table = Table::new([
         "DECLARATION",
         "ROLE",
@@ -140,7 +141,7 @@ fn print(checked: &[CheckedDeclaration]) {
     crate::cut_off::print();
 }
 
-fn print_findings(checked: &[CheckedDeclaration]) {
+fn print_findings(checked: &[additions::Declaration<Fault>]) {
     let mut table =
         Table::new(["DECLARATION", "SAME", "CONTROLLED", "FINDING", "FOUND BY", "RESULT"]);
     for declaration in checked {

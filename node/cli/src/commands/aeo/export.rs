@@ -20,6 +20,7 @@ use precinto_import::{
     },
 };
 use precinto_protocol::{aeo::Scheme, proof::ISSUER_LEFT};
+use precinto_wire::authorizations::OwnStanding;
 
 use self::{
     holders::{Exported, Holders},
@@ -33,7 +34,6 @@ use crate::{
     output::{
         self,
         progress::Progress,
-        received::Received,
         table_writer::{Destination, TableWriter, is_xlsx},
     },
 };
@@ -115,9 +115,11 @@ impl Export {
         let holders = self.holders(client, &member, member == node.member).await?;
         let source = Source { client, member: &member, holders };
         let has_left = former(client).await?.iter().any(|it| it.id == member);
-        let own = |it: &Exported| has_left.then(|| own_status(&it.standing)).into_iter().flatten();
+        let own = |it: &Exported| {
+            has_left.then(|| own_status(&it.standing, &it.added.own)).into_iter().flatten()
+        };
         let is_partners = member != node.member;
-        let withheld = |it: &Exported| withheld_ms(&it.standing.json, &node.member).map(time);
+        let withheld = |it: &Exported| withheld_ms(&it.added, &node.member).map(time);
         let xlsx = self.format == Some(Format::Xlsx);
         let (destination, mut out) = Destination::open(self.output.as_deref(), xlsx)?;
         let mut result = serde_json::json!({});
@@ -207,7 +209,7 @@ impl Export {
         let mut written = 0_u64;
         let mut without_consent = 0_u64;
         let mut without_identifier = Vec::new();
-        self.each(source, |Exported { standing, identifier, holder }| {
+        self.each(source, |Exported { standing, identifier, holder, .. }| {
             let number = &standing.authorization.number;
             match identifier {
                 _ if !standing.authorization.terms.consent => without_consent += 1,
@@ -267,7 +269,7 @@ impl Export {
         while pages.more() {
             let mut authorizations = pages.next(PAGE).await?;
             progress.add(authorizations.len());
-            authorizations.retain(|it| self.all || !ENDED.contains(&it.standing.as_str()));
+            authorizations.retain(|(it, _)| self.all || !ENDED.contains(&it.standing.as_str()));
             let exported = source.holders.add_to(source.client, authorizations).await?;
             exported.iter().try_for_each(&mut write)?;
         }
@@ -310,13 +312,13 @@ fn columns(exported: &Exported) -> [String; WIDTH + STATUS_COLUMNS.len() + DETAI
 }
 
 /// Returns the status by the issuer's own decisions, and the time since which that status applies.
-fn own_status(it: &Received<StandingAuthorization>) -> [String; 2] {
+fn own_status(it: &StandingAuthorization, own: &OwnStanding) -> [String; 2] {
     if it.standing != ISSUER_LEFT {
         return [it.standing.clone(), time(it.since_ms)];
     }
     // A node of 0.3 reports only the recorded status, without its time.
-    let status = it.json["own_standing"].as_str().unwrap_or(&it.authorization.status);
-    [status.to_owned(), it.json["own_since_ms"].as_u64().map(time).unwrap_or_default()]
+    let status = own.own_standing.as_deref().unwrap_or(&it.authorization.status);
+    [status.to_owned(), own.own_since_ms.map(time).unwrap_or_default()]
 }
 
 /// Returns a time in RFC 3339.
@@ -325,7 +327,7 @@ fn time(time_ms: u64) -> String {
 }
 
 /// The same as an object.
-fn object(Exported { standing, identifier, holder }: &Exported) -> serde_json::Value {
+fn object(Exported { standing, identifier, holder, .. }: &Exported) -> serde_json::Value {
     let authorization = &standing.authorization;
     let terms = &authorization.terms;
     let identifier = identifier.as_ref();
@@ -359,8 +361,9 @@ mod tests {
     #[test]
     fn a_former_members_suspension_is_exported_from_a_node_of_any_release() {
         let own = |json: &Value| {
-            let value = serde_json::from_value(json.clone()).unwrap();
-            own_status(&Received { value, json: json.clone() })
+            let standing: StandingAuthorization = serde_json::from_value(json.clone()).unwrap();
+            let own: OwnStanding = serde_json::from_value(json.clone()).unwrap();
+            own_status(&standing, &own)
         };
         let mut json = json!({
             "operator": "ab", "member": "pe-sunat", "number": "PE-2", "valid_from": "1970-01-01", "types": [], "roles": [],

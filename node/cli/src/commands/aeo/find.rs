@@ -10,6 +10,7 @@ use precinto_client::{
         OperatorHit,
     },
 };
+use precinto_wire::{additions, checks::CheckRow, withholdings::WithholdingAnswer};
 use serde_json::{Value, json};
 
 use super::{
@@ -62,8 +63,9 @@ impl Find {
         if found.indexing && found.operators.is_empty() {
             return Err(still_indexing());
         }
-        print_matches(&text, &found.operators, &search.json["operators"]);
-        print_suggestions(&search);
+        let added: additions::Search = search.decode()?;
+        print_matches(&text, &found.operators, &added.operators);
+        print_suggestions(&search, &added);
         print_former(
             client,
             found.operators.iter().chain(&search.similar).map(|it| &it.member).collect(),
@@ -92,8 +94,8 @@ fn still_indexing() -> anyhow::Error {
     Failure::retry("indexing", message, hint).into()
 }
 
-/// `sent` has the matches as the node sent them, possibly among others.
-fn print_matches(text: &str, matches: &[OperatorHit], sent: &Value) {
+/// Prints a table of matches. `added` has their newer fields, and may also cover other matches.
+fn print_matches(text: &str, matches: &[OperatorHit], added: &[additions::OperatorHit]) {
     if matches.is_empty() {
         return output::line(format_args!("No authorization matches {text:?}"));
     }
@@ -101,16 +103,15 @@ fn print_matches(text: &str, matches: &[OperatorHit], sent: &Value) {
     for OperatorHit { member, number, standing, name, identifier } in matches.iter().cloned() {
         let identifier = identifier.map(|it| format!("{} {}", it.scheme, it.value));
         let [name, identifier] = [name, identifier].map(|it| it.unwrap_or_else(|| "-".into()));
-        let is_same = |it: &&Value| it["member"] == member && it["number"] == number;
-        let sent = sent.as_array().into_iter().flatten().find(is_same);
-        let status = marked_status(&standing, sent.is_some_and(|it| it["withheld"].is_object()));
+        let hit = added.iter().find(|hit| hit.member == member && hit.number == number);
+        let status = marked_status(&standing, hit.is_some_and(|hit| hit.withheld.is_some()));
         table.row([member, number, output::plain(&name), identifier, status]);
     }
     output::table(&table);
 }
 
 /// Prints the flaw of a mistyped identifier, and the similar names.
-fn print_suggestions(search: &Received<DetailedSearch>) {
+fn print_suggestions(search: &DetailedSearch, added: &additions::Search) {
     if let Some(flaw) = &search.flaw {
         output::line(format_args!(
             "The text may be mistyped: {} [{}]",
@@ -120,7 +121,7 @@ fn print_suggestions(search: &Received<DetailedSearch>) {
     }
     if !search.similar.is_empty() {
         output::line(format_args!("Similar names, which may be those of other companies:"));
-        print_matches("", &search.similar, &search.json["similar"]);
+        print_matches("", &search.similar, &added.similar);
     }
 }
 
@@ -139,6 +140,27 @@ pub struct Eligibility {
     /// Exit with code 5 if the operator is not eligible under any arrangement
     #[arg(long)]
     check: bool,
+}
+
+/// One authorization with its eligibility.
+struct EligibilityResult {
+    found: Received<DetailedNumber>,
+    answer: Received<EligibilityAnswer>,
+    /// This member's withholding. `--json` omits the field for the outer `None`, and prints null
+    /// for the inner one.
+    withheld: Option<Received<Option<WithholdingAnswer>>>,
+}
+
+impl EligibilityResult {
+    fn to_json(&self) -> Value {
+        let authorization = self.found.part("authorization", |it| it.authorization.clone());
+        let arrangements = self.answer.part("arrangements", |it| it.arrangements.clone());
+        let mut entry = json!({ "authorization": authorization, "arrangements": arrangements });
+        if let Some(withheld) = &self.withheld {
+            entry["withheld"] = json!(withheld);
+        }
+        entry
+    }
 }
 
 impl Eligibility {
@@ -184,50 +206,43 @@ impl Eligibility {
                     found => found?,
                 };
             let mut answer = client.aeo_eligibility(&member, &number, &asked).received().await?;
+            let added: additions::Eligibility = answer.decode()?;
+            let mut withheld = added.withheld.map(|it| answer.part("withheld", |_| Some(it)));
             // A withheld identifier can lead to an operator that a supervisor has released.
             if let Some(row) = row.as_ref().filter(|it| it.result.decision.reason == "withheld")
                 && answer.arrangements.iter().any(|it| it.due)
             {
-                answer.value.arrangements =
-                    serde_json::from_value(row.json["arrangements"].clone())?;
-                answer.json["withheld"] = row.json["withheld"].clone();
+                answer.value.arrangements = row.result.decision.arrangements.clone();
+                let decision = row.decode::<CheckRow>()?.result.decision;
+                withheld = Some(row.part("withheld", |_| decision.withheld));
             }
-            results.push((found, answer));
+            results.push(EligibilityResult { found, answer, withheld });
         }
-        let due = results.iter().flat_map(|it| &it.1.arrangements).any(|it| it.due);
-        let as_of = results.last().map(|it| it.1.as_of);
+        let due = results.iter().flat_map(|it| &it.answer.arrangements).any(|it| it.due);
+        let as_of = results.last().map(|it| it.answer.as_of);
         if json {
-            let entry =
-                |(found, answer): &(Received<DetailedNumber>, Received<EligibilityAnswer>)| {
-                    let authorization = found.part("authorization", |it| it.authorization.clone());
-                    let arrangements = answer.part("arrangements", |it| it.arrangements.clone());
-                    let mut entry =
-                        json!({ "authorization": authorization, "arrangements": arrangements });
-                    if let Some(withheld) = answer.json.get("withheld") {
-                        entry["withheld"] = withheld.clone();
-                    }
-                    entry
-                };
-            let results: Vec<_> = results.iter().map(entry).collect();
+            let results: Vec<_> = results.iter().map(EligibilityResult::to_json).collect();
             output::json(&json!({
                 "due": due, "results": results, "as_of": as_of, "similar": search.similar, "flaw": search.flaw,
             }));
         } else if let Some(as_of) = &as_of {
-            for (found, answer) in &results {
+            for EligibilityResult { found, answer, withheld } in &results {
                 print_eligibility(&own, found, answer);
-                for words in super::withholding::describe_in(&answer.json) {
+                if let Some(withholding) = withheld.as_ref().and_then(|it| it.value.as_ref()) {
+                    let words = super::withholding::describe(withholding);
                     output::line(format_args!("  {words}"));
                 }
                 Schedule::read(client, &found.authorization.public.authorization, as_of)
                     .await?
                     .print();
             }
-            let issuers = results.iter().map(|it| &it.0.authorization.public.authorization.member);
+            let issuers =
+                results.iter().map(|it| &it.found.authorization.public.authorization.member);
             print_former(client, issuers.collect()).await?;
             print_as_known(as_of);
         } else {
-            print_matches(&text, &[], &Value::Null);
-            print_suggestions(&search);
+            print_matches(&text, &[], &[]);
+            print_suggestions(&search, &search.decode::<additions::Search>()?);
         }
         crate::cut_off::verdict(self.check, due)
     }
@@ -243,13 +258,9 @@ async fn checked(
     let mut list = ListCheck::new([text]);
     list.date = asked.effective.clone();
     list.known = asked.known.clone();
-    let mut answer = OPERATORS.shown(client, client.aeo_check(&list).received()).await?;
-    let row = answer
-        .value
-        .rows
-        .pop()
-        .filter(|it| it.result.authorization.is_some() || it.result.read_as.is_some());
-    Ok(row.map(|value| Received { value, json: answer.json["rows"][0].take() }))
+    let answer = OPERATORS.shown(client, client.aeo_check(&list).received()).await?;
+    let row = answer.parts("rows", |list| list.rows.clone()).pop();
+    Ok(row.filter(|row| row.result.authorization.is_some() || row.result.read_as.is_some()))
 }
 
 /// Returns the matching authorizations, or lists them and fails if they belong to several
@@ -285,7 +296,7 @@ async fn of_one_operator(
     if json {
         output::json(&json!({ "candidates": hits }));
     } else if !hits.is_empty() {
-        print_matches(text, &hits, &search.json["operators"]);
+        print_matches(text, &hits, &search.decode::<additions::Search>()?.operators);
     }
     let hint = "specify the authorization number, and its issuer with --member";
     let message = format!("{text:?} matches several operators");

@@ -6,6 +6,7 @@ use precinto_client::{
     types::{ListFilter, RegisterQuery, RegisterRow, StandingAuthorization},
 };
 use precinto_protocol::aeo::{AeoType, Standing, SupplyChainRole};
+use precinto_wire::additions;
 
 use super::{
     args::Times,
@@ -123,8 +124,8 @@ impl List {
             return Ok(());
         }
         let own = client.status().await?.member;
-        let is_withheld =
-            |at: usize| super::withholding::withheld_ms(&found.json[at], &own).is_some();
+        let added: Vec<additions::Authorization> = found.decode()?;
+        let is_withheld = |at: usize| super::withholding::withheld_ms(&added[at], &own).is_some();
         output::table(&standings(found.iter(), is_withheld));
         print_former(client, found.iter().map(|it| &it.public.authorization.member).collect())
             .await?;
@@ -229,13 +230,13 @@ impl<'a> Pages<'a> {
     pub async fn next(
         &mut self,
         limit: u32,
-    ) -> anyhow::Result<Vec<Received<StandingAuthorization>>> {
+    ) -> anyhow::Result<Vec<(StandingAuthorization, additions::Authorization)>> {
         let page = self.client.aeo_list(&self.filter, self.cursor.as_deref(), Some(limit));
-        let Received { value: page, mut json } = page.received().await?;
+        let response = page.received().await?;
+        let added: additions::Authorizations = response.decode()?;
+        let page = response.value;
         self.ended = page.next.is_none();
         self.cursor = page.next;
-        let received =
-            |(at, value): (usize, _)| Received { value, json: json["authorizations"][at].take() };
-        Ok(page.authorizations.into_iter().enumerate().map(received).collect())
+        Ok(page.authorizations.into_iter().zip(added.authorizations).collect())
     }
 }

@@ -1,7 +1,7 @@
 //! The member's own serious findings on eligible partner operators, which `aeo changes` lists for a
 //! supervisor.
 
-use precinto_client::types::FindingNotice;
+use precinto_wire::findings::FindingNotice;
 
 use super::changes::finding_cells;
 use crate::output::{self, Table};

@@ -9,6 +9,7 @@ use precinto_client::{
     },
 };
 use precinto_protocol::aeo::{AeoType, SupplyChainRole, schedule::Phase};
+use precinto_wire::additions;
 
 use super::{
     args::{
@@ -93,6 +94,7 @@ impl Shown<'_> {
             self.suggest_number(&normal_number(identifier)).await;
         }
         let answer = answer?;
+        let added: additions::FoundOperators = answer.decode()?;
         let mut schedules = Vec::new();
         for it in authorizations(&answer) {
             schedules
@@ -103,16 +105,16 @@ impl Shown<'_> {
             answer["schedules"] = serde_json::json!(schedules);
             output::json(&answer);
         } else {
-            print_found(&answer, &schedules);
-            let operators = answer.json["operators"].as_array().into_iter().flatten();
-            operators.for_each(|it| print_withholdings(&it["authorizations"]));
+            print_found(&answer, &added, &schedules);
+            added.operators.iter().for_each(|it| print_withholdings(&it.authorizations));
             print_former(
                 self.client,
                 authorizations(&answer).map(|it| &it.public.authorization.member).collect(),
             )
             .await?;
         }
-        let identifier = company(&answer.json, self.json).unwrap_or(identifier);
+        note_head_office(added.head_office.as_deref(), self.json);
+        let identifier = added.head_office.as_deref().unwrap_or(identifier);
         self.proof
             .write_answer(self.client, ProofOf::Operator { scheme, identifier }, &answer.as_of)
             .await?;
@@ -170,7 +172,7 @@ impl Shown<'_> {
                 output::table(&standings(found.iter(), |_| false));
                 schedules.iter().for_each(Schedule::print);
                 print_as_known(as_of);
-                print_withholdings(&found.json);
+                print_withholdings(&found.decode::<Vec<additions::Authorization>>()?);
                 print_former(
                     self.client,
                     found.iter().map(|it| &it.public.authorization.member).collect(),
@@ -196,16 +198,13 @@ fn authorizations(answer: &DetailedFound) -> impl Iterator<Item = &Detailed> {
     answer.operators.iter().flat_map(|it| &it.authorizations)
 }
 
-/// Returns the identifier of the head office if a response is about a branch, and says so unless
-/// the output is JSON.
-fn company(response: &serde_json::Value, json: bool) -> Option<&str> {
-    let head_office = response["head_office"].as_str()?;
-    if !json {
+/// Explains that the result for a branch is that of its head office, unless the output is JSON.
+fn note_head_office(head_office: Option<&str>, json: bool) {
+    if !json && let Some(head_office) = head_office {
         output::line(format_args!(
             "The identifier is that of a branch; the result is that of its head office, {head_office}"
         ));
     }
-    Some(head_office)
 }
 
 /// Returns the cell of the column NAME.
@@ -213,9 +212,9 @@ pub fn name(details: Option<&OperatorDetails>) -> String {
     details.map_or("-", |it| &it.name).to_owned()
 }
 
-fn print_found(answer: &Received<DetailedFound>, schedules: &[Schedule]) {
-    let DetailedFound { scheme, identifier, .. } = &answer.value;
-    if answer.json["match"] == "ambiguous" {
+fn print_found(answer: &DetailedFound, added: &additions::FoundOperators, schedules: &[Schedule]) {
+    let DetailedFound { scheme, identifier, .. } = answer;
+    if added.matched.as_deref() == Some("ambiguous") {
         output::line(format_args!(
             "{scheme} {identifier} fits several operators; to list them, run: precinto aeo check --entry \"{scheme} {identifier}\""
         ));
@@ -241,11 +240,10 @@ fn print_found(answer: &Received<DetailedFound>, schedules: &[Schedule]) {
     print_as_known(&answer.as_of);
 }
 
-/// Prints the withholdings of each authorization in a JSON array.
-fn print_withholdings(authorizations: &serde_json::Value) {
-    for authorization in authorizations.as_array().into_iter().flatten() {
-        let number = output::plain(authorization["number"].as_str().unwrap_or_default());
-        for words in withholding::describe_in(authorization) {
+fn print_withholdings(authorizations: &[additions::Authorization]) {
+    for authorization in authorizations {
+        let number = output::plain(&authorization.number);
+        for words in authorization.withheld_by.iter().map(withholding::describe) {
             output::line(format_args!("{number}: {words}"));
         }
     }
@@ -353,8 +351,9 @@ impl History {
             );
         } else if entries.is_empty() {
             let now = Asked::default();
-            let found = client.aeo_find_with_names(scheme.name(), identifier, &now).received();
-            print_found(&found.await?, &[]);
+            let found =
+                client.aeo_find_with_names(scheme.name(), identifier, &now).received().await?;
+            print_found(&found, &found.decode::<additions::FoundOperators>()?, &[]);
         } else {
             print_history(&entries, &versions);
             print_former(client, entries.iter().map(|it| &it.member).collect()).await?;
@@ -473,6 +472,7 @@ impl Benefit {
             consistency: consistency(self.linearizable),
         };
         let answer = client.aeo_benefit(&question).received().await?;
+        let added: additions::Benefit = answer.decode()?;
         if json {
             output::json(&answer);
         } else {
@@ -480,7 +480,7 @@ impl Benefit {
             if let Some(since_ms) = answer.since_ms {
                 output::line(format_args!("Since {} UTC", output::time(since_ms)));
             }
-            for words in withholding::describe_in(&answer.json) {
+            if let Some(words) = added.withheld.as_ref().map(withholding::describe) {
                 output::line(format_args!("{words}"));
             }
             if let Some(it) = &answer.authorization {
@@ -488,8 +488,9 @@ impl Benefit {
             }
             print_as_known(&answer.as_of);
         }
-        if let Some(head_office) = company(&answer.json, json) {
-            question.identifier = head_office.into();
+        note_head_office(added.head_office.as_deref(), json);
+        if let Some(head_office) = added.head_office {
+            question.identifier = head_office;
         }
         question.date = None;
         question.known = None;

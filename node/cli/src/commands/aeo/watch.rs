@@ -3,9 +3,13 @@
 use clap::{Args, Subcommand};
 use precinto_client::{
     Client, Request,
-    types::{CheckedRow, ListCheck, RegisterQuery, WatchList},
+    types::{ListCheck, RegisterQuery, WatchList},
 };
 use precinto_protocol::aeo::Scheme;
+use precinto_wire::{
+    additions,
+    checks::{CheckAnswer, CheckRow},
+};
 use serde_json::{Value, json};
 
 use super::{check::note, list::print_register};
@@ -57,10 +61,11 @@ impl Operators {
     /// Returns the operators, or fails if an entry is neither a single authorized operator nor a
     /// full identifier.
     async fn read(self, client: &Client) -> anyhow::Result<Named> {
-        let checked =
-            OPERATORS.shown(client, client.aeo_check(&ListCheck::new(self.entries))).await?;
+        let list = ListCheck::new(self.entries);
+        let response = OPERATORS.shown(client, client.aeo_check(&list).received()).await?;
+        let checked: CheckAnswer = response.decode()?;
         let mut named = Named::default();
-        for CheckedRow { entry, result, .. } in checked.rows {
+        for CheckRow { entry, result, .. } in checked.rows {
             if let Some(found) = &result.authorization {
                 named.tags.push(found.operator.clone());
             } else if let Some(firm) = identifier(&entry) {
@@ -110,12 +115,14 @@ pub async fn run(command: WatchCommand, client: &Client, json: bool) -> anyhow::
 }
 
 async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
-    let firms = client.aeo_watch_list().received().await?.json["firms"].take();
+    let response = client.aeo_watch_list().received().await?;
+    let added: additions::WatchList = response.decode()?;
+    let firms = response.part("firms", |_| added.firms);
     let mut query = RegisterQuery::default();
     query.watched = true;
     print_register(client, query, usize::MAX, json.then(|| json!({ "firms": firms }))).await?;
-    for firm in firms.as_array().into_iter().flatten().filter(|_| !json) {
-        let name = firm["identifier"].as_str().or(firm["operator"].as_str()).unwrap_or_default();
+    for firm in firms.value.iter().flatten().filter(|_| !json) {
+        let name = firm.identifier.as_ref().unwrap_or(&firm.operator);
         output::line(format_args!("Watched by its identifier: {name}"));
     }
     Ok(())

@@ -4,12 +4,14 @@
 use clap::Args;
 use precinto_client::{Client, Request, types::TransactionAnswer};
 use precinto_protocol::aeo::ReasonClass;
-use precinto_wire::withholdings::{
-    GroundsErased, GroundsForm, WithheldAuthorization, WithholdingAnswer, WithholdingForm,
-    WithholdingRow, WithholdingsAnswer,
+use precinto_wire::{
+    additions,
+    withholdings::{
+        GroundsErased, GroundsForm, WithheldAuthorization, WithholdingAnswer, WithholdingForm,
+        WithholdingRow, WithholdingsAnswer,
+    },
 };
-use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::args::normal_number;
 use crate::{
@@ -282,23 +284,14 @@ pub(crate) fn describe(it: &WithholdingAnswer) -> String {
     format!("{} {verb} from {since} UTC ({grounds})", it.party)
 }
 
-/// Returns the time since which `party` withholds the benefits of an authorization's holder, from
-/// the authorization's JSON.
-pub(super) fn withheld_ms(authorization: &Value, party: &str) -> Option<u64> {
-    let all = authorization["withheld_by"].as_array()?;
-    all.iter().find(|it| it["party"] == party)?["effective_ms"].as_u64()
+/// Returns the time since which `party` withholds the benefits of an authorization's holder.
+pub(super) fn withheld_ms(authorization: &additions::Authorization, party: &str) -> Option<u64> {
+    let withholding = authorization.withheld_by.iter().find(|it| it.party == party)?;
+    Some(withholding.effective_ms)
 }
 
 /// Returns the issuer's status for a list, with a mark if this node's member withholds the
 /// benefits.
 pub(super) fn marked_status(standing: &str, is_withheld: bool) -> String {
     if is_withheld { format!("{standing}, BENEFITS WITHHELD") } else { standing.into() }
-}
-
-/// Describes the withholdings that a decision on eligibility names.
-pub(super) fn describe_in(decision: &Value) -> Vec<String> {
-    let partners = decision["withheld_by"].as_array().into_iter().flatten();
-    let all = [&decision["withheld"]].into_iter().chain(partners);
-    let all = all.filter_map(|it| WithholdingAnswer::deserialize(it).ok());
-    all.map(|it| describe(&it)).collect()
 }

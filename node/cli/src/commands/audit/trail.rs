@@ -6,7 +6,7 @@ use anyhow::{Context, bail};
 use clap::{Args, Subcommand};
 use precinto_api::audit::{self, Gap, Head};
 use precinto_client::{AuditKind, types::AuditFilter};
-use serde::Deserialize;
+use precinto_wire::additions;
 
 use crate::{
     output::{
@@ -61,17 +61,16 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
     let mut entries = Received::list();
     let head = loop {
         let page = client.audit(kind, &filter).received().await?;
-        if let Some(first) =
-            page.json["first_seq"].as_u64().filter(|it| *it > 1 && filter.after.is_none())
-        {
+        let added: additions::AuditPage<Gap> = page.decode()?;
+        if let Some(first) = added.first_seq.filter(|it| *it > 1 && filter.after.is_none()) {
             output::notice(format_args!(
                 "note: the lines before {first} were moved away from the node, and are not listed"
             ));
         }
         if filter.after.is_none() {
-            let gaps = Option::<Vec<Gap>>::deserialize(&page.json["gaps"])?;
-            gaps.iter()
-                .flatten()
+            added
+                .gaps
+                .iter()
                 .for_each(|it| output::notice(format_args!("warning: {}", describe(it))));
         }
         let page = entries.gather(page, "entries", |it| &mut it.entries);

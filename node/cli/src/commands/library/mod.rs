@@ -9,6 +9,7 @@ use precinto_client::{
     Client, ClientError,
     types::{LibraryReport, ScanPage, ScanQuery},
 };
+use precinto_wire::additions;
 
 use crate::{
     exit::Failure,
@@ -81,7 +82,11 @@ pub async fn run(command: LibraryCommand, client: &Client, json: bool) -> anyhow
                 |it: &LibraryReport| it.indexing,
             )
             .await?;
-            if json { output::json(&report) } else { report::print(&report) }
+            if json {
+                output::json(&report)
+            } else {
+                report::print(&report, &report.decode::<additions::LibraryReport>()?)
+            }
         }
         LibraryCommand::List(list) => {
             let List { member, nature, threat, label, scanner, review, reference, cursor, limit } =
@@ -100,7 +105,11 @@ pub async fn run(command: LibraryCommand, client: &Client, json: bool) -> anyhow
             };
             let page =
                 indexed(client, || client.scans(&query), |it: &ScanPage| it.indexing).await?;
-            if json { output::json(&page) } else { print_page(&page) }
+            if json {
+                output::json(&page)
+            } else {
+                print_page(&page, &page.decode::<additions::ScanPage>()?)
+            }
         }
     }
     Ok(())
@@ -126,7 +135,7 @@ async fn indexed<T, F: Future<Output = Result<T, ClientError>>>(
     Ok(response)
 }
 
-fn print_page(page: &Received<ScanPage>) {
+fn print_page(page: &ScanPage, added: &additions::ScanPage) {
     if page.scans.is_empty() {
         return output::line(format_args!("No scans found."));
     }
@@ -142,10 +151,9 @@ fn print_page(page: &Received<ScanPage>) {
         "SCANNER",
         "REVIEW",
     ]);
-    for (at, it) in page.scans.iter().enumerate() {
-        let json = &page.json["scans"][at];
+    for (it, added) in page.scans.iter().zip(&added.scans) {
         let mut reference = it.reference.as_deref().unwrap_or("-").to_owned();
-        if let Some(name) = json["file_name"].as_str() {
+        if let Some(name) = &added.file_name {
             reference = format!("{reference} ({name})");
         }
         let captured = it.captured.as_deref().unwrap_or("-");
@@ -153,7 +161,7 @@ fn print_page(page: &Received<ScanPage>) {
         let day = captured.get(..10).unwrap_or(captured);
         let images = it.images.to_string();
         let labels = it.labels.join(", ");
-        let threats = match json["clean"].as_bool() {
+        let threats = match added.clean {
             Some(true) => "none".into(),
             Some(false) if it.threats.is_empty() => "unknown".into(),
             _ => it.threats.join(", "),

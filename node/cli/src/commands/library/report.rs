@@ -1,13 +1,13 @@
 //! The library report, for people. Names of scanners and labels are partners' text.
 
 use precinto_client::types::{LibraryCount, LibraryReport};
+use precinto_wire::additions;
 
-use super::Received;
 use crate::output::{self, Table, plain};
 
 /// Prints the summary, then the tables behind it.
-pub(super) fn print(report: &Received<LibraryReport>) {
-    let LibraryReport { member, scans, images, .. } = &**report;
+pub(super) fn print(report: &LibraryReport, added: &additions::LibraryReport) {
+    let LibraryReport { member, scans, images, .. } = report;
     if *scans == 0 {
         output::line(format_args!("The library of {member} has no scans."));
     } else {
@@ -25,7 +25,7 @@ pub(super) fn print(report: &Received<LibraryReport>) {
         ] {
             section(&format!("Images by {by}"), &count_table(by, counts));
         }
-        section("Images by agreed label", &labels(report));
+        section("Images by agreed label", &labels(report, added));
         section("Annotator agreement (scans with two or more annotators)", &agreement(report));
     }
     let mut table = Table::new(["MEMBER", "THREAT", "IMAGES"]);
@@ -57,16 +57,15 @@ fn count_table(by: &str, counts: &[LibraryCount]) -> Table {
     table
 }
 
-fn labels(report: &Received<LibraryReport>) -> Table {
+fn labels(report: &LibraryReport, added: &additions::LibraryReport) -> Table {
     let mut table = Table::new(["LABEL", "DESCRIPTION", "OWN", "OWN REAL", "AT PARTNERS"]);
-    for (at, it) in report.labels.iter().enumerate() {
-        let description = report.json["labels"][at]["description"].as_str();
+    for (it, added) in report.labels.iter().zip(&added.labels) {
         let partners =
             it.partners.iter().map(|it| format!("{} {} ({} real)", it.member, it.images, it.real));
         let partners = partners.collect::<Vec<_>>().join(", ");
         table.row([
             plain(&it.label),
-            plain(description.unwrap_or_default()),
+            plain(added.description.as_deref().unwrap_or_default()),
             it.own.to_string(),
             it.own_real.to_string(),
             plain(&partners),

@@ -4,6 +4,7 @@ use anyhow::{Context, bail, ensure};
 use precinto_analytics::classifier::Federation;
 use precinto_client::Client;
 use precinto_protocol::proof::trace::TrainingRecord;
+use precinto_wire::additions;
 
 use super::data::Changes;
 use crate::{
@@ -23,8 +24,8 @@ pub(super) async fn status(client: &Client, run: &Federation) -> anyhow::Result<
     {
         return Ok("no-agreement".into());
     }
-    let status = agreement.json["among_all"].as_str();
-    Ok(status.context("the node does not report an agreement's status; upgrade the node")?.into())
+    let status = agreement.decode::<additions::Agreement>()?.among_all;
+    status.context("the node does not report an agreement's status; upgrade the node")
 }
 
 /// Refuses a registration unless all participants still approve the run.

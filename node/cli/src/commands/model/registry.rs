@@ -21,7 +21,8 @@ use precinto_protocol::{
     proof::trace::Manifest,
     records::{ModelStatus, model},
 };
-use serde::Serialize;
+use precinto_wire::additions;
+use serde::{Deserialize, Serialize};
 
 use super::{evaluate, health};
 use crate::{
@@ -229,8 +230,8 @@ pub(super) fn describe_faults(faults: &[Fault]) -> String {
 
 /// Returns the status in a version of a model's record.
 pub(super) fn status(record: &KeptRecord) -> String {
-    let status = record.public.facts["status"].as_str().unwrap_or_default();
-    if record.withdrawn.is_some() { "withdrawn" } else { status }.into()
+    let facts = additions::ModelFacts::deserialize(&record.public.facts).unwrap_or_default();
+    if record.withdrawn.is_some() { "withdrawn".into() } else { facts.status }
 }
 
 /// Returns the member's models, the newest first.

@@ -6,9 +6,9 @@ use anyhow::ensure;
 use precinto_client::types::KeptRecord;
 use precinto_import::Place;
 use precinto_tabular::{MAX_DOCUMENT_BYTES, MAX_FILE_BYTES, json_documents};
-use serde_json::Value;
+use precinto_wire::additions;
 
-use crate::{exit::Failure, input, output::received::Received, reading};
+use crate::{exit::Failure, input, reading};
 
 /// A document, and its place in the file.
 pub(crate) struct Document {
@@ -50,11 +50,11 @@ pub(crate) fn placed(file: &Path, documents: Vec<(u64, String)>) -> anyhow::Resu
     Ok((1..).zip(documents).map(document).collect())
 }
 
-/// Returns what sets a version apart from a current one, after a comma. `sent` is the node's JSON
-/// of the version.
-pub(super) fn marks(record: &KeptRecord, sent: &Value) -> String {
+/// Describes how a version differs from a current one, starting with a comma. `added` has the newer
+/// fields of `record`.
+pub(super) fn marks(record: &KeptRecord, added: &additions::Record) -> String {
     let withdrawn = record.withdrawn.as_ref().map(|it| format!(", withdrawn: {it}"));
-    let state = match sent["state"].as_str() {
+    let state = match added.state.as_deref() {
         Some("withdrawn") if withdrawn.is_none() => ", withdrawn later",
         Some("replaced") => ", replaced by a correction",
         Some("expired") => ", past its retention period",
@@ -79,9 +79,13 @@ pub(super) fn note_terms(record: &KeptRecord) {
 ///
 /// # Errors
 /// If the node that was asked does not have it.
-pub(super) fn of(record: &Received<KeptRecord>, is_lost: bool) -> Result<&str, Failure> {
+pub(super) fn of<'a>(
+    record: &'a KeptRecord,
+    added: &additions::Record,
+    is_lost: bool,
+) -> Result<&'a str, Failure> {
     record.record.as_ref().map(|document| document.get()).ok_or_else(|| {
-        if record.withdrawn.as_deref() == Some("rights") || matches!(record.json["state"].as_str(), Some("erased" | "expired")) {
+        if record.withdrawn.as_deref() == Some("rights") || matches!(added.state.as_deref(), Some("erased" | "expired")) {
             return Failure::failed("no-document", format!("this version of record {} was erased", record.id), "an erasure is final");
         }
         if is_lost {

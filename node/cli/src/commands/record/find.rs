@@ -14,7 +14,7 @@ use precinto_protocol::{
     records::{Category, Finding},
 };
 use precinto_records::FILED;
-use precinto_wire::results::ResultOutline;
+use precinto_wire::{additions, results::ResultOutline};
 use serde::Serialize;
 use serde_json::{Value, value::RawValue};
 
@@ -202,7 +202,7 @@ impl Find {
             query.set("member", Some(client.status().await?.member));
         }
         let limit = if self.export { usize::MAX } else { self.limit };
-        let mut found = Received::list();
+        let mut found = Received::<Vec<KeptRecord>>::list();
         let mut is_complete = false;
         let mut count = 0;
         let mut excluded = 0;
@@ -234,8 +234,8 @@ impl Find {
         let mut requested = Some(request(None, limit));
         while let Some(response) = requested.take() {
             let page = response.await??;
-            if page.json["unknown_identifiers"] == true && !std::mem::replace(&mut has_warned, true)
-            {
+            let added: additions::RecordPage = page.decode()?;
+            if added.unknown_identifiers && !std::mem::replace(&mut has_warned, true) {
                 output::notice(format_args!(
                     "warning: This firm has an unpublished identifier that the node does not know. To find results \
                      that name only that identifier, search for it too. [unknown-identifiers]"
@@ -275,7 +275,8 @@ impl Find {
         } else if json {
             output::json(&serde_json::json!({ "records": found, "complete": is_complete }));
         } else {
-            output::table(&table(&found, kind == RecordType::ControlResult.name()));
+            let added: Vec<additions::Record> = found.decode()?;
+            output::table(&table(&found, &added, kind == RecordType::ControlResult.name()));
             let rest = if is_complete { "" } else { "; increase --limit to see more" };
             let noun = if count == 1 { "record" } else { "records" };
             output::line(format_args!("{count} {noun}{rest}"));
@@ -307,22 +308,22 @@ async fn row(client: &Client, record: &KeptRecord, with_receipt: bool) -> anyhow
     Ok(serde_json::to_string(&Row { record, receipt, node_cut_off_since: cut_off::since() })?)
 }
 
-fn table(found: &Received<Vec<KeptRecord>>, are_results: bool) -> Table {
+fn table(found: &[KeptRecord], added: &[additions::Record], are_results: bool) -> Table {
     let mut headings = vec!["MEMBER", "RECORD", "REFERENCE", "VERSION", "SUMMARY"];
     headings.extend(["FOUND", "ROUTE"].into_iter().filter(|_| are_results));
     headings.extend(["RECORDED AT (UTC)", "REPORTING DELAY"]);
     let mut table = Table::new(headings);
-    for (at, record) in found.iter().enumerate() {
-        let sent = &found.json[at];
+    for (record, added) in found.iter().zip(added) {
         let is_uncovered = record.sharing.as_ref().is_some_and(|it| it.agreements.is_empty());
         let withdrawn = record.withdrawn.as_ref().map(|it| format!("WITHDRAWN ({it}), was: "));
         let corrected =
-            sent["replaces_held"].as_u64().map(|it| format!("CORRECTED since version {it}, now: "));
+            added.replaces_held.map(|it| format!("CORRECTED since version {it}, now: "));
         let mut cells = vec![
             record.member.clone(),
             record.id.clone(),
-            sent["reference"]
-                .as_str()
+            added
+                .reference
+                .as_deref()
                 .map_or_else(|| reference(record.record.as_deref()), output::plain),
             record.version.to_string(),
             withdrawn.or(corrected).unwrap_or_default()
@@ -330,7 +331,9 @@ fn table(found: &Received<Vec<KeptRecord>>, are_results: bool) -> Table {
                 + if is_uncovered { " (no agreement in force)" } else { "" },
         ];
         if are_results {
-            let result = ResultOutline::of(&sent["record"]);
+            let document =
+                record.record.as_ref().and_then(|it| serde_json::from_str::<Value>(it.get()).ok());
+            let result = ResultOutline::of(&document.unwrap_or_default());
             cells.extend([outline::found(&result), outline::route(&result)]);
         }
         cells.push(output::time(record.recorded_ms));
@@ -364,8 +367,8 @@ fn facts(facts: &Value) -> String {
 }
 
 /// Shows a record to people.
-pub(super) fn print(record: &Received<KeptRecord>) {
-    let withdrawn = super::documents::marks(record, &record.json);
+pub(super) fn print(record: &KeptRecord, added: &additions::Record) {
+    let withdrawn = super::documents::marks(record, added);
     output::line(format_args!("record      {}, version {}{withdrawn}", record.id, record.version));
     output::line(format_args!("owner       {}", record.member));
     output::line(format_args!("recorded at {} UTC", output::time(record.recorded_ms)));
@@ -395,18 +398,15 @@ pub(super) fn print(record: &Received<KeptRecord>) {
         Some(document) => output::line(format_args!("\n{}", document.get())),
         None => output::line(format_args!("\nThis node does not have the document.")),
     }
-    if let Some(version) = record.json["replaces_held"].as_u64() {
+    if let Some(version) = added.replaces_held {
         output::line(format_args!(
             "It holds version {version}, which the owner has corrected. To read that version, add --version {version}."
         ));
     }
-    let withheld = Vec::from_iter(
-        record.json["withheld"].as_array().into_iter().flatten().filter_map(Value::as_str),
-    );
-    if !withheld.is_empty() {
+    if !added.withheld.is_empty() {
         output::line(format_args!(
             "\nThe record's owner does not share these fields: {}",
-            output::plain(&withheld.join(" "))
+            output::plain(&added.withheld.join(" "))
         ));
     } else if record.partial {
         output::line(format_args!("\nThe record's owner does not share the other fields."));

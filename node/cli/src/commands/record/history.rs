@@ -5,6 +5,7 @@ use precinto_client::{
     types::{Change, RecordVersion},
 };
 use precinto_protocol::commitment::RecordType;
+use precinto_wire::additions;
 use serde_json::Value;
 
 use crate::output::{
@@ -33,7 +34,8 @@ pub(super) async fn run(
     if json {
         output::json(&serde_json::json!({ "versions": versions }));
     } else {
-        versions.iter().enumerate().for_each(|(at, it)| print(it, &versions.json[at]));
+        let added: Vec<additions::Record> = versions.decode()?;
+        versions.iter().zip(&added).for_each(|(version, added)| print(version, added));
         if let Some(held) = versions.iter().rfind(|it| it.version.sharing.is_some()) {
             super::documents::note_terms(&held.version);
         }
@@ -41,8 +43,11 @@ pub(super) async fn run(
     Ok(())
 }
 
-fn print(RecordVersion { version, author, changes, more_changes }: &RecordVersion, sent: &Value) {
-    let withdrawn = super::documents::marks(version, sent);
+fn print(
+    RecordVersion { version, author, changes, more_changes }: &RecordVersion,
+    added: &additions::Record,
+) {
+    let withdrawn = super::documents::marks(version, added);
     let author = author.as_ref().map(|it| format!(", {}", author_of(it)));
     let recorded = output::time(version.recorded_ms);
     let author = author.unwrap_or_default();

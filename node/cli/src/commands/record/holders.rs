@@ -1,22 +1,20 @@
 //! Output of the nodes that hold a record, and of their access reports.
 
-use precinto_client::types::{Holder, Reads, ToldReading};
-use serde_json::Value;
+use precinto_wire::holders::{HolderAnswer, ReadsAnswer, ReplacedErasure, ToldAnswer};
 
 use crate::output::{self, Table};
 
-/// Describes a node's erasure of the replaced versions, if the owner has ordered one. `sent` is the
-/// holder's JSON.
-pub(super) fn replaced(sent: &Value) -> Option<String> {
-    let before = sent["replaced"]["before"].as_u64()?;
-    Some(match sent["replaced"]["destroyed_ms"].as_u64() {
+/// Describes a node's erasure of the replaced versions, if the owner has ordered one.
+fn replaced(holder: &HolderAnswer) -> Option<String> {
+    let ReplacedErasure { before, destroyed_ms, .. } = holder.replaced?;
+    Some(match destroyed_ms {
         Some(time_ms) => format!("versions before {before}: {}", output::time(time_ms)),
         None => format!("versions before {before}: not yet"),
     })
 }
 
-/// Shows people who has a record, and who has read it. `sent` is the JSON of the holders.
-pub(super) fn print(holders: &[Holder], sent: &Value) {
+/// Prints the nodes that hold a record, and their reads of it.
+pub(super) fn print(holders: &[HolderAnswer]) {
     let mut table =
         Table::new(["MEMBER", "NODE", "AGREEMENT", "DELIVERED (UTC)", "VERIFIED", "ERASED (UTC)"]);
     let mut readers = Table::new([
@@ -28,17 +26,14 @@ pub(super) fn print(holders: &[Holder], sent: &Value) {
         "PERIOD END (UTC)",
         "NOTARIZED IN",
     ]);
-    for (at, it) in holders.iter().enumerate() {
+    for it in holders {
         table.row([
             it.member.clone(),
             it.node.to_string(),
             it.agreement.clone(),
             output::time(it.given_ms),
             if it.verified { "yes" } else { "not yet" }.into(),
-            it.destroyed_ms
-                .map(output::time)
-                .or_else(|| replaced(&sent[at]))
-                .unwrap_or("no".into()),
+            it.destroyed_ms.map(output::time).or_else(|| replaced(it)).unwrap_or("no".into()),
         ]);
         for reader in &it.readers {
             let [by, what, purposes, times] = cells(&reader.reads);
@@ -55,8 +50,8 @@ pub(super) fn print(holders: &[Holder], sent: &Value) {
 }
 
 /// Shows people what a node has told of one period.
-pub(super) fn print_reading(told: &ToldReading) {
-    let ToldReading { member, node, until_ms, reads, root, .. } = told;
+pub(super) fn print_reading(told: &ToldAnswer) {
+    let ToldAnswer { member, node, until_ms, reads, root, .. } = told;
     let until = output::time(*until_ms);
     output::line(format_args!(
         "Access report of node {node} of {member} for the period ending {until} UTC; root {root}"
@@ -69,7 +64,7 @@ pub(super) fn print_reading(told: &ToldReading) {
     output::table(&table);
 }
 
-pub(super) fn cells(reads: &Reads) -> [String; 4] {
+pub(super) fn cells(reads: &ReadsAnswer) -> [String; 4] {
     let purposes = match &reads.purposes[..] {
         [] => "none agreed".into(),
         purposes => purposes.join(", "),

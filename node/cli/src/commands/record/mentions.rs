@@ -11,8 +11,10 @@ use precinto_client::{
     Client, Request,
     types::{self, Mention},
 };
-use serde::Deserialize;
-use serde_json::{Value, from_value, json};
+use precinto_wire::mentions::{
+    AnswerPart, LedgerMention, MentionAnswer, MentionParams, MentioningMapping, MentionsAnswer,
+};
+use serde_json::{Value, json};
 
 use crate::{
     commands::exchange::RECOVERING,
@@ -72,35 +74,40 @@ impl Mentions {
             output::notice(format_args!("{RECOVERING}"));
         }
         let text = Some(self.text.join(" ")).filter(|it| !it.is_empty());
-        let mut found = Vec::new();
+        let mut found = Vec::<MentionAnswer>::new();
+        // The same documents in the client's type, which determines the output of `--json`.
+        let mut found_for_json = Vec::<Received<Mention>>::new();
         let mut added = BTreeSet::<Vec<String>>::new();
-        let mut mappings = Vec::<Value>::new();
+        let mut mappings = Vec::<Received<MentioningMapping>>::new();
         let mut columns = Vec::<String>::new();
-        let mut ledger = Vec::<Value>::new();
+        let mut ledger = Vec::<Received<LedgerMention>>::new();
         let mut damaged = 0;
         let mut cursor = None;
         let mut progress = Progress::new("Searching", None, !json);
         loop {
-            let body = json!({
-                "text": text, "identifier": self.identifier, "exclude": self.exclude, "cursor": cursor,
-                "include_owners": self.include_owner, "include_selection": self.include_selection,
-            });
-            let page =
-                client.call::<_, types::Mentions>(Request::Post(&body), &["v1", "mentions"], &());
-            let Received { value: page, json: mut sent } = page.received().await?;
-            progress.add(page.mentions.len());
-            added.extend(from_value::<Vec<_>>(sent["added"].take())?);
-            mappings.extend(from_value::<Vec<_>>(sent["mappings"].take())?);
-            // A node before release 0.6 does not search the ledger.
-            ledger.extend(from_value::<Option<Vec<_>>>(sent["ledger"].take())?.unwrap_or_default());
-            if columns.is_empty() {
-                columns = from_value(sent["columns"].take())?;
-            }
-            let with_json = |(at, value): (usize, Mention)| Received {
-                value,
-                json: sent["mentions"][at].take(),
+            let body = MentionParams {
+                identifier: self.identifier.clone(),
+                text: text.clone(),
+                exclude: self.exclude.clone(),
+                include_owners: self.include_owner.clone(),
+                include_selection: Some(self.include_selection),
+                cursor,
             };
-            found.extend(page.mentions.into_iter().enumerate().map(with_json));
+            let request =
+                client.call::<_, types::Mentions>(Request::Post(&body), &["v1", "mentions"], &());
+            let response = request.received().await?;
+            let page: MentionsAnswer = response.decode()?;
+            progress.add(page.mentions.len());
+            added.extend(page.added);
+            mappings.extend(response.parts("mappings", |_| page.mappings));
+            ledger.extend(response.parts("ledger", |_| page.ledger));
+            if columns.is_empty() {
+                columns = page.columns;
+            }
+            found.extend(page.mentions);
+            if json {
+                found_for_json.extend(response.parts("mentions", |it| it.mentions.clone()));
+            }
             let message = format!("more than {MAX_MENTIONS} documents match");
             ensure!(
                 found.len() <= MAX_MENTIONS,
@@ -116,29 +123,34 @@ impl Mentions {
         found.sort_by_cached_key(|it| {
             (it.record_type.clone(), it.member.clone(), it.id.clone(), it.version)
         });
-        let parts = Vec::from_iter(found.iter().map(|it| &it.json).chain(&ledger));
-        let rows = rows(&parts)?;
+        let parts = found.iter().map(|it| &it.answer).chain(ledger.iter().map(|it| &it.answer));
+        let rows = rows(parts);
         if let Some(file) = self.output.as_ref().filter(|_| damaged == 0) {
             write(file, &columns, &rows)?;
             output::notice(format_args!(
                 "Wrote {}. Remove other people's data before you send it",
                 file.display()
             ));
-            notify_left_out(&parts);
+            notify_left_out(&found, &ledger);
         }
         output::notice(format_args!(
             "The search omits the fields of partners' records that an agreement withholds"
         ));
         if json {
-            output::json(
-                &json!({ "mentions": found, "ledger": ledger, "added": added, "mappings": mappings, "damaged": damaged }),
-            );
+            found_for_json.sort_by_cached_key(|it| {
+                (it.record_type.clone(), it.member.clone(), it.id.clone(), it.version)
+            });
+            output::json(&json!({
+                "mentions": found_for_json, "ledger": ledger, "added": added,
+                "mappings": mappings, "damaged": damaged,
+            }));
         } else {
             print(&found, &rows);
-            print_ledger(Vec::deserialize(Value::Array(ledger))?);
+            print_ledger(ledger.into_iter().map(|it| it.value).collect());
             for it in &mappings {
-                let name = &it["name"];
-                let kind = &it["kind"];
+                // As JSON strings, the names are printed quoted and escaped.
+                let name = json!(it.name);
+                let kind = json!(it.kind);
                 output::line(format_args!(
                     "The saved mapping {name} of the import {kind} matches too. Have an officer change or delete it on that import's page."
                 ));
@@ -160,7 +172,7 @@ impl Mentions {
     }
 }
 
-fn state(it: &Mention) -> String {
+fn state(it: &MentionAnswer) -> String {
     match (&*it.state, &it.withdrawn) {
         ("withdrawn", Some(reason)) => format!("withdrawn ({reason})"),
         (state, Some(reason)) => format!("{state}; record withdrawn ({reason})"),
@@ -169,29 +181,23 @@ fn state(it: &Mention) -> String {
 }
 
 /// Returns the rows of the answer, each once.
-fn rows(found: &[&Value]) -> serde_json::Result<Vec<Vec<String>>> {
-    let mut rows = Vec::<Vec<String>>::new();
+fn rows<'a>(parts: impl Iterator<Item = &'a AnswerPart>) -> Vec<Vec<String>> {
     let mut seen = BTreeSet::new();
-    for it in found {
-        rows.extend(from_value::<Vec<_>>(it["answer"]["rows"].clone())?);
-    }
-    rows.retain(|it| seen.insert(it.clone()));
-    Ok(rows)
+    parts.flat_map(|part| &part.rows).filter(|row| seen.insert(*row)).cloned().collect()
 }
 
-fn notify_left_out(found: &[&Value]) {
+fn notify_left_out(documents: &[MentionAnswer], ledger: &[Received<LedgerMention>]) {
+    let documents = documents.iter().map(|it| (&it.member, &it.answer, false));
+    let ledger = ledger.iter().map(|it| (&it.member, &it.answer, true));
     let mut counts = BTreeMap::new();
-    for it in found {
-        let noun = if it["kind"].is_string() { "matches on the ledger" } else { "documents" };
-        let owner = it["member"].as_str().unwrap_or_default();
-        let answer = &it["answer"];
-        let rules = answer["onward"].as_array().into_iter().flatten().filter_map(Value::as_str);
-        let rule = Some(Vec::from_iter(rules).join(", ")).filter(|it| !it.is_empty());
-        let what = match answer["left_out"].as_str() {
-            Some("record") if it["kind"].is_string() => {
+    for (owner, answer, is_on_ledger) in documents.chain(ledger) {
+        let noun = if is_on_ledger { "matches on the ledger" } else { "documents" };
+        let rule = Some(answer.onward.join(", ")).filter(|it| !it.is_empty());
+        let what = match answer.left_out.as_deref() {
+            Some("record") if is_on_ledger => {
                 format!("the ledger entries of {owner}. --include-owner {owner} adds them")
             }
-            Some(_) if it["kind"].is_string() => {
+            Some(_) if is_on_ledger => {
                 "the grounds of withholdings. --include-selection adds them".into()
             }
             Some("record") => format!(
@@ -208,12 +214,13 @@ fn notify_left_out(found: &[&Value]) {
     }
 }
 
-fn print(found: &[Received<Mention>], rows: &[Vec<String>]) {
+fn print(found: &[MentionAnswer], rows: &[Vec<String>]) {
     let mut documents =
         Table::new(["TYPE", "OWNER", "RECORD", "REFERENCE", "VERSION", "STATE", "FIELDS"]);
     for it in found {
+        let document: Value = serde_json::from_str(it.record.get()).unwrap_or_default();
         let reference =
-            ["reference", "number", "name"].iter().find_map(|name| it.record[name].as_str());
+            ["reference", "number", "name"].iter().find_map(|name| document[name].as_str());
         documents.row([
             it.record_type.clone(),
             it.member.clone(),
@@ -242,19 +249,6 @@ fn print(found: &[Received<Mention>], rows: &[Vec<String>]) {
         found.len(),
         if found.len() == 1 { "document" } else { "documents" }
     ));
-}
-
-/// One member's entries on a firm.
-#[derive(Deserialize)]
-struct LedgerMention {
-    kind: String,
-    member: String,
-    issuer: String,
-    number: String,
-    entries: usize,
-    recorded_ms: u64,
-    erasable_grounds: bool,
-    permanent_grounds: bool,
 }
 
 fn print_ledger(found: Vec<LedgerMention>) {

@@ -29,6 +29,10 @@ use clap::Subcommand;
 use precinto_client::ProofOf;
 use precinto_protocol::{commitment::RecordType, records::WithdrawalReason};
 use precinto_records::{CodeList, FILED, NOTARIZED, Schema};
+use precinto_wire::{
+    additions,
+    holders::{HoldersAnswer, ToldAnswer},
+};
 
 use super::tx;
 use crate::{
@@ -259,13 +263,14 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
                     started_ms,
                 )
                 .await?;
+            let added: additions::Record = found.decode()?;
             let is_lost = client.is_lost(record_type, &found).await?;
             if document {
                 documents::note_terms(&found);
-                if let Some(marks) = documents::marks(&found, &found.json).strip_prefix(", ") {
+                if let Some(marks) = documents::marks(&found, &added).strip_prefix(", ") {
                     output::notice(format_args!("note: this version is {marks}"));
                 }
-                output::line(format_args!("{}", documents::of(&found, is_lost)?));
+                output::line(format_args!("{}", documents::of(&found, &added, is_lost)?));
             } else if json && is_lost {
                 let mut marked = serde_json::to_value(&found)?;
                 marked["lost"] = true.into();
@@ -273,7 +278,7 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             } else if json {
                 output::json(&found);
             } else {
-                find::print(&found);
+                find::print(&found, &added);
                 if is_lost {
                     output::line(format_args!(
                         "The owner has lost it, and no partner could return it."
@@ -316,7 +321,7 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             if json {
                 output::json(&answer)
             } else {
-                holders::print(&answer.holders, &answer.json["holders"])
+                holders::print(&answer.decode::<HoldersAnswer>()?.holders)
             }
             Ok(())
         }
@@ -325,7 +330,7 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             if json {
                 output::json(&told)
             } else {
-                holders::print_reading(&told)
+                holders::print_reading(&told.decode::<ToldAnswer>()?)
             }
             Ok(())
         }

@@ -10,20 +10,18 @@ use std::{
 
 use anyhow::Context;
 use clap::{ArgGroup, Args};
-use precinto_client::{
-    Client,
-    types::{CheckedList, CheckedRow, ListCheck},
-};
+use precinto_client::{Client, types::ListCheck};
 use precinto_import::entries::{Entry, PARTS, Sheet};
 use precinto_protocol::{
     aeo::{AeoType, Scheme, SupplyChainRole},
     proof::list::{ListProof, ProvenRow},
 };
 use precinto_tabular::{MAX_FILE_BYTES, Options};
+use precinto_wire::checks::{CheckAnswer, CheckRow};
 
 pub(crate) use self::results::clipped;
-use self::results::{Remarks, print_rows, print_summary, warn_of_missing_names, write_table};
 pub(super) use self::results::{cells, note, yes_or_no};
+use self::results::{print_rows, print_summary, warn_of_missing_names, write_table};
 pub use self::spellings::SpellingCommand;
 use super::{changes::warn_of_unpermitted, declared};
 use crate::{
@@ -172,13 +170,13 @@ impl Check {
         list.date = self.date;
         list.known = self.known;
         list.findings = self.findings;
-        let checked = OPERATORS.shown(client, client.aeo_check(&list).received()).await?;
-        let remarks = Remarks::of_rows(&checked)?;
+        let response = OPERATORS.shown(client, client.aeo_check(&list).received()).await?;
+        let checked: CheckAnswer = response.decode()?;
         if let Some(file) = &self.output {
-            write_table(file, &manifest, &checked, &remarks, &list)?;
+            write_table(file, &manifest, &checked, &list)?;
         }
         if json {
-            let mut document = serde_json::json!(checked);
+            let mut document = serde_json::json!(response);
             for (row, entry) in
                 document["rows"].as_array_mut().into_iter().flatten().zip(&manifest.entries)
             {
@@ -201,11 +199,11 @@ impl Check {
             output::json(&document);
         } else {
             if self.output.is_none() {
-                print_rows(&manifest, &checked.rows, &remarks, list.findings);
+                print_rows(&manifest, &checked, list.findings);
             }
-            print_summary(&manifest, &checked, &remarks);
+            print_summary(&manifest, &checked, &response.as_of);
         }
-        warn_of_unpermitted(&checked.json);
+        warn_of_unpermitted(&checked.unpermitted);
         if list.scheme.is_none() {
             warn_of_missing_names(&checked);
         }
@@ -219,7 +217,7 @@ impl Check {
             ));
         }
         if let Some(file) = &self.proof {
-            write_proof(client, &list.at(&checked.as_of), &checked, file, self.bare).await?;
+            write_proof(client, &list.at(&response.as_of), &checked, file, self.bare).await?;
         }
         crate::cut_off::verdict(self.check, checked.eligible == checked.rows.len())
     }
@@ -268,7 +266,7 @@ impl Check {
 async fn write_proof(
     client: &Client,
     list: &ListCheck,
-    checked: &CheckedList,
+    checked: &CheckAnswer,
     file: &Path,
     bare: bool,
 ) -> anyhow::Result<()> {
@@ -283,18 +281,17 @@ async fn write_proof(
     };
     let proof = ListProof::decode(&bytes).context("cannot read the node's proof")?;
     let proven = verify::list::rows_at_node(client, &proof).await?;
-    let is_same = |(row, proven): (&CheckedRow, &ProvenRow)| match (
-        &row.result.authorization,
-        &proven.verdict,
-    ) {
-        (Some(shown), Some((verdict, standing))) => {
-            let it = &verdict.authorization.authorization;
-            (&shown.member, &shown.number) == (&it.member, &it.number)
-                && (shown.standing.as_str(), row.result.decision.reason.as_str())
-                    == (*standing, proven.reason)
-        }
-        (shown, verdict) => shown.is_none() && verdict.is_none(),
-    };
+    let is_same =
+        |(row, proven): (&CheckRow, &ProvenRow)| match (&row.result.authorization, &proven.verdict)
+        {
+            (Some(shown), Some((verdict, standing))) => {
+                let it = &verdict.authorization.authorization;
+                (&shown.member, &shown.number) == (&it.member, &it.number)
+                    && (shown.standing.as_str(), row.result.decision.reason.as_str())
+                        == (*standing, proven.reason)
+            }
+            (shown, verdict) => shown.is_none() && verdict.is_none(),
+        };
     let entries = checked.rows.iter().map(|it| (&it.entry, &it.result.matched));
     if !entries.eq(proof.rows().map(|it| (&it.entry, &it.matched)))
         || !checked.rows.iter().zip(&proven).all(is_same)

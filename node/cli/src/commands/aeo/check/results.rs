@@ -2,20 +2,20 @@
 
 use std::{collections::BTreeMap, path::Path};
 
-use precinto_client::types::{
-    AsKnown, AuthorizationRow, CheckedEntry, CheckedList, CheckedRow, ListCheck,
-};
+use precinto_client::types::{AsKnown, ListCheck};
 use precinto_import::entries::Entry;
 use precinto_protocol::aeo::Date;
-use precinto_wire::spellings::ConfirmedSpelling;
-use serde::Deserialize;
+use precinto_wire::{
+    authorizations::AuthorizationRow,
+    checks::{CheckAnswer, CheckRow, CheckedAnswer},
+    ledger,
+};
 
 use super::{Manifest, spellings};
 use crate::{
-    commands::aeo::{changes::unpermitted, show::print_as_known, withholding},
+    commands::aeo::{changes::unpermitted_partners, show::print_as_known, withholding},
     output::{
         self, Table,
-        received::Received,
         table_writer::{Destination, TableWriter, is_xlsx},
     },
 };
@@ -26,33 +26,14 @@ const MAX_SHOWN_CHARS: usize = 80;
 /// Columns of a manifest that a printed table shows besides those that were read.
 const MAX_SHOWN_COLUMNS: usize = 2;
 
-/// The fields of a row that the Rust client's type lacks.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-pub(super) struct Remarks {
-    spelling: Option<String>,
-    confirmed: Option<ConfirmedSpelling>,
-    unreadable_country: bool,
-    /// The withholdings in force, in words.
-    #[serde(skip)]
-    withheld: Vec<String>,
-    /// The number of findings as a table shows it; absent for a row without one.
-    #[serde(skip)]
-    findings: Option<String>,
-}
-
-impl Remarks {
-    pub(super) fn of_rows(checked: &Received<CheckedList>) -> serde_json::Result<Vec<Remarks>> {
-        let mut all = Vec::<Remarks>::deserialize(&checked.json["rows"])?;
-        // A plain 0 would claim that the partners found nothing either.
-        let caveat = unpermitted(&checked.json).map(|it| format!(" (without {it})"));
-        let caveat = caveat.unwrap_or_default();
-        for (at, (remarks, row)) in all.iter_mut().zip(&checked.rows).enumerate() {
-            remarks.withheld = withholding::describe_in(&checked.json["rows"][at]);
-            remarks.findings = row.findings.map(|count| format!("{count}{caveat}"));
-        }
-        Ok(all)
-    }
+/// Returns a row's number of findings as a table shows it, or `None` if the row has no number.
+fn findings_cell(checked: &CheckAnswer, row: &CheckRow) -> Option<String> {
+    let count = row.findings?;
+    // A plain 0 would claim that the partners found nothing either.
+    Some(match unpermitted_partners(&checked.unpermitted) {
+        Some(partners) => format!("{count} (without {partners})"),
+        None => count.to_string(),
+    })
 }
 
 pub(in crate::commands::aeo) fn yes_or_no(yes: bool) -> String {
@@ -69,7 +50,7 @@ pub(crate) fn clipped(text: &str) -> String {
 }
 
 /// Returns the cells of a result: its match, eligibility, reason, issuer, number, status and name.
-pub(in crate::commands::aeo) fn cells(result: &CheckedEntry) -> [String; 7] {
+pub(in crate::commands::aeo) fn cells(result: &CheckedAnswer) -> [String; 7] {
     let found = result.authorization.clone();
     let found = found.map(|it| [it.member, it.number, it.standing, it.name.unwrap_or_default()]);
     let [member, number, standing, name] = found.unwrap_or_default();
@@ -86,7 +67,7 @@ pub(in crate::commands::aeo) fn cells(result: &CheckedEntry) -> [String; 7] {
 }
 
 /// Returns the flaw or the candidates of an entry that names no single operator; empty otherwise.
-pub(in crate::commands::aeo) fn note(result: &CheckedEntry) -> String {
+pub(in crate::commands::aeo) fn note(result: &CheckedAnswer) -> String {
     let candidate = |it: &AuthorizationRow| {
         let name = it.name.as_ref().map(|name| format!("{name}, ")).unwrap_or_default();
         format!("{name}{} of {} ({})", it.number, it.member, it.standing)
@@ -101,12 +82,7 @@ pub(in crate::commands::aeo) fn note(result: &CheckedEntry) -> String {
     }
 }
 
-pub(super) fn print_rows(
-    manifest: &Manifest,
-    rows: &[CheckedRow],
-    remarks: &[Remarks],
-    findings: bool,
-) {
+pub(super) fn print_rows(manifest: &Manifest, checked: &CheckAnswer, findings: bool) {
     let is_read = |at: &usize| manifest.columns.iter().any(|it| it.1 == *at);
     let (mut shown, others): (Vec<usize>, Vec<usize>) =
         (0..manifest.headings.len()).partition(is_read);
@@ -120,20 +96,20 @@ pub(super) fn print_rows(
     let mut table = Table::new(["LINE".into()].into_iter().chain(own).chain(results));
     let mut notes: Vec<(String, Vec<u64>)> = Vec::new();
     let mut positions = BTreeMap::new();
-    for ((entry, row), remarks) in manifest.entries.iter().zip(rows).zip(remarks) {
+    for (entry, row) in manifest.entries.iter().zip(&checked.rows) {
         let own = shown.iter().map(|at| entry.cells.get(*at).map_or("", String::as_str));
         let own = own.chain(shown.is_empty().then_some(&*row.entry)).map(clipped);
         let mut results = cells(&row.result).map(|it| clipped(&it));
-        if remarks.confirmed.is_some() {
+        if row.confirmed.is_some() {
             results[0] = "confirmed".into();
         } else if row.result.evidence == ["name"] {
             results[0] = "name only".into();
         }
-        let count = findings.then(|| remarks.findings.clone().unwrap_or_else(|| "-".into()));
+        let count = findings.then(|| findings_cell(checked, row).unwrap_or_else(|| "-".into()));
         table.row([entry.line.to_string()].into_iter().chain(own).chain(results).chain(count));
-        let note = row_note(entry, &row.result, remarks);
+        let note = row_note(entry, row);
         // The rows of one spelling need one decision, and so share their note.
-        let key = remarks.spelling.as_ref().ok_or(entry.line);
+        let key = row.spelling.as_ref().ok_or(entry.line);
         let at = *positions.entry(key).or_insert(notes.len());
         match notes.get_mut(at) {
             Some(shared) => shared.1.push(entry.line),
@@ -149,36 +125,38 @@ pub(super) fn print_rows(
 }
 
 /// Returns the [`note`] of a row, or else what a decision could not compare or had to derive.
-fn row_note(entry: &Entry, result: &CheckedEntry, remarks: &Remarks) -> String {
-    let unreadable = remarks.unreadable_country.then(|| "the country is unreadable".to_owned());
+fn row_note(entry: &Entry, row: &CheckRow) -> String {
+    let result = &row.result;
+    let unreadable = result.unreadable_country.then(|| "the country is unreadable".to_owned());
     let Some(found) = &result.authorization else {
         let note = Some(note(result)).filter(|it| !it.is_empty());
         return Vec::from_iter(unreadable.into_iter().chain(note)).join("; ");
     };
-    let own = found.own_standing.as_ref().map(|it| format!("the issuer's last status: {it}"));
+    let own = found.own.own_standing.as_ref().map(|it| format!("the issuer's last status: {it}"));
     let has = |part: &str| result.evidence.iter().any(|it| it == part);
     let is_skipped =
         |part: &&str| entry.parts.len() > 1 && entry.parts.contains_key(*part) && !has(part);
     let skipped = ["name", "country"]
         .into_iter()
         .filter(is_skipped)
-        .filter(|it| *it != "country" || !remarks.unreadable_country)
+        .filter(|it| *it != "country" || !result.unreadable_country)
         .map(|it| format!("the {it} could not be compared"));
     let branch =
         has("branch").then(|| "a branch, which its head office's authorization covers".to_owned());
-    let confirmed = remarks.confirmed.as_ref().map(spellings::describe);
-    let notes = remarks.withheld.iter().cloned().chain(confirmed).chain(own).chain(branch);
+    let confirmed = row.confirmed.as_ref().map(spellings::describe);
+    let withholdings = result.decision.withheld.iter().chain(&result.decision.withheld_by);
+    let notes = withholdings.map(withholding::describe).chain(confirmed).chain(own).chain(branch);
     let notes = notes.chain(skipped).chain(unreadable);
     Vec::from_iter(notes).join("; ")
 }
 
-pub(super) fn print_summary(manifest: &Manifest, checked: &CheckedList, remarks: &[Remarks]) {
+pub(super) fn print_summary(manifest: &Manifest, checked: &CheckAnswer, as_of: &AsKnown) {
     let all = checked.rows.len();
     let eligible = checked.eligible;
     let open = checked.rows.iter().filter(|it| it.result.authorization.is_none()).count();
-    let count = |counts: fn(&CheckedEntry, bool) -> bool, text: &str| {
-        let rows = checked.rows.iter().zip(remarks);
-        match rows.filter(|it| counts(&it.0.result, it.1.confirmed.is_some())).count() {
+    let count = |counts: fn(&CheckedAnswer, bool) -> bool, text: &str| {
+        let rows = checked.rows.iter();
+        match rows.filter(|row| counts(&row.result, row.confirmed.is_some())).count() {
             0 => String::new(),
             count => format!(" ({count} {text})"),
         }
@@ -199,8 +177,8 @@ pub(super) fn print_summary(manifest: &Manifest, checked: &CheckedList, remarks:
     let party = manifest.party.as_ref().map(|it| format!("Party: {}. ", clipped(it)));
     let role = manifest.role.map_or("any", |it| it.name());
     output::line(format_args!("{}Role: {role}", party.unwrap_or_default()));
-    print_as_known(&checked.as_of);
-    if remarks.iter().any(|it| it.spelling.is_some() && it.confirmed.is_none()) {
+    print_as_known(as_of);
+    if checked.rows.iter().any(|it| it.spelling.is_some() && it.confirmed.is_none()) {
         output::notice(format_args!(
             "To confirm a candidate for all rows with a name, run: precinto aeo spelling confirm NAME NUMBER [--country COUNTRY]"
         ));
@@ -209,14 +187,14 @@ pub(super) fn print_summary(manifest: &Manifest, checked: &CheckedList, remarks:
 
 /// Warns that an entry that was not found may be the name of an operator whose name the node cannot
 /// show. Whether an entry may be a name that the node could not search for.
-fn may_be_unnamed(checked: &CheckedList, row: &CheckedRow) -> bool {
+fn may_be_unnamed(checked: &CheckAnswer, row: &CheckRow) -> bool {
     checked.unnamed > 0
         && ["none", "similar"].contains(&row.result.matched.as_str())
         && row.result.read_as.is_none()
         && row.entry.contains(char::is_alphabetic)
 }
 
-pub(super) fn warn_of_missing_names(checked: &CheckedList) {
+pub(super) fn warn_of_missing_names(checked: &CheckAnswer) {
     if checked.rows.iter().any(|it| may_be_unnamed(checked, it)) {
         let cause = match checked.names {
             true => format!("this node lacks the names of {} authorizations", checked.unnamed),
@@ -234,14 +212,14 @@ pub(super) fn warn_of_missing_names(checked: &CheckedList) {
 pub(super) fn write_table(
     file: &Path,
     manifest: &Manifest,
-    checked: &CheckedList,
-    remarks: &[Remarks],
+    checked: &CheckAnswer,
+
     list: &ListCheck,
 ) -> anyhow::Result<()> {
     const HEADINGS: &str = "line entry match eligible reason issuer number status name status_since valid_until arrangements \
         scheme identifier note required_type required_role day_checked effective_at recorded_by checked_at evidence columns_read";
     let time = |time_ms: u64| output::time(time_ms).replace(' ', "T") + "Z";
-    let AsKnown { state, effective_ms, known_ms } = checked.as_of;
+    let ledger::AsKnown { as_of: state, effective_ms, known_ms } = checked.as_of;
     let [aeo_type, role] =
         [&list.aeo_type, &list.role].map(|it| it.clone().unwrap_or_else(|| "any".into()));
     let day = Date::of_ms(effective_ms).to_string();
@@ -269,8 +247,8 @@ pub(super) fn write_table(
         headings.iter().map(|it| (it.as_str(), it == "line")),
     )?;
     let read = manifest.describe();
-    let rows = manifest.entries.iter().zip(&checked.rows).zip(remarks);
-    for ((own, row @ CheckedRow { entry, result, .. }), remarks) in rows {
+    let rows = manifest.entries.iter().zip(&checked.rows);
+    for (own, row @ CheckRow { entry, result, .. }) in rows {
         let unnamed = (list.scheme.is_none() && may_be_unnamed(checked, row)).then(|| {
             format!(
                 "may still be an AEO: the names of {} authorizations were not available",
@@ -286,9 +264,9 @@ pub(super) fn write_table(
             Some(due.map(|it| it.mra.as_str()).collect::<Vec<_>>().join("+")),
             identifier.map(|it| it.scheme.clone()),
             identifier.map(|it| it.value.clone()),
-            Some(row_note(own, result, remarks)).filter(|it| !it.is_empty()).or(unnamed),
+            Some(row_note(own, row)).filter(|it| !it.is_empty()).or(unnamed),
         ];
-        let count = list.findings.then(|| remarks.findings.clone().unwrap_or_default());
+        let count = list.findings.then(|| findings_cell(checked, row).unwrap_or_default());
         let row = [own.line.to_string(), entry.clone()].into_iter().chain(cells(result));
         let row = row.chain(details.map(Option::unwrap_or_default)).chain(question.clone());
         let kept =

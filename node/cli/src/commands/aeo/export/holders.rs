@@ -11,9 +11,10 @@ use precinto_protocol::{
     aeo::{Scheme, normalize_number},
     hash::Hash,
 };
+use precinto_wire::additions;
 use serde_json::Value;
 
-use crate::output::{self, received::Received};
+use crate::output;
 
 const AEO: &str = "aeo";
 
@@ -25,7 +26,9 @@ const TAGS: usize = 1000;
 
 /// An authorization with the details that may be exported.
 pub(super) struct Exported {
-    pub(super) standing: Received<StandingAuthorization>,
+    pub(super) standing: StandingAuthorization,
+    /// The newer fields of `standing`.
+    pub(super) added: additions::Authorization,
     /// The scheme and the identifier from which the operator's lookup tag derives.
     pub(super) identifier: Option<(String, String)>,
     pub(super) holder: Option<Holder>,
@@ -68,11 +71,11 @@ impl Holders {
     pub(super) async fn add_to(
         &mut self,
         client: &Client,
-        authorizations: Vec<Received<StandingAuthorization>>,
+        authorizations: Vec<(StandingAuthorization, additions::Authorization)>,
     ) -> Result<Vec<Exported>, ClientError> {
         let mut all = Vec::with_capacity(authorizations.len());
         let mut candidates: Vec<(usize, WrittenIdentifier)> = Vec::new();
-        for standing in authorizations {
+        for (standing, added) in authorizations {
             let terms = &standing.authorization.terms;
             let holder = self.0.remove(&standing.authorization.number).filter(|_| terms.consent);
             let identifier =
@@ -80,7 +83,7 @@ impl Holders {
             if let (Some(holder), None) = (&holder, &identifier) {
                 candidates.extend(holder.identifiers.iter().map(|it| (all.len(), written(it))));
             }
-            all.push(Exported { standing, identifier, holder });
+            all.push(Exported { standing, added, identifier, holder });
         }
         for chunk in candidates.chunks(TAGS) {
             let identifiers: Vec<WrittenIdentifier> = chunk.iter().map(|it| it.1.clone()).collect();

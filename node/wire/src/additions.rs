@@ -1,0 +1,253 @@
+//! Fields that responses gained after the Rust client's types were frozen.
+//!
+//! Each type is a partial view of a response that `precinto-api` defines. The CLI decodes the same
+//! JSON into the client's type and into the view, so their lists have the same order. Every field
+//! has a default, because an older node omits it.
+//!
+//! Add each view to the test in the CLI's `output::received`, which compares the names of the
+//! fields with the OpenAPI document.
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    agreements::TermChange,
+    authorizations::{OwnStanding, WatchedFirm},
+    checks::OperatorEligibility,
+    findings::MatchedFinding,
+    withholdings::WithholdingAnswer,
+};
+
+/// A list of sharing agreements.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Agreements {
+    /// The agreements.
+    pub agreements: Vec<Agreement>,
+}
+
+/// A sharing agreement.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Agreement {
+    /// The terms.
+    pub terms: Terms,
+    /// The status among all parties, such as `in-force`.
+    pub among_all: Option<String>,
+    /// The differences from the agreement that this one replaces.
+    pub changes: Option<Vec<TermChange>>,
+}
+
+/// The terms of a sharing agreement.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Terms {
+    /// One entry for each shared record type.
+    pub shares: Vec<Share>,
+}
+
+/// The terms for one record type.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Share {
+    /// Whether the photos of control results are shared.
+    pub photos: bool,
+}
+
+/// The record types that one member shares with another.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Grants {
+    /// The decisions on the record types.
+    pub grants: Vec<Grant>,
+}
+
+/// The decision on sharing one record type.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Grant {
+    /// The terms that apply.
+    pub share: Option<Share>,
+}
+
+/// A page of the audit trail. `Gap` is the API's type of that name.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct AuditPage<Gap> {
+    /// Number of the first line that the node still has.
+    pub first_seq: Option<u64>,
+    /// The periods for which lines may be missing.
+    #[serde(default = "Vec::new")]
+    pub gaps: Vec<Gap>,
+}
+
+/// A page of authorizations, or the authorizations of one operator.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Authorizations {
+    /// The authorizations.
+    pub authorizations: Vec<Authorization>,
+}
+
+/// An authorization with its status.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Authorization {
+    /// Authorization number.
+    pub number: String,
+    /// The status that `issuer-left` replaces.
+    #[serde(flatten)]
+    pub own: OwnStanding,
+    /// All parties' withholdings of the holder's benefits that are in force.
+    pub withheld_by: Vec<WithholdingAnswer>,
+}
+
+/// The operators that have an identifier.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct FoundOperators {
+    /// The authorizations of each operator.
+    pub operators: Vec<Authorizations>,
+    /// The kind of match, such as `ambiguous`.
+    #[serde(rename = "match")]
+    pub matched: Option<String>,
+    /// The head office's identifier, if the request named a branch.
+    pub head_office: Option<String>,
+}
+
+/// The decision on one benefit.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Benefit {
+    /// This member's withholding of the operator's benefits, if one is in force.
+    pub withheld: Option<WithholdingAnswer>,
+    /// The head office's identifier, if the request named a branch.
+    pub head_office: Option<String>,
+}
+
+/// The eligibility of one authorization.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Eligibility {
+    /// This member's withholding of the operator's benefits, if one is in force.
+    pub withheld: Option<WithholdingAnswer>,
+}
+
+/// The result for one declaration. `Fault` is the client's type for a validation error.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct Declaration<Fault> {
+    /// The declaration's reference; absent if the declaration was refused.
+    pub reference: Option<String>,
+    /// One result for each operator.
+    #[serde(default = "Vec::new")]
+    pub operators: Vec<OperatorEligibility>,
+    /// Up to five recent serious findings, if they were requested.
+    pub findings: Option<Vec<MatchedFinding>>,
+    /// Number of all such findings.
+    pub total_findings: Option<usize>,
+    /// The invalid values that did not prevent the check.
+    #[serde(default = "Vec::new")]
+    pub warnings: Vec<Fault>,
+}
+
+/// The results of a search.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Search {
+    /// The matching authorizations.
+    pub operators: Vec<OperatorHit>,
+    /// The authorizations of operators with similar names.
+    pub similar: Vec<OperatorHit>,
+}
+
+/// An authorization that a search found.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct OperatorHit {
+    /// Id of the member that granted the authorization.
+    pub member: String,
+    /// Authorization number.
+    pub number: String,
+    /// This member's withholding of the operator's benefits, if one is in force.
+    pub withheld: Option<WithholdingAnswer>,
+}
+
+/// An account's watch list.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct WatchList {
+    /// The firms that were added by their identifier.
+    pub firms: Option<Vec<WatchedFirm>>,
+}
+
+/// A page of records.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct RecordPage {
+    /// Whether the firm has an unpublished identifier that the node does not know.
+    pub unknown_identifiers: bool,
+}
+
+/// One version of a record.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Record {
+    /// The state of the node's copy, such as `replaced` or `erased`.
+    pub state: Option<String>,
+    /// The owner's reference, in a response without the document.
+    pub reference: Option<String>,
+    /// The earlier version that the node holds instead of this correction.
+    pub replaces_held: Option<u32>,
+    /// The fields that the owner does not share.
+    pub withheld: Vec<String>,
+}
+
+/// The public facts of a model's record, which the client's type has only as JSON.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ModelFacts {
+    /// The status of the model.
+    pub status: String,
+}
+
+/// A page of X-ray scans.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ScanPage {
+    /// The scans.
+    pub scans: Vec<Scan>,
+}
+
+/// An X-ray scan.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Scan {
+    /// Name of the image file.
+    pub file_name: Option<String>,
+    /// Whether the scan is known to show no threat.
+    pub clean: Option<bool>,
+}
+
+/// The report on the library of scans.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct LibraryReport {
+    /// The agreed labels.
+    pub labels: Vec<Label>,
+}
+
+/// An agreed label.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Label {
+    /// The meaning of the label.
+    pub description: Option<String>,
+}
+
+/// An account.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct User {
+    /// Whether the account logs in through single sign-on.
+    pub sso: bool,
+    /// Time of the last recorded use, Unix time in milliseconds.
+    pub last_used_ms: Option<u64>,
+}

@@ -1,0 +1,198 @@
+//! The notifications that an account has not dismissed: `/v1/aeo/changes`.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::{
+    authorizations::{AuthorizationRow, DecisionAnswer},
+    findings::{FindingNotice, ResultNotice, Unpermitted},
+    ledger::{AsOf, LoadProgress},
+    withholdings::WithholdingRow,
+};
+
+/// The changes that the caller has not dismissed.
+#[serde_with::skip_serializing_none]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct ChangesAnswer {
+    /// The changes: losses first, then those of watched operators, then the newest.
+    pub changes: Vec<StatusChange>,
+    /// Number of changes, including those beyond `limit`.
+    pub total: usize,
+    /// Number of these changes that concern watched operators.
+    pub watched: usize,
+    /// The arrangements that began or ended with a partner: ends first.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub arrangements: Vec<ArrangementNotice>,
+    /// Partners' withholdings of the benefits of own AEOs, then the liftings of the last 90 days.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub withholdings: Vec<WithholdingRow>,
+    /// Number of those, including the ones beyond `limit`.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub total_withholdings: usize,
+    /// For a supervisor: the operators to which the node has extended one of the member's
+    /// withholdings, the newest first. Dismiss an entry by naming it in `withholdings`.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub extensions: Vec<WithholdingRow>,
+    /// Number of those, including the ones beyond `limit`.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub total_extensions: usize,
+    /// Partners' suspensions of the member's sharing agreements and departures from them, of the
+    /// last 90 days.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub agreements: Vec<AgreementNotice>,
+    /// Partners' results of the last 90 days that are serious, answer an own result, or name an own
+    /// AEO or a watched firm, and the corrections and withdrawals of such results. Those with
+    /// `concerns` come first, then corrections and withdrawals.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub results: Vec<ResultNotice>,
+    /// Number of results, including those beyond `limit`; absent while the node cannot list them.
+    pub total_results: Option<usize>,
+    /// A value that changes whenever the whole list of results does. With `limit=0`, it shows news
+    /// without a read.
+    pub results_digest: Option<String>,
+    /// For a supervisor: the member's own serious findings of the last 90 days whose exporter or
+    /// importer is an eligible partner operator, the newest first. A withholding or its lifting
+    /// removes an operator. Dismiss an entry by naming it in `findings`.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub own_findings: Vec<FindingNotice>,
+    /// Number of those, including the ones beyond `limit`.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub total_own_findings: usize,
+    /// The part of `results` that holds now and names an own AEO or a watched authorization:
+    /// serious ones first, then the newest. This list does not say when a finding ends, so use
+    /// `results` instead.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub findings: Vec<FindingNotice>,
+    /// Number of findings, including those beyond `limit`; absent while the node cannot list them.
+    pub total_findings: Option<usize>,
+    /// The partners whose findings are missing.
+    #[serde(flatten)]
+    pub unpermitted: Unpermitted,
+    /// Whether names or findings are missing because the node is still indexing them.
+    pub indexing: bool,
+    /// The progress of the indexes that the node is loading, while `indexing` is true.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub loading: Vec<LoadProgress>,
+    /// The next time at which any authorization changes without a transaction, Unix time in
+    /// milliseconds.
+    pub changes_ms: Option<u64>,
+    /// The ledger state on which the response is based.
+    #[serde(flatten)]
+    pub as_of: AsOf,
+}
+
+/// A loss or a gain of an authorization.
+#[serde_with::skip_serializing_none]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct StatusChange {
+    /// The authorization with its present status.
+    pub authorization: AuthorizationRow,
+    /// `true` for a loss, `false` for a gain.
+    pub lost: bool,
+    /// `status`: the validity was lost or regained. `eligibility`: `benefits` were lost or gained,
+    /// while the authorization stayed valid. `scheduled`: the validity will be lost, as `scheduled`
+    /// says. `backdated`: the status stayed, but `past_losses` lists past periods that lost
+    /// something.
+    #[serde(default)]
+    #[schema(example = "status", required = false)]
+    pub cause: String,
+    /// The benefits that were lost or gained.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub benefits: Vec<TypeAndRole>,
+    /// With a loss of `benefits` that left none: the reason code of `/v1/aeo/benefit` at
+    /// `changed_ms`.
+    #[schema(example = "no-consent")]
+    pub reason: Option<String>,
+    /// The status to come.
+    pub scheduled: Option<ScheduledStatus>,
+    /// The present eligibility at this node's member, with its reason.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub decision: DecisionAnswer,
+    /// Time of the change, Unix time in milliseconds. A backdated change counts from its recording.
+    pub changed_ms: u64,
+    /// For a backdated loss of validity: its effective time, Unix time in milliseconds. Checks
+    /// between this time and `changed_ms` still found the authorization valid, so review those
+    /// consignments.
+    pub backdated_ms: Option<u64>,
+    /// Further past periods that lost their validity or benefits, and that the caller has not
+    /// dismissed: oldest first. Earlier checks granted more for them, so review those consignments.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub past_losses: Vec<PastLossAnswer>,
+    /// Whether the operator is on the caller's watch list.
+    pub watched: bool,
+    /// After a loss: another authorization of the operator that is valid now, such as a renewal.
+    pub valid_instead: Option<AuthorizationRow>,
+}
+
+/// A past period for which a check now grants less than it once did.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct PastLossAnswer {
+    /// `status`: the authorization is no longer valid in the period. `eligibility`: it is valid,
+    /// but lost benefits.
+    pub cause: String,
+    /// Start of the period, Unix time in milliseconds.
+    pub from_ms: u64,
+    /// First time after the period, Unix time in milliseconds.
+    pub until_ms: u64,
+}
+
+/// A type and a role for which benefits can be due.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct TypeAndRole {
+    /// AEO type.
+    #[serde(rename = "type")]
+    pub aeo_type: String,
+    /// Supply chain role.
+    pub role: String,
+}
+
+/// A status that is recorded and not yet in effect.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct ScheduledStatus {
+    /// The status, such as `suspended`.
+    pub standing: String,
+    /// Time at which it takes effect, Unix time in milliseconds.
+    pub effective_ms: u64,
+}
+
+/// The start or the end of an arrangement with one partner.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct ArrangementNotice {
+    /// Id of the arrangement.
+    pub mra: String,
+    /// Id of the partner.
+    pub partner: String,
+    /// `true` if the arrangement ended.
+    pub lost: bool,
+    /// Time of the change, Unix time in milliseconds.
+    pub changed_ms: u64,
+    /// Number of the partner's valid authorizations that the arrangement covers or covered.
+    pub authorizations: usize,
+}
+
+/// A partner's suspension of a sharing agreement, or its departure from one.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct AgreementNotice {
+    /// Id of the agreement.
+    pub agreement: String,
+    /// Id of the partner.
+    pub partner: String,
+    /// `suspended` or `left`.
+    pub change: String,
+    /// Time of the change, Unix time in milliseconds.
+    pub changed_ms: u64,
+}

@@ -1,0 +1,121 @@
+//! The results of checking operators: `/v1/aeo/check` and `/v1/aeo/eligibility`.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::{
+    authorizations::{AuthorizationRow, DecisionAnswer, IdentifierAnswer},
+    findings::Unpermitted,
+    ledger::AsKnown,
+    spellings::ConfirmedSpelling,
+    withholdings::WithholdingAnswer,
+};
+
+/// The results of a list.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct CheckAnswer {
+    /// One row for each entry, in the order of the request.
+    pub rows: Vec<CheckRow>,
+    /// Number of eligible rows.
+    pub eligible: usize,
+    /// The role that was checked; absent for any role.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub role: Option<String>,
+    /// Whether the caller may read names. If not, no entry matches by name or by another
+    /// identifier.
+    pub names: bool,
+    /// Number of the ledger's authorizations whose name this node does not have for the caller. A
+    /// name cannot find them.
+    pub unnamed: usize,
+    /// The partners whose findings are missing.
+    #[serde(flatten)]
+    pub unpermitted: Unpermitted,
+    /// The ledger state and the times on which the response is based.
+    #[serde(flatten)]
+    pub as_of: AsKnown,
+}
+
+/// The result for one entry.
+#[serde_with::skip_serializing_none]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct CheckRow {
+    /// The entry, as it was sent. For a row: its identifier, or else its number or its name.
+    pub entry: String,
+    /// The result of the check.
+    #[serde(flatten)]
+    pub result: CheckedAnswer,
+    /// With `findings=true`: the number of own and partners' serious findings of the last 90 days
+    /// that name the firm as exporter or importer. Absent unless the entry has one identifier,
+    /// authorization number, legal name or confirmed name. Each is reported to its owner as a read.
+    pub findings: Option<usize>,
+    /// Id of the spelling, if the entry is only a similar or ambiguous name.
+    /// `POST /v1/aeo/spellings` decides all rows with this id.
+    pub spelling: Option<String>,
+    /// The officer's decision on which the match `name` rests, if the entry is not the legal name
+    /// of one operator.
+    pub confirmed: Option<ConfirmedSpelling>,
+}
+
+/// The result for an identifier, an authorization number or a name.
+#[serde_with::skip_serializing_none]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct CheckedAnswer {
+    /// How the entry names an operator. With a decision: `identifier`, `number`, `other-identifier`
+    /// (only the issuer's private record lists it) or `name` (the legal name with its legal form,
+    /// or a confirmed spelling). Never eligible: `similar`, `ambiguous`, `none` and `invalid`.
+    #[serde(rename = "match")]
+    #[schema(example = "identifier")]
+    pub matched: String,
+    /// The eligibility, with its reason.
+    #[serde(flatten)]
+    pub decision: DecisionAnswer,
+    /// Always absent, because a withholding extends to the firm's other identifiers.
+    #[schema(deprecated)]
+    pub firm_withheld: Option<WithholdingAnswer>,
+    /// With a decision, the parts of the entry that fit the operator: `identifier`, `branch` (the
+    /// identifier of a branch, which led to the head office), `number`, `name` and `country`. A
+    /// part that the node cannot compare is absent.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub evidence: Vec<String>,
+    /// Whether the row has a country that is no known name or code, and that was therefore not
+    /// compared.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    pub unreadable_country: bool,
+    /// The identifier as which the entry was read.
+    pub read_as: Option<IdentifierAnswer>,
+    /// The authorization that decides: the one with the entry's number, or the operator's one that
+    /// comes closest to eligibility. Absent unless the entry names one operator.
+    pub authorization: Option<AuthorizationRow>,
+    /// The operator's other authorizations, or the candidates for a similar or ambiguous entry: up
+    /// to 10, valid ones first.
+    pub others: Vec<AuthorizationRow>,
+    /// The reason why the entry is invalid. With the match `none`, the reason why it may be
+    /// mistyped.
+    pub flaw: Option<FlawAnswer>,
+}
+
+/// The reason why a text is not the identifier that it seems to be.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct FlawAnswer {
+    /// `wrong-check-digit`, `damaged-identifier`, `empty` or `too-long`.
+    pub code: String,
+    /// The identifier schemes that the text seems to be of; may be empty.
+    pub schemes: Vec<String>,
+    /// The cause, in English.
+    pub explanation: String,
+}
+
+/// The result for one operator of a declaration.
+#[serde_with::skip_serializing_none]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct OperatorEligibility {
+    /// The operator's role in the declaration.
+    pub role: String,
+    /// The supply chain role that was checked. Absent for a seller, buyer, consignor or consignee,
+    /// whom no authorization covers as such.
+    pub checked_as: Option<String>,
+    /// The result; absent if the operator was not checked.
+    pub result: Option<CheckedAnswer>,
+}

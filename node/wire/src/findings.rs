@@ -1,0 +1,173 @@
+//! Findings, which are control results with an irregularity, and the notifications about them.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::{
+    authorizations::{AuthorizationRow, DecisionAnswer},
+    results::ControlSubject,
+};
+
+/// A control result with an irregularity.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct FindingAnswer {
+    /// Id of the member that owns the result.
+    pub member: String,
+    /// Id of the record of type `control-result`.
+    pub id: String,
+    /// Number of the version, which is the newest unless the finding is replaced.
+    pub version: u32,
+    /// Time at which the ledger recorded that version, Unix time in milliseconds.
+    pub recorded_ms: u64,
+    /// Time of the control, Unix time in milliseconds; the start of its month if the time is
+    /// withheld.
+    pub controlled_ms: u64,
+    /// Day of that time where the control took place, `YYYY-MM-DD`.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub controlled_on: String,
+    /// Present and true if the time is withheld. Only the month of `controlled_on` is then known.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    pub month_only: bool,
+    /// Whether an irregularity has the severity `serious`.
+    pub serious: bool,
+    /// Categories of the irregularities, such as `narcotics`.
+    pub categories: Vec<String>,
+}
+
+/// A serious finding that has a firm or a container in common with a declaration.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct MatchedFinding {
+    /// The control result.
+    #[serde(flatten)]
+    pub result: FindingAnswer,
+    /// The parts of the declaration that the result has too: `exporter`, `importer`, `container`
+    /// and `subheading`.
+    pub matched: Vec<String>,
+}
+
+/// A partner's result with an irregularity that names an own AEO or a watched operator.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct FindingNotice {
+    /// The control result.
+    #[serde(flatten)]
+    pub result: FindingAnswer,
+    /// The authorizations whose holders the result names.
+    pub operators: Vec<NamedHolder>,
+}
+
+/// An authorization whose holder a finding names.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct NamedHolder {
+    /// The holder's role in the consignment.
+    pub role: String,
+    /// The authorization with its present status.
+    pub authorization: AuthorizationRow,
+    /// The present eligibility at this node's member, with its reason.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub decision: DecisionAnswer,
+    /// Whether the operator is on the caller's watch list.
+    pub watched: bool,
+    /// This member's measures against the holder.
+    #[serde(flatten)]
+    pub measures: Measures,
+}
+
+/// The status of a firm, and the measures against it, after a finding on the firm was replaced.
+#[serde_with::skip_serializing_none]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct Measures {
+    /// Present and true if the result's findings no longer name this holder, as far as the node can
+    /// read them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    pub former: bool,
+    /// Present only with a replaced finding. Time at which this member suspended, revoked or
+    /// annulled the authorization, Unix time in milliseconds. The decision counts if it followed
+    /// the first recording of the result and is still in force.
+    pub suspended_ms: Option<u64>,
+    /// Like `suspended_ms`, for this member's withholding of the holder's benefits.
+    pub withheld_ms: Option<u64>,
+}
+
+/// A partner's result that is new, corrected or withdrawn since the account last dismissed it.
+#[serde_with::skip_serializing_none]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct ResultNotice {
+    /// Id of the member that owns the result.
+    pub member: String,
+    /// Id of the record of type `control-result`.
+    pub id: String,
+    /// Number of its newest version.
+    pub version: u32,
+    /// Time at which the ledger recorded that version, Unix time in milliseconds.
+    pub recorded_ms: u64,
+    /// `new`; `corrected`; `moved`, if a correction names other firms; `cleared`, if a correction
+    /// has no irregularity; `withdrawn`.
+    #[schema(example = "new")]
+    pub change: String,
+    /// The reason for a withdrawal.
+    pub withdrawn: Option<String>,
+    /// Whether the document of a correction is shared, and has not arrived yet.
+    pub awaited: bool,
+    /// Why the result comes first. `route`: the route names this member's country. `own-aeo` and
+    /// `watched`: the result names such a firm. `answer`: an own result prompted the control.
+    /// `measure`: the member has suspended or withheld a firm of the replaced finding.
+    pub concerns: Vec<String>,
+    /// The finding that holds now; absent if the result is cleared or withdrawn.
+    pub finding: Option<NoticedFinding>,
+    /// The first finding whose end the account has not dismissed; absent for a new one.
+    pub before: Option<NoticedFinding>,
+    /// The authorizations whose holders the result names or named.
+    pub operators: Vec<NamedHolder>,
+    /// Present if the node cannot read the firms of a replaced finding, for example after an
+    /// erasure, and this member has taken measures since.
+    pub unlinked_measures: Option<UnlinkedMeasures>,
+}
+
+/// One version of a result with an irregularity.
+#[serde_with::skip_serializing_none]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct NoticedFinding {
+    /// The control result.
+    #[serde(flatten)]
+    pub result: FindingAnswer,
+    /// The owner's reference, unless it is withheld.
+    pub reference: Option<String>,
+    /// The content of the version. If it is absent, the node may not read the document, and does
+    /// not know whether the finding is serious.
+    pub subject: Option<ControlSubject>,
+    /// Id of this member's result that prompted the control.
+    pub prompted_by: Option<String>,
+}
+
+/// This member's standing suspensions, revocations, annulments and withholdings since a result was
+/// first recorded. The node cannot tell whether the result named any of these firms.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct UnlinkedMeasures {
+    /// Number of the authorizations.
+    pub total: usize,
+    /// The first ten authorizations, in the order of the measures.
+    pub authorizations: Vec<MeasuredAuthorization>,
+}
+
+/// An authorization against which this member has taken a measure.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct MeasuredAuthorization {
+    /// Id of the issuer.
+    pub member: String,
+    /// Authorization number.
+    pub number: String,
+}
+
+/// The partners whose results are never findings.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
+pub struct Unpermitted {
+    /// Ids of the partners that share control results, but neither for `mutual-recognition` nor for
+    /// `joint-operation`. Their results are not among the findings.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub findings_not_permitted: Vec<String>,
+}

@@ -1,0 +1,165 @@
+//! The search for the data about a person or a firm: `/v1/mentions`.
+
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+use utoipa::{IntoParams, ToSchema};
+
+use crate::holders::HolderAnswer;
+
+/// The person or firm. A document matches if it has all words of `text`, or any identifier.
+#[derive(Clone, Debug, Serialize, Deserialize, IntoParams, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct MentionParams {
+    /// Up to 64 operators, separated by commas, each as a scheme and an identifier, such as
+    /// `duns 271828182`.
+    pub identifier: Option<String>,
+    /// Words of a name, an address or a number plate: up to 200 characters. Case, accents and
+    /// punctuation are ignored.
+    pub text: Option<String>,
+    /// Identifiers from `added`, in the form of `identifier`. The search omits the firms and the
+    /// `aeo` records of these namesakes.
+    pub exclude: Option<String>,
+    /// Ids of the partners, separated by commas, whose records the answer includes. By default, it
+    /// has only own records.
+    pub include_owners: Option<String>,
+    /// Whether the answer includes the reasons for which consignments were selected, and the
+    /// grounds of withholdings.
+    pub include_selection: Option<bool>,
+    /// Pagination cursor: `next` from the previous page. Omit for the first page.
+    pub cursor: Option<String>,
+}
+
+/// A page of documents, in no particular order.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct MentionsAnswer {
+    /// The documents.
+    pub mentions: Vec<MentionAnswer>,
+    /// For each firm that has one of the identifiers or the name: the further identifiers that the
+    /// search has added, such as `duns 271828182`. Pass them as `identifier` after an erasure,
+    /// which can destroy their link to the person.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub added: Vec<Vec<String>>,
+    /// On the first page: the saved mappings that mention the person or firm. No erasure of a
+    /// record reaches them.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub mappings: Vec<MentioningMapping>,
+    /// On the first page: the ledger's entries on each firm that has one of the identifiers or the
+    /// name.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub ledger: Vec<LedgerMention>,
+    /// The headings of the rows in each document's `answer`.
+    #[serde(default)]
+    #[schema(required = false)]
+    pub columns: Vec<String>,
+    /// Number of damaged documents that this page could not examine. If it is not 0, the result may
+    /// be incomplete.
+    pub damaged: u64,
+    /// Value of `cursor` for the next page; absent on the last page. A page may be empty although
+    /// more results follow.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next: Option<String>,
+}
+
+/// A stored document that mentions the person or firm.
+#[serde_with::skip_serializing_none]
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct MentionAnswer {
+    /// Record type.
+    #[serde(rename = "type")]
+    pub record_type: String,
+    /// Id of the member that owns the record.
+    pub member: String,
+    /// Id of the record.
+    pub id: String,
+    /// `current`, `uncovered`, `withdrawn` or `replaced`, as for a record; `draft` for an own
+    /// document that awaits approval or never reached the ledger.
+    #[schema(example = "replaced")]
+    pub state: String,
+    /// Number of the version that filed the document; absent for a draft.
+    pub version: Option<u32>,
+    /// Time at which the ledger recorded that version, Unix time in milliseconds.
+    pub recorded_ms: Option<u64>,
+    /// Number of the record's newest version; absent if the ledger does not have the record.
+    pub newest_version: Option<u32>,
+    /// Reason for which the record was withdrawn, if it was.
+    pub withdrawn: Option<String>,
+    /// JSON pointers of the fields that match.
+    pub places: Vec<String>,
+    /// The document, without the fields that an agreement withholds.
+    #[schema(value_type = Object)]
+    pub record: Box<RawValue>,
+    /// Terms of use of a partner's record; absent for own records.
+    pub sharing: Option<Sharing>,
+    /// For an own record: the nodes that may have received the matching fields of this version,
+    /// with their reads of the record. Only the owner knows the holders of a partner's record.
+    pub holders: Vec<HolderAnswer>,
+    /// The document's part of the answer to a request for access.
+    pub answer: AnswerPart,
+}
+
+/// The terms under which a partner's record may be used now.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, ToSchema)]
+pub struct Sharing {
+    /// Agreements in force that cover the record with all fields shown here. Empty if there is
+    /// none.
+    pub agreements: Vec<String>,
+    /// Purposes of these agreements.
+    pub purposes: Vec<String>,
+    /// End of the retention period, Unix time in milliseconds; absent if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub keep_until_ms: Option<u64>,
+}
+
+/// One member's entries on an operator. No erasure reaches the ledger.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct LedgerMention {
+    /// `authorization`, with its changes; or `withholding`, for a member's decisions on the
+    /// operator's benefits.
+    #[schema(example = "withholding")]
+    pub kind: String,
+    /// Id of the member that recorded the entries.
+    pub member: String,
+    /// Id of the member that granted the authorization.
+    pub issuer: String,
+    /// Number of the authorization. For a withholding, it is one of the operator's authorizations.
+    pub number: String,
+    /// Number of entries.
+    pub entries: usize,
+    /// Time at which the ledger recorded the last entry, Unix time in milliseconds.
+    pub recorded_ms: u64,
+    /// Whether this node keeps grounds of the decisions outside the ledger. A supervisor can erase
+    /// those.
+    pub erasable_grounds: bool,
+    /// Whether the ledger has grounds of the decisions, which release 0.5 put there.
+    pub permanent_grounds: bool,
+    /// The entries' part of the answer to a request for access.
+    pub answer: AnswerPart,
+}
+
+/// A saved mapping that mentions a person or a firm.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct MentioningMapping {
+    /// The kind of import.
+    pub kind: String,
+    /// Name of the mapping.
+    pub name: String,
+}
+
+/// The part of the answer that one document contributes.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct AnswerPart {
+    /// The rows, with the cells of `columns`. The rows about holders repeat for each version of a
+    /// record: write them once.
+    pub rows: Vec<Vec<String>>,
+    /// What the rows omit: `record` for a partner's record, or `selection` for the reasons for a
+    /// control or a withholding.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub left_out: Option<String>,
+    /// For a partner's record: the onward transfers that its agreements permit, `with-consent` or
+    /// `national-authorities`. Empty if they forbid any.
+    pub onward: Vec<String>,
+}
