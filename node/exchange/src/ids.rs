@@ -1,5 +1,5 @@
-//! The secrets from which a member's nodes derive record ids, the draw of random controls, and the
-//! key of notes on the ledger.
+//! The secret keys that a member's nodes use to derive record ids, to select random controls, and
+//! to encrypt notes for the ledger.
 //!
 //! A member usually has one key. Nodes of earlier releases each had their own, so the keys form a
 //! set that only grows. Merging is commutative and idempotent, so nodes that exchange their sets

@@ -12,8 +12,8 @@ pub const MAX_LINE: usize = 100_000;
 #[derive(Default, Debug)]
 pub struct Line {
     wanted: BTreeSet<Wanted>,
-    /// Records that no node of the owner held, at most [`MAX_LINE`]: the owner may be recovering
-    /// them.
+    /// Records to request again later, at most [`MAX_LINE`]. No node of the owner had them, but the
+    /// owner may be recovering them.
     postponed: BTreeSet<Wanted>,
     /// The first record, in sort order, that was dropped because the queue was full.
     first_dropped: Option<Wanted>,

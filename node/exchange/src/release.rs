@@ -105,7 +105,7 @@ pub enum Given {
 }
 
 impl Given {
-    /// Whether nothing is delivered, for this reason.
+    /// Whether the reply has no content and carries the code `reason`.
     pub fn is(&self, reason: &str) -> bool {
         matches!(self, Given::Nothing(code) if code == reason)
     }
@@ -186,7 +186,7 @@ impl Release {
 /// A delivery acknowledgement with its arrival time.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Answer {
-    /// As [`Receipt::fault`].
+    /// The error code if the receiver rejected the record; see [`Receipt::fault`].
     #[n(0)]
     pub fault: Option<String>,
     /// Arrival time by the owner's clock, as Unix time in milliseconds.

@@ -57,8 +57,8 @@ fn default_edition(document: &str) -> Option<&'static str> {
     let result = serde_json::from_str::<Value>(document).ok().filter(|it| !has_hs(it))?;
     match result["controlled"].as_str().filter(|it| time::parse(it).is_some()) {
         Some(controlled) => HS_EDITIONS.into_iter().rfind(|edition| *edition <= &controlled[..4]),
-        // Validation will refuse the time. Any edition prevents a second error about `hs_edition`,
-        // which the author may omit.
+        // Validation will refuse the invalid time. Fill in an arbitrary edition, so that the author
+        // does not get a second error about `hs_edition`, which is optional for them.
         None => Some(HS_EDITIONS[0]),
     }
 }

@@ -5,8 +5,8 @@ use precinto_protocol::aeo::{Scheme, establishment::head_office};
 
 use crate::terms::equivalent;
 
-/// Returns a normalized identifier, its equivalent, and those of its head office if it names a
-/// branch.
+/// Returns all identifiers of the same firm that follow from a normalized `identifier`: itself, the
+/// equivalent TIN or national tax number, and for a branch the identifiers of its head office.
 pub fn spellings(scheme: Scheme, identifier: &str) -> Vec<(Scheme, String)> {
     let mut all = vec![(scheme, identifier.to_owned())];
     all.extend(equivalent(scheme, identifier));

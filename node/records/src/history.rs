@@ -55,7 +55,8 @@ impl Delay {
     pub fn of(document: &str, recorded_ms: u64) -> Option<Delay> {
         let mut times = Times::default();
         let mut source = serde_json::Deserializer::from_str(document);
-        // The parser reports the unread rest as an error. After any other error a time is missing.
+        // Ignore the result. The visitor stops early, which the parser reports as an error. A real
+        // error leaves one of the times unset, so the function returns `None`.
         let _ = source.deserialize_map(&mut times);
         let entered_ms = time::parse(&times.entered?)?;
         Some(Delay {

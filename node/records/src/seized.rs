@@ -26,7 +26,7 @@ impl fmt::Display for Amount {
 pub struct Seized<'a> {
     /// The type of the irregularity.
     pub irregularity: &'a str,
-    /// The drug, if it is one.
+    /// The type of drug, if the goods are drugs.
     pub drug: Option<&'a str>,
     /// The method of concealment.
     pub concealment: Option<&'a str>,

@@ -18,7 +18,7 @@ use crate::{Code, CodeList};
 /// record's day.
 #[derive(Debug, Clone)]
 pub struct Tables {
-    /// `None` for a version whose file is missing.
+    /// The versions of each code list, by start date. A version is `None` if its file is missing.
     lists: BTreeMap<String, BTreeMap<Date, Option<Codes>>>,
     taxonomies: BTreeMap<String, Taxonomy>,
     /// Name and version of the taxonomies whose file is missing.

@@ -97,7 +97,8 @@ pub struct Terms {
     indexed: BTreeSet<String>,
     operators: BTreeSet<String>,
     unindexed: BTreeSet<String>,
-    /// Only in a query: lists of queries. A record must match one of each list.
+    /// Groups of alternative subqueries. A record must match one subquery of each group. Empty in
+    /// the terms of a record.
     alternatives: Vec<Vec<Terms>>,
 }
 
@@ -158,7 +159,8 @@ impl Terms {
         }
     }
 
-    /// Returns the queries for a country in each part of a route.
+    /// Returns three queries: for `country` as the country of dispatch, of transit and of
+    /// destination.
     pub fn of_route_through(country: &str) -> Vec<Terms> {
         let mut parts = vec![Terms::default(); 3];
         parts[0].route(Some(country), None);
@@ -234,7 +236,7 @@ impl Terms {
         lookups
     }
 
-    /// Returns the first format of the vault whose index has all terms on which this query depends.
+    /// Returns the oldest vault format whose index has all the terms that this query needs.
     pub fn index_format(&self) -> u32 {
         let is_of_route = |it: &String| kind(it) == "route" || Coded::KINDS.contains(&kind(it));
         // Format 2 indexes a branch only under its own number.

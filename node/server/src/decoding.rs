@@ -80,7 +80,7 @@ pub(crate) async fn render(
     }
 }
 
-/// An encoded [`Publish`].
+/// The job that describes a published table. Holds the encoded [`Publish`].
 #[derive(Serialize, Deserialize)]
 struct Describe(Vec<u8>);
 

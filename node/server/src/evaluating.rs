@@ -16,10 +16,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::decoding::ARGUMENT;
 
-/// One evaluation at a time, for all channels.
+/// Runs one evaluation at a time, across all channels.
 static EVALUATIONS: Decoder = Decoder::new(&[ARGUMENT], 1);
 
-/// Added to the node's nice value, as for training.
+/// The increase of the child's nice value, which lowers its priority. Training uses the same value.
 const NICENESS: i32 = 10;
 
 /// Interval between the child's keep-alive messages.

@@ -14,7 +14,7 @@ use zeroize::Zeroizing;
 
 use crate::keyfile;
 
-/// How long a program may take to print a key.
+/// Timeout for a program to print its key.
 const PRINTED_WITHIN: Duration = Duration::from_secs(30);
 
 /// The source of a key.

@@ -1,5 +1,5 @@
-//! Logging to standard error, for people or for machines. Every line of a node names the node and
-//! its member.
+//! Logging to standard error, as text or JSON. Every line that a node logs names the node and its
+//! member.
 
 use std::{fmt, str::FromStr};
 
@@ -14,10 +14,10 @@ use tracing_subscriber::{
     registry::LookupSpan,
 };
 
-/// Variable with a filter that goes before any other.
+/// Environment variable with a log filter that overrides the configured one.
 const FILTER: &str = "PRECINTO_LOG";
 
-/// What commands other than a node log.
+/// The default log filter of all commands except a running node.
 const QUIET: &str = "warn";
 
 /// The directories that group modules by subject, each with its parent module. A log target omits
@@ -31,7 +31,7 @@ const GROUPS: [(&str, &str); 6] = [
     ("precinto_api::", "ports::"),
 ];
 
-/// The form of log lines.
+/// The format of log lines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, clap::ValueEnum)]
 pub enum LogFormat {
     /// Human-readable text.
@@ -53,7 +53,7 @@ impl FromStr for LogFormat {
     }
 }
 
-/// A filter of log lines that was checked.
+/// A validated log filter.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LogLevel(String);
 
@@ -65,16 +65,16 @@ impl FromStr for LogLevel {
     }
 }
 
-/// Whose lines they are.
+/// The node and the member that every log line names.
 #[derive(Debug, Clone)]
 pub struct Whose {
-    /// The node.
+    /// The node's id.
     pub node: NodeId,
-    /// Its member.
+    /// The member that runs the node.
     pub member: MemberId,
 }
 
-/// Starts the log of a node.
+/// Initializes logging for a running node.
 pub fn of_node(whose: Whose, format: LogFormat, level: &LogLevel) {
     let log = tracing_subscriber::fmt()
         .with_writer(std::io::stderr)
@@ -92,7 +92,8 @@ pub fn of_node(whose: Whose, format: LogFormat, level: &LogLevel) {
     }
 }
 
-/// Starts the log of a command that ends by itself: it says what it has to say on its own.
+/// Initializes logging for a short-lived command. The command prints its own output, so by default
+/// only warnings and errors are logged.
 pub fn of_command() {
     tracing_subscriber::fmt().with_env_filter(filter(QUIET)).with_writer(std::io::stderr).init();
 }
@@ -103,7 +104,8 @@ fn filter(otherwise: &str) -> EnvFilter {
     chosen.unwrap_or_else(|| EnvFilter::new(with_groups(otherwise)))
 }
 
-/// Repeats each directive of a filter for every directory in which its module may be.
+/// Extends a filter to the real module paths: adds a copy of each directive for every directory of
+/// [`GROUPS`] that may contain the module.
 fn with_groups(filter: &str) -> String {
     let mut directives = vec![filter.to_owned()];
     for (parent, group) in GROUPS {

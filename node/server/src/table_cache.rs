@@ -99,7 +99,7 @@ impl From<Error> for Refusal {
 /// The latest results of a job, including refusals. Their total size is at most the job's message
 /// size limit.
 pub(crate) struct Cache<J, T> {
-    /// Oldest first.
+    /// The cached results, oldest first.
     entries: Mutex<VecDeque<Cached<J, T>>>,
     /// Held while a file is in memory, so that concurrent readers of one table decode it once.
     turn: tokio::sync::Mutex<()>,

@@ -203,8 +203,9 @@ impl Turn {
 }
 
 impl Frozen {
-    /// Waits until the database `locked` can be locked, and returns `original`; or until the
-    /// running node has created its copy of `kind` in `place`, and returns that copy.
+    /// Waits for a directory that is safe to read. If the node is stopped, locks the database
+    /// `locked` and returns the directory from `original`. If the node is running, requests a copy
+    /// in `place` and returns that copy. `kind` is `VAULT` or `LEDGER`.
     fn wait(
         locked: &Path,
         place: &Path,

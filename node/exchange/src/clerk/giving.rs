@@ -27,8 +27,8 @@ pub(super) const ANSWER_BYTES: usize = 512 * 1024;
 /// Maximum size of a record inside a reply, in bytes. A larger record is delivered in chunks.
 const MAX_ANSWERED_BYTES: usize = 1400 * 1024;
 
-/// The field of a control result that only one partner receives, and the field in it that names
-/// this partner.
+/// The link from a control result to the partner's result that prompted the control. Only that
+/// partner, which `LINKED_MEMBER` names, receives the link.
 const LINK: &str = "/prompted_by/";
 const LINKED_MEMBER: &str = "/prompted_by/member";
 
@@ -193,7 +193,8 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
         let not_held = || Ok(Given::Nothing(NOT_HELD.into()));
         let Some(entry) = self.store.get(&wanted.commitment)? else { return not_held() };
         let Opening::Secret(secret) = entry.opening else { return not_held() };
-        // Most documents need no parsing: in JSON, `\u` is the only other way to write a letter.
+        // Parse the document only if it may have a reserved field. A text search is enough to
+        // decide that, because JSON writes a field name either literally or with `\u` escapes.
         let may_hide =
             [LINK, FILE_NAME, "\\u"].iter().any(|it| entry.text.contains(it.trim_matches('/')));
         let Some(share) = share.filter(|share| may_hide || !share.withheld.is_empty()) else {

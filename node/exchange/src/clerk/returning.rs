@@ -23,7 +23,8 @@ pub enum Returned {
     /// The node has no readable copy.
     #[n(0)]
     Absent,
-    /// The node has a copy, which was not requested, is partial, or is due for erasure.
+    /// The node has a copy but does not return it: the content was not requested, or the copy is
+    /// partial or due for erasure.
     #[n(1)]
     Held,
     /// The whole copy.
@@ -42,7 +43,7 @@ impl Returned {
 }
 
 impl<L: Ledger, S: Store> Clerk<'_, L, S> {
-    /// Replies to as many of a member's first queries as fit into one message.
+    /// Replies to an owner's queries in order, and stops when the message is full.
     ///
     /// # Errors
     /// Any error of the ledger or the store.

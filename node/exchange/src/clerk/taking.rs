@@ -46,8 +46,8 @@ pub struct Taken {
     pub done: Vec<Wanted>,
     /// Whether the reply made progress. If not, the next request would be the same.
     pub useful: bool,
-    /// The new acknowledgements to send to the owner. `None` if not all of the owner's nodes
-    /// replied, so that the acknowledgements of this request are still pending too.
+    /// The new acknowledgements to send to the owner. `None` if one of the owner's nodes did not
+    /// reply. The acknowledgements that the request carried are then still pending too.
     pub owed: Option<Vec<Receipt>>,
 }
 

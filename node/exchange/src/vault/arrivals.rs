@@ -1,5 +1,5 @@
-//! The numbered log of partners' records in their order of arrival, for events and for readers of
-//! changes.
+//! The numbered log of partners' records in their order of arrival. It is the source of `received`
+//! events and of listings of changed records.
 
 use minicbor::{Decode, Encode};
 use parking_lot::MutexGuard;
@@ -84,7 +84,8 @@ impl Vault {
     }
 }
 
-/// See [`Vault::number`].
+/// The lock on the arrival counter, with the value that the counter takes once the batch is
+/// written. Returned by [`Vault::number`].
 pub(super) struct Numbered<'v> {
     last: MutexGuard<'v, u64>,
     number: u64,

@@ -14,7 +14,7 @@ const STEPS_PER_SEEK: usize = 8;
 /// Returns the options for reading encrypted records. Their keys are random, so a cached block is
 /// hardly ever read again.
 pub(super) fn uncached() -> ReadOptions {
-    // RocksDB otherwise counts every comparison of keys on this thread.
+    // Disable RocksDB's performance counters, which count every key comparison on this thread.
     set_perf_stats(PerfStatsLevel::Disable);
     let mut options = ReadOptions::default();
     options.fill_cache(false);

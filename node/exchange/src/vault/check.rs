@@ -32,9 +32,9 @@ pub enum DefectKind {
 /// One inconsistency in a vault.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Defect {
-    /// Its class.
+    /// The class of the defect.
     pub kind: DefectKind,
-    /// The table in which it was found.
+    /// The table that has the defect.
     pub table: &'static str,
     /// Key of the row; empty if the whole table is affected.
     pub key: Vec<u8>,

@@ -25,7 +25,8 @@ const ROOM_BYTES: u64 = 32 * 1024 * 1024;
 /// rewrites the whole next level: a smaller buffer multiplies that work.
 const WRITE_BUFFER_BYTES: usize = 48 * 1024 * 1024;
 
-/// Number of new files that starts a compaction: twice RocksDB's default, for the same reason.
+/// Number of level-0 files that starts a compaction. It is twice RocksDB's default, because each
+/// compaction rewrites the whole next level.
 const LEVEL_ZERO_FILES: i32 = 8;
 
 /// Maximum number of open files. RocksDB reopens others on demand.
@@ -101,8 +102,8 @@ fn tables() -> [(&'static str, Options); TABLES.len()] {
         let sealed = [KEYS, RECORDS].contains(&name);
         let mut blocks = portable_blocks();
         if sealed || [PARTS, RELEASES].contains(&name) {
-            // Commitments and ids are random, so the key range of every new file contains each of
-            // them.
+            // Commitments and ids are random, so a file's key range never excludes a key. Only a
+            // Bloom filter lets a lookup skip the file.
             blocks.set_bloom_filter(BLOOM_BITS_PER_KEY, false);
         }
         let mut table = table_options(&blocks);

@@ -17,22 +17,22 @@ const COMPRESSION: i32 = 1;
 /// One version of a record.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Entry {
-    /// Its commitment, as on the ledger.
+    /// The version's commitment, as on the ledger.
     #[n(0)]
     pub commitment: Hash,
-    /// Name of its record type.
+    /// Name of the record type.
     #[n(1)]
     pub kind: String,
-    /// The member that owns it.
+    /// The member that owns the record.
     #[n(2)]
     pub member: MemberId,
-    /// Its id on the ledger.
+    /// The record's id on the ledger.
     #[n(3)]
     pub id: RecordId,
     /// The proof that the document matches the commitment.
     #[n(4)]
     pub opening: Opening,
-    /// Hash of the schema under which it is valid.
+    /// Hash of the document's schema.
     #[n(5)]
     pub schema: Hash,
     /// The JSON document as its author wrote it. A partially delivered record has only the

@@ -98,7 +98,8 @@ impl Vault {
                 }
                 entry.files
             }
-            // The wipe finds the tokens of a damaged record.
+            // The search terms of a damaged record are unknown, so the wipe deletes its tokens
+            // later.
             Err(VaultError::Damaged(_)) => self.files_of(commitment)?,
             Err(error) => return Err(error),
         };
@@ -143,8 +144,8 @@ impl Vault {
         let mut replaced = self.files_named(|name| name.ends_with(".log"))?;
         self.flush()?;
         self.rewrite_secret_tables()?;
-        // A new manifest starts with the state before its first change, so the next one is the
-        // first without old keys.
+        // A new manifest starts with a copy of the previous state, so the current one may still
+        // name erased keys. A second flush replaces it.
         replaced.extend(self.files_named(|it| it.ends_with(".sst") || it.starts_with("MANIFEST"))?);
         self.flush()?;
         self.wait_until_deleted(replaced)?;
@@ -167,7 +168,8 @@ impl Vault {
             let (key, _) = row?;
             let place = index::place(&key)?;
             if heads.binary_search(&place.head).is_err() {
-                // The record may have arrived again since.
+                // Check again under the lock: the record may have arrived since the keys were
+                // listed.
                 let _ring = self.ring_alone();
                 if self.at(place)?.is_empty() {
                     self.db.delete_cf(self.table(TERMS), key)?;

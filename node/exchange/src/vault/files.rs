@@ -55,7 +55,7 @@ pub(super) struct Row {
     bytes: u64,
     #[n(1)]
     pub(super) complete: bool,
-    /// The owner for whose record every chunk was fetched; `None` for an upload, or for chunks of
+    /// The member that delivered every chunk; `None` for an upload, or if the chunks came from
     /// several sources.
     #[n(2)]
     origin: Option<String>,
@@ -351,8 +351,8 @@ impl Vault {
     ) -> Result<Row, VaultError> {
         match self.row(digest)? {
             Some(row) if row.bytes == bytes && !self.is_content_lost(digest, &row) => Ok(row),
-            // The content is lost, or one sender was wrong about the size, which the digest will
-            // show.
+            // Either the content is lost, or two senders disagree about the size. The digest will
+            // show whether the new size is right.
             Some(_) => {
                 *writing = None;
                 self.unlink(digest)?;

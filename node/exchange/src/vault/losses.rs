@@ -15,7 +15,7 @@ use crate::{Store, Wanted};
 const LOST: &[u8] = b"lost/";
 
 impl Vault {
-    /// Reads the marks, except those that a crash has left on records that arrived.
+    /// Loads the marks. Skips a mark whose version is in the vault, which a crash can leave behind.
     pub(super) fn load_losses(&self) -> Result<(), VaultError> {
         for row in self.db.iterator(IteratorMode::From(LOST, Direction::Forward)) {
             let (key, value) = row?;

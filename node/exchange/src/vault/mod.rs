@@ -79,7 +79,8 @@ const RECEIPTS: &str = "receipts";
 const DESTROYED: &str = "destroyed";
 /// Files by digest: [`files`].
 const FILES: &str = "files";
-/// Empty values by the digest of a file and the commitment of a record that refers to it.
+/// The references from records to files. A key is a file's digest followed by a record's
+/// commitment, and has no value.
 const REFERENCES: &str = "references";
 /// Local reads of other members' records that are not in an access report yet.
 const READS: &str = "reads";
@@ -94,7 +95,8 @@ const HEARD: &str = "heard";
 const READERS: &str = "readers";
 /// [`Entry::withheld`] of partially delivered records, by commitment.
 const PARTS: &str = "parts";
-/// Empty values by [`Entry::keep_until_ms`] and commitment.
+/// The ends of retention periods. A key is [`Entry::keep_until_ms`] followed by the commitment, and
+/// has no value.
 const ENDS: &str = "ends";
 /// [`Arrival`]s by number.
 const ARRIVALS: &str = "arrivals";
@@ -199,7 +201,7 @@ pub struct Vault {
     wiping: Mutex<()>,
     /// Records and files that were found damaged since the start and are not replaced yet.
     damaged: Mutex<BTreeSet<Hash>>,
-    /// See [`losses`].
+    /// The commitment of the lost version of each record that is marked as lost; see [`losses`].
     losses: Mutex<BTreeMap<RecordRef, Hash>>,
     /// Held while reads are counted or compiled into access reports.
     reading: Mutex<()>,

@@ -1,4 +1,4 @@
-//! Encryption (called *sealing* in the vault's code) with XChaCha20-Poly1305, and key derivation.
+//! Encryption with XChaCha20-Poly1305, and key derivation.
 
 use chacha20poly1305::{
     KeyInit, XChaCha20Poly1305, XNonce,

@@ -15,7 +15,8 @@ use super::{FILES, KEYS, Synced, Vault, VaultError};
 const EXPIRING_SINCE: &[u8] = b"uploads-since";
 
 impl Vault {
-    /// Returns the files after a digest that no stored document names, or [`VaultError::Storage`].
+    /// Iterates over the files that no stored document refers to, starting after the digest
+    /// `after`. An item may be a [`VaultError::Storage`].
     pub fn unnamed_files(
         &self,
         after: Option<Hash>,
@@ -38,16 +39,16 @@ impl Vault {
         modified.duration_since(UNIX_EPOCH).map_or(0, |it| it.as_millis() as u64)
     }
 
-    /// Treats a file that no document names as uploaded now.
+    /// Resets a file's upload time to now, if no document refers to the file.
     pub fn renew_upload(&self, file: &Hash) {
         if matches!(self.is_referred_to(file, &[]), Ok(false)) {
-            // The file usually does not exist yet.
+            // Ignore a failure: the file usually does not exist yet.
             let _ = File::open(self.path(file)).and_then(|it| it.set_modified(SystemTime::now()));
         }
     }
 
-    /// Returns the time of the first call on this vault. The expiry period of an earlier release's
-    /// uploads starts at that time.
+    /// Returns the time at which expiry was enabled in this vault. The first call stores `now_ms`
+    /// as that time. Files that were uploaded under an earlier release age only from then on.
     ///
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::Full`].

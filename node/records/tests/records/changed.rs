@@ -1,4 +1,4 @@
-//! Good records of which one value was replaced by something else.
+//! Valid records in which one value is replaced by an arbitrary other value.
 
 use precinto_records::Schema;
 use serde_json::{Value, json};
@@ -20,7 +20,7 @@ fn collect(value: &Value, pointer: &str, found: &mut Vec<String>) {
     }
 }
 
-/// Nothing makes it panic, and what passes has its facts and its reference.
+/// No value makes validation panic, and every record that passes has public facts and a reference.
 #[test]
 fn no_value_is_a_surprise() {
     let others =

@@ -1,5 +1,5 @@
-//! The examples of `schemas/records`: good ones pass, and of bad ones exactly what is written
-//! beside them is reported.
+//! The examples in `schemas/records`. Valid examples pass, and each invalid example produces
+//! exactly the errors that are listed beside it.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -41,8 +41,7 @@ fn good_examples_pass() {
     }
 }
 
-/// A process compiles a schema on first use, so no node's start would reveal a broken earlier
-/// version.
+/// Schemas are compiled on first use, so starting a node would not reveal a broken older schema.
 #[test]
 fn every_version_of_a_schema_refuses_an_empty_record() {
     for schema in Schema::ALL {
@@ -71,9 +70,9 @@ fn of_bad_examples_all_is_reported_and_nothing_else() {
         }
     }
     assert!(differing.is_empty(), "{}", differing.join("\n"));
-    // Too large for an example.
+    // A document with this error is too large to keep as an example.
     seen.insert(Fault::TooLarge);
-    // Depends on the node, not on the document.
+    // This error depends on the node's tables, not on the document.
     seen.insert(Fault::TableMissing);
     let unseen: Vec<_> = Fault::ALL.iter().filter(|fault| !seen.contains(fault)).collect();
     assert!(unseen.is_empty(), "no example has {unseen:?}");

@@ -1,4 +1,4 @@
-//! What the ledger is told of the good examples.
+//! The public facts, identifiers and search terms of the valid examples.
 
 use std::fs;
 
@@ -59,7 +59,7 @@ fn reference_data() {
     assert_eq!((spectrum.modality, spectrum.annotation), (Modality::Spectrum, Annotation::None));
 }
 
-/// Several bodies give their documents the same numbers: the file tells them apart.
+/// Different issuers may use the same document number, so the file's digest is the reference.
 #[test]
 fn documents_and_tables_are_known_by_their_files() {
     let certificate = good(RecordType::Document, "certificate-of-origin");
@@ -77,11 +77,11 @@ fn documents_and_tables_are_known_by_their_files() {
     assert_eq!(table, Some(TableFacts { kind: TableKind::Nomenclature }));
 }
 
-/// Whatever form a type of record gives its irregularities.
+/// Irregularities become search terms, although each record type writes them differently.
 #[test]
 fn records_are_found_by_what_was_found() {
     let examples = [
-        // The drug and where it was are codes there, and the labels of images are.
+        // Coded values are indexed as words too: drug types, concealment methods and image labels.
         (RecordType::ControlResult, "cocaine-in-reefer", ["word:cocaine", "word:reefer"]),
         (RecordType::ReferenceData, "drugs-in-bananas", ["word:brick", "word:reefer"]),
     ];
@@ -93,7 +93,7 @@ fn records_are_found_by_what_was_found() {
     }
 }
 
-/// However many goods it has.
+/// The terms about goods never displace the reference and the member.
 #[test]
 fn a_long_record_is_found_by_its_reference_and_its_member() {
     let mut terms = Terms::default();
@@ -111,7 +111,7 @@ fn a_long_record_is_found_by_its_reference_and_its_member() {
     }
 }
 
-/// The exporter's is not among them.
+/// The exporter's identifier is excluded, because it names an operator.
 #[test]
 fn identifiers_of_the_consignment_are_normalized() {
     let identifiers = good(RecordType::ControlResult, "cocaine-in-reefer").identifiers();

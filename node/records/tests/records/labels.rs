@@ -7,8 +7,8 @@ use crate::now_ms;
 const ANNOTATED: &[u8] =
     include_bytes!("../../../../schemas/records/reference-data/examples/good/adjudicated.json");
 
-/// What is said of a record with the labels `narcotics.brick` and `spare-part` of `cargo-labels`,
-/// version 2026-1.
+/// Returns the validation errors of a record that uses the labels `narcotics.brick` and
+/// `spare-part` from version 2026-1 of the taxonomy `cargo-labels`.
 fn said(tables: Tables) -> Vec<String> {
     let schema = Schema::newest(RecordType::ReferenceData);
     let checked = Checker::new(tables).check(schema, ANNOTATED, now_ms());
@@ -50,7 +50,7 @@ fn a_version_that_nobody_published_is_refused() {
     assert_eq!(said(other), expected);
 }
 
-/// As codes of other tables that are not there.
+/// Labels pass if their taxonomy is not published, like the codes of any unpublished table.
 #[test]
 fn labels_are_not_checked_without_their_table() {
     assert_eq!(said(Tables::default()), [""; 0]);

@@ -1,4 +1,4 @@
-//! Texts that are meant to be a burden.
+//! Inputs that are designed to exhaust time or memory.
 
 use std::time::{Duration, Instant};
 
@@ -19,13 +19,13 @@ fn full(before: &str, entry: &str, after: &str) -> String {
 
 #[test]
 fn a_hundred_megabytes_are_refused_unread() {
-    // It is no JSON, which nobody finds out.
+    // The text is not JSON, but it is refused for its size before it is parsed.
     let problems = refused(&"?".repeat(100_000_000));
     assert_eq!(problems.len(), 1);
     assert_eq!(problems[0].code, Fault::TooLarge);
 }
 
-/// Small as a text, large as values, and each of them with several mistakes.
+/// The text is within the size limit, but has very many values with several errors each.
 #[test]
 fn a_crowd_of_empty_objects_is_refused() {
     let problems = refused(&full("{\"lines\": [", "{},", "{}]}"));
@@ -54,7 +54,7 @@ fn a_record_of_nothing_but_mistakes_is_a_short_report() {
     }
 }
 
-/// Each suspicion may be about any irregularity.
+/// Each suspicion may refer to any irregularity, so a naive check would take quadratic time.
 #[test]
 fn thousands_of_suspicions_and_irregularities_are_no_burden() {
     let suspicions = [r#"{"type": "drugs", "verdict": "right"}"#].repeat(10_800).join(",");

@@ -1,4 +1,4 @@
-//! Records as members write them, good and bad.
+//! Tests of record validation, with valid and invalid documents.
 
 mod changed;
 mod examples;
@@ -16,7 +16,7 @@ fn now_ms() -> u64 {
     Date::parse("2026-12-01").expect("a date").start_ms()
 }
 
-/// Knows the subheadings that the good examples use, their countries and their labels.
+/// Returns a checker that knows the HS codes, countries and labels of the valid examples.
 fn checker() -> Checker {
     let codes = |codes: &[&str]| codes.iter().map(|code| code.to_string()).collect::<Vec<_>>();
     let hs = codes(&["080390", "100630", "293972", "851713"]);

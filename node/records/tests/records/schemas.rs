@@ -1,4 +1,5 @@
-//! The schemas themselves: hints and forms are made of their words.
+//! Checks of the schema files. Error hints and input forms are built from their titles,
+//! descriptions and examples.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +15,7 @@ fn schemas() -> impl Iterator<Item = (&'static Schema, Value)> {
     Schema::ALL.iter().map(move |schema| (schema, read(schema)))
 }
 
-/// Calls for every object in a schema with the pointer to it.
+/// Calls `call` for every object in a schema, with the object's JSON pointer.
 fn visit(value: &Value, pointer: &str, call: &mut impl FnMut(&str, &Value)) {
     if value.is_object() {
         call(pointer, value);
@@ -54,7 +55,7 @@ fn every_field_has_a_title_and_every_form_an_example_that_has_it() {
     }
 }
 
-/// A word means the same in all of them.
+/// Definitions with the same name are identical in all schemas.
 #[test]
 fn definitions_of_one_name_are_the_same() {
     let mut known: BTreeMap<String, Value> = BTreeMap::new();
@@ -117,7 +118,7 @@ fn the_documentation_has_every_field_and_code() {
     assert!(silent.is_empty(), "docs/using/RECORDS.md says nothing of {silent:?}");
 }
 
-/// Of a member's tables only those count that are there.
+/// Codes are checked only against the tables that have been published.
 #[test]
 fn codes_of_absent_tables_are_not_checked() {
     let schema = Schema::newest(RecordType::Document);

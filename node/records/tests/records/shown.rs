@@ -1,4 +1,4 @@
-//! What is left of a record that was given in part.
+//! Partial records that are built from disclosed fields.
 
 use precinto_protocol::{
     commitment::{self, Field, Secret},

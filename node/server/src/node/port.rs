@@ -68,7 +68,7 @@ use super::{
     },
 };
 
-/// How long a linearizable read may wait for the leader.
+/// Maximum time that a linearizable read waits for the leader.
 const READ_WITHIN: Duration = Duration::from_secs(5);
 
 /// The components of a channel that serve the HTTP API.

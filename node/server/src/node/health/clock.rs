@@ -2,9 +2,9 @@
 //!
 //! Every few seconds the node requests each connected peer's time, and corrects it by half of the
 //! round trip. If its clock differs by more than [`MAX_OFFSET_MS`], in the same direction, from a
-//! majority of the voters, the node raises an alarm and does not lead until the clock is right.
-//! Fewer voters prove nothing: a minority or unreachable peers never make a node give up leading,
-//! and a peer's silence never lets it lead again.
+//! majority of the voters, the node raises an alarm and does not lead until the clock is right. A
+//! minority of the voters cannot make the node stop leading. A peer that does not reply counts
+//! neither as evidence that the clock is wrong, nor as evidence that it is right again.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

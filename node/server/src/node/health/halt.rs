@@ -23,8 +23,8 @@ use crate::node::ledger::boot::HALTED_FILE as FILE;
 /// Marker file in the data directory during a dispute, so that a restart does not end the dispute.
 const DISPUTED_FILE: &str = "DISPUTED";
 
-/// How long the node counts as forked after it refused the leader's log. A leader resends refused
-/// entries several times a second.
+/// Time for which the node counts as forked after it refused the leader's log. A leader resends
+/// refused entries several times a second.
 const DIVERGED_FOR: Duration = Duration::from_secs(15);
 
 /// The halt reason of a node whose blocks differ from those of a majority of the members.
@@ -188,7 +188,8 @@ impl Halt {
         }
     }
 
-    /// Replaces the reason of a halt, whose cause may become known a few seconds later.
+    /// Replaces the reason of a halt with [`LOST_BLOCKS`]. That cause may become known only a few
+    /// seconds after the halt.
     pub(in crate::node) fn blame_lost_blocks(&self) {
         tracing::error!(reason = LOST_BLOCKS, "halted");
         self.record(LOST_BLOCKS);

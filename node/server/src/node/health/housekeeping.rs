@@ -35,7 +35,7 @@ const SYNC_EVERY: Duration = Duration::from_secs(2);
 /// the ballast covers the writes between two checks.
 const LOOK_EVERY: Duration = Duration::from_millis(250);
 
-/// How often gauges are refreshed.
+/// Interval at which the gauges are refreshed.
 const OBSERVE_EVERY: Duration = Duration::from_secs(1);
 
 /// Interval between expiry checks of the member's keys, whose lifetimes are measured in days.
@@ -48,10 +48,10 @@ const IDENTITIES_PAGE: usize = 256;
 /// monitored in another way.
 const MAX_IDENTITIES: usize = 16 * 1024;
 
-/// How long a peer may be offline, as for a restart, before that is a problem.
+/// Time for which a peer may be offline before a problem is reported. It allows for a restart.
 const RESTART: Duration = Duration::from_secs(300);
 
-/// How long a witness or the earlier history may be unavailable before that is a problem.
+/// Time for which a witness or the earlier history may be unavailable before a problem is reported.
 const OUTAGE: Duration = Duration::from_secs(900);
 
 /// The expected backups of a node.
@@ -113,7 +113,7 @@ pub(in crate::node) struct House {
     pub metrics: Arc<Metrics>,
     /// All nodes.
     pub nodes: Registered,
-    /// The holders of earlier blocks.
+    /// Tracks which nodes hold the earlier blocks.
     pub history: Arc<History>,
     /// The expected backups.
     pub backups: Backups,

@@ -20,14 +20,15 @@ use tokio::{join, time::sleep};
 use super::clock::wall_clock_ms;
 use crate::node::ledger::{raft::RaftHandle, roster::Registered};
 
-/// Pause between two confirmations. Also the timeout of one, while no quorum is reachable.
+/// Pause between two confirmations. While no quorum is reachable, this is also the timeout of each
+/// attempt.
 const CONFIRM_EVERY: Duration = Duration::from_secs(1);
 
 /// Pause between two checks of the leader and the voters.
 const LOOK_EVERY: Duration = Duration::from_millis(250);
 
-/// Number of election timeouts for which a confirmation is valid, so that an election cuts no node
-/// off.
+/// Number of election timeouts for which a confirmation is valid, so that no node counts as cut off
+/// during an ordinary election.
 const ELECTIONS: u32 = 5;
 
 /// Minimum time for which a confirmation is valid.

@@ -47,7 +47,7 @@ pub(super) const ALARMS: [&str; 21] = [
     "vault",
 ];
 
-/// How long records may stay outstanding.
+/// Time for which records may stay undelivered before a problem is reported.
 const DELIVERED_WITHIN: Duration = Duration::from_secs(3600);
 
 /// Number of days before its expiry at which a key is reported as a problem.

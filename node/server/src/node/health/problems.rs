@@ -9,10 +9,11 @@ use std::{
 use parking_lot::Mutex;
 use precinto_api::problems::Code;
 
-/// How long an event counts as a problem, unless it repeats.
+/// Time for which an event counts as a problem after its last occurrence.
 const EVENT_LASTS: Duration = Duration::from_secs(600);
 
-/// How long a missing module counts as a problem. The node reports it again every few seconds.
+/// Time for which a missing module counts as a problem. While the module is missing, the node
+/// reports it again every few seconds.
 const RETRY_LASTS: Duration = Duration::from_secs(30);
 
 /// The conditions and the recent events of one channel.

@@ -75,11 +75,11 @@ pub fn tools(
 
 /// An open channel.
 pub struct Channel {
-    /// Its directory.
+    /// The channel's data directory.
     pub directory: ChannelDirectory,
-    /// Its Raft log.
+    /// The Raft log.
     pub raft_log: RaftLog,
-    /// Its ledger, with the genesis in it.
+    /// The ledger, which contains at least the genesis.
     pub ledger: Ledger,
     /// The in-memory state of execution.
     pub executor: Executor,

@@ -108,7 +108,8 @@ impl Outlet for NodeOutlet {
 }
 
 impl NodeOutlet {
-    /// The transaction stays pending at the node that accepted it, which sends it again.
+    /// Logs a transaction that the replica did not append. The transaction stays pending at the
+    /// node that accepted it, which sends it again.
     fn returned(&self, returned: &Returned) {
         tracing::debug!(reason = ?returned.reason, "a transaction was not taken into the log");
     }

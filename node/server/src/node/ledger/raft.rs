@@ -29,8 +29,8 @@ const MAX_WAITING: usize = 16_384;
 /// Maximum number of inputs handled before the outputs are forwarded, to batch Raft's `Ready`s.
 const MAX_BATCH: usize = 256;
 
-/// Maximum number of missed ticks delivered after the process was paused. More would look like lost
-/// elections.
+/// Maximum number of missed ticks that are delivered after the process was paused. More ticks could
+/// make the replica's election timeout expire.
 const MAX_TICKS_BEHIND: u32 = 3;
 
 /// Pause before a read is retried when there is no leader. It is short compared with an election.

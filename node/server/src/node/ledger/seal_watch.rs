@@ -1,5 +1,5 @@
-//! Detects a change of the signer set that is not sealed. Writes continue meanwhile, so nothing
-//! else would show it.
+//! Detects a change of the signer set that stays unsealed. Writes continue meanwhile, so the
+//! problem would otherwise go unnoticed.
 
 use std::{sync::Arc, time::Duration};
 

@@ -29,11 +29,11 @@ const FORWARD_WITHIN: Duration = Duration::from_secs(2);
 /// Interval between checks for unfinished transactions that are due to be resent.
 const RESEND_EVERY: Duration = Duration::from_millis(250);
 
-/// Part of each [`RESEND_EVERY`] that does not count toward a resend while a link is slow, so that
-/// resends come ten times later: the first copy is probably still in transit.
+/// The delay that each check adds to pending resends while a link is slow, because the first copy
+/// is probably still in transit. It is 90% of [`RESEND_EVERY`], so resends come ten times later.
 const POSTPONE_BY: Duration = Duration::from_millis(225);
 
-/// Why a transaction was not accepted.
+/// The reason why a transaction was not accepted.
 #[derive(Debug, thiserror::Error)]
 pub(in crate::node) enum SubmitError {
     /// The node accepts transactions, but refuses this one, permanently or temporarily.

@@ -1,4 +1,5 @@
-//! Combines concurrent small requests under load, so that they take the path of one batch.
+//! Combines concurrent small requests under load, so that they are endorsed and admitted as one
+//! batch.
 
 use std::{
     mem,

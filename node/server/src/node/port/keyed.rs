@@ -1,6 +1,6 @@
-//! Indexes the keyed calls of this node's member in the last day's blocks, so that an idempotency
-//! key protects a write at each of the member's nodes. The index is in memory, and catches up with
-//! the ledger when a request looks up a key.
+//! Indexes the keyed calls (calls with an idempotency key) of this node's member in the last day's
+//! blocks, so that every node of the member recognizes a repeated write. The index is in memory,
+//! and catches up with the ledger when a request looks up a key.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -32,16 +32,16 @@ const RETENTION_MS: u64 = KEY_RETENTION.as_millis() as u64;
 /// The index of the member's recent keyed calls, by nonce.
 #[derive(Default)]
 pub(in crate::node) struct KeyIndex {
-    /// The height and the time of the snapshot after which the ledger had every block; `None`
-    /// before the first request.
+    /// The block after which the ledger has no gaps: that of a snapshot, or height and time 0 for a
+    /// complete history. `None` before the first request.
     base: Option<(u64, u64)>,
-    /// The last block that was examined, and its time.
+    /// The last block that was examined.
     reached: (u64, u64),
-    /// Each nonce's transaction, and whether it was committed.
+    /// The call of each nonce. A committed call is never replaced.
     calls: BTreeMap<Nonce, (TransactionId, bool)>,
     /// The nonces with their ledger times, oldest first.
     order: VecDeque<(u64, Nonce)>,
-    /// The time of the last call that was dropped for lack of space.
+    /// Ledger time of the last call that was evicted, because it expired or the index was full.
     dropped_ms: u64,
 }
 
@@ -52,7 +52,8 @@ impl KeyIndex {
         if head.height <= self.reached.0 && self.base.is_some_and(|it| it.0 == 0) {
             return Ok(true);
         }
-        // A snapshot leaves a gap, and the fetched history closes it.
+        // Rebuild the index when the base changes. Installing a snapshot raises the base, and
+        // fetching the earlier history lowers it.
         let base = view.base()?;
         if self.base.is_none_or(|it| it.0 != base) {
             let base_ms = view.summary(base)?.filter(|_| base > 0).map_or(0, |it| it.time_ms);

@@ -23,7 +23,8 @@ impl Port {
     /// Returns an encoded bundle that proves all of `what`, with the results of the current state
     /// or a later one.
     pub(super) async fn prove(&self, what: &[ProofOf]) -> Result<Vec<u8>, NodeError> {
-        // The target is fixed here, so records that change in every block are still proven.
+        // Choose the minimum state once, before waiting. Otherwise a record that changes in every
+        // block could never be proven.
         let requested = self.provable.newest().ok_or_else(not_attested)?;
         let questions = questions(&requested, what)?;
         let mut signed = self.signed.clone();

@@ -32,7 +32,7 @@ impl Submissions {
 
     /// Returns the node's backlog.
     pub(super) fn backlog(&self, pending: &Pending) -> Backlog {
-        // Not the sum: a resubmitted batch, or a partly checked one, is in both counts.
+        // Take the maximum, not the sum: a resubmitted or partly checked batch is in both counts.
         let unfinished = self.preparing.load(Ordering::Relaxed).max(pending.unfinished() as u64);
         let submitted = self.total.load(Ordering::Relaxed);
         Backlog { unfinished, finished: pending.finished(), submitted }

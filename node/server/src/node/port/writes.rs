@@ -137,7 +137,8 @@ impl SharedPort {
         let (answers, answered) = oneshot::channel();
         let write = Write { transactions, endorsements, answers };
         let port = self.clone();
-        // A node in a dispute refuses a whole batch, except one that only replaces nodes.
+        // Do not combine requests while writes are stopped. During a dispute, the node accepts a
+        // batch only if all its transactions replace nodes.
         if count < BATCH_FROM
             && halt.writes_stopped().is_none()
             && let Some(limits) = gatherer.limits(Instant::now(), load, pending.block_interval())
@@ -199,8 +200,8 @@ pub(super) async fn signed(transactions: Vec<Vec<u8>>) -> Vec<Result<Vec<u8>, No
     transactions.into_iter().map(Ok).collect()
 }
 
-/// The error of each item of a request, or `Ok` as a placeholder for the next item without an
-/// error.
+/// One slot per item of a request: the item's error, or `Ok` as a placeholder for a result that is
+/// not known yet.
 type Places = Vec<Result<(), NodeError>>;
 
 /// Separates the items without an error from the errors, and records the position of each.

@@ -163,12 +163,12 @@ pub(in crate::node) struct Follower<T> {
     tracker: T,
     /// Records to reconsider, each with its due time. A time of 0 means now.
     due: BTreeSet<(u64, RecordRef)>,
-    /// Records to reconsider [`Again::OnDelivery`].
+    /// Records to reconsider at the next delivery ([`Again::OnDelivery`]).
     awaited: BTreeSet<RecordRef>,
     details: DetailsIndex,
     /// Signals every delivery to this node.
     deliveries: watch::Receiver<u64>,
-    /// See [`Exchange::touched`].
+    /// Receives the records whose delivery status changed; see [`Exchange::touched`].
     touched: Option<broadcast::Receiver<Vec<RecordRef>>>,
     pass: Option<Pass>,
     /// The UTC day on which the last pass began; `None` before the first.

@@ -66,7 +66,7 @@ pub(in crate::node) type Live<P> = follower::Live<Projected<P>>;
 
 /// The data that a projection stores for one included record.
 struct Counted<T> {
-    /// See [`content`].
+    /// The digest that shows whether the record must be read again; see [`content`].
     content: u64,
     item: T,
     /// End of the copy's retention period; `u64::MAX` if it has none.

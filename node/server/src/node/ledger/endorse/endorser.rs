@@ -26,8 +26,8 @@ pub(super) const MAX_TRANSACTIONS: usize = 64;
 /// thread must never wait for a slot.
 pub(super) const PLACES: usize = 8;
 
-/// How long a request waits for a simulation slot, and for this node to reach the requester's
-/// height.
+/// Maximum time that a request waits for a simulation slot, and for this node to reach the
+/// requester's height.
 const READY_WITHIN: Duration = Duration::from_secs(1);
 
 /// Code of a refusal by the member's own rules.

@@ -16,7 +16,8 @@ const CHUNK_WITHIN: Duration = Duration::from_secs(10);
 /// Pause before a chunk request is retried.
 const CHUNK_PAUSE: Duration = Duration::from_millis(500);
 
-/// How long one chunk is retried before the download fails: long enough for the peer to restart.
+/// Time for which one chunk is retried before the download fails. It allows for a restart of the
+/// peer.
 const CHUNK_PATIENCE: Duration = Duration::from_secs(20);
 
 /// A snapshot that a peer has.

@@ -19,11 +19,11 @@ use precinto_storage::{
     snapshot::Manifest,
 };
 
-/// How long a replaced ledger stays on disk: longer than any query reads it.
+/// Time for which a replaced ledger stays on disk, so that running queries can finish.
 pub(super) const GRACE: Duration = Duration::from_secs(60);
 
-/// How long this node fetches no snapshot from a peer after refusing one. A malicious peer must not
-/// keep this node busy with downloads, but a repaired peer must become usable again.
+/// Time for which this node fetches no snapshot from a peer after refusing one. A malicious peer
+/// must not keep this node busy with downloads, but a repaired peer must become usable again.
 const REFUSED_PAUSE: Duration = Duration::from_secs(60);
 
 /// A verified ledger, with the execution state that was rebuilt during verification.

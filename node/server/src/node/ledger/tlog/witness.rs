@@ -30,8 +30,8 @@ const EVERY: Duration = Duration::from_secs(60);
 /// Time between checks for a first checkpoint.
 const FIRST: Duration = Duration::from_secs(1);
 
-/// How long a cosigned checkpoint is preferred to newer ones, in seconds. This allows for a few
-/// failed rounds.
+/// Time for which a cosigned checkpoint is preferred to newer ones, in seconds. This allows for a
+/// few failed rounds.
 const RECENT_S: u64 = 5 * 60;
 
 /// Maximum size of a witness's response, in bytes. A response has only a few signature lines.

@@ -72,7 +72,7 @@ impl Stamp {
     }
 }
 
-/// How current a result must be.
+/// The use of an evaluation, which determines how recent the evaluation must be.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Need {
     /// Metrics that include all results that the node had at the client's first request.

@@ -32,10 +32,10 @@ use crate::{
     table_cache::{CORRELATIONS, Cache, EXCHANGE_RATES, ReadCorrelation, ReadExchangeRates},
 };
 
-/// Number of the newest exchange rate versions that are all used, one per effective date.
+/// Number of the most recent effective dates for which the exchange rates of every date are loaded.
 const DAILY_VERSIONS: usize = 100;
 
-/// Number of months before the daily versions. Only the first version of each such month is used.
+/// Number of earlier months for which only the first exchange rates of each month are loaded.
 const MONTHLY_VERSIONS: usize = 240;
 
 /// Maximum size of a file that is read, in bytes.

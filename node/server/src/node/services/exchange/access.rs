@@ -94,7 +94,8 @@ impl Exchange {
         let Held { state, mut grants, mut ends_ms } =
             agreed.held(&self.member, subject, Some(&entry))?;
         let is_allowed = if purpose.is_some() { state.is_usable() } else { state.is_readable() };
-        // Any member can notarize the commitment of another member's record.
+        // Check the owner too, because any member can notarize the commitment of another member's
+        // record.
         if !is_allowed || entry.member != version.member {
             return Ok(None);
         }
@@ -110,8 +111,9 @@ impl Exchange {
             return Ok(None);
         };
         terms.basis.map_or(Ok(()), |it| it.restrict(&mut entry))?;
-        // When a current copy expires, it is fetched again as long as another agreement shares the
-        // same fields. Its use for a purpose ends with the agreements for that purpose.
+        // Compute the end of use to report. An expired copy is fetched again while another
+        // agreement shares the same fields, so the latest end applies. For a read with a purpose,
+        // only the agreements with that purpose count.
         if state.is_usable() && (ends_ms.is_some() || purpose.is_some()) {
             let filed_ms = agreed.ledger.filing_of(record_type, version)?.recorded_ms;
             let all = terms.grants.iter().map(|it| &it.agreement.terms);

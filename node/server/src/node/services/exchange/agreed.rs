@@ -31,8 +31,8 @@ impl Agreed {
         Ok(Agreed { agreements: ledger.agreements(member)?, ledger })
     }
 
-    /// Returns the newest version of a record. A peer may name a type whose contract the network
-    /// does not have.
+    /// Returns the newest version of a record. A type whose contract the network lacks yields
+    /// `None` instead of an error, because a peer may request any type.
     pub(in crate::node) fn version(
         &self,
         record: &RecordRef,
@@ -43,8 +43,9 @@ impl Agreed {
         }
     }
 
-    /// Returns the agreements as they apply together to a version: for its delivery, and for a read
-    /// without a purpose.
+    /// Returns the agreements that apply to the delivery of a version, and to a read without a
+    /// purpose. If any covering agreement shares the version's photos, none of the returned
+    /// agreements withholds them.
     pub(super) fn together(
         &self,
         receiver: &str,

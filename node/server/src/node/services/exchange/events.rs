@@ -27,8 +27,8 @@ const EVENTS: usize = 1000;
 pub(in crate::node) struct News {
     pub versions: Vec<(RecordType, Version<Facts>)>,
     pub agreements_changed: bool,
-    /// Records with an erasure order, and those records of operators' details that the follower
-    /// watches and whose authorization was granted or changed.
+    /// Records to reconsider although they have no new version: records with an erasure order, and
+    /// watched operator details whose authorization was granted or changed.
     pub affected: Vec<RecordRef>,
     /// Records whose erasure a node has declared.
     pub destroyed: Vec<RecordRef>,
@@ -68,8 +68,8 @@ impl EventReader {
         details: &DetailsIndex,
     ) -> Result<Option<News>, NodeError> {
         let read = |start| read_page(view, start, details);
-        // The events of authorizations are irrelevant to the other followers, so the skipped range
-        // may have some.
+        // A follower that watches authorizations must not skip events. The other followers ignore
+        // authorization events, so the skipped range may contain some.
         if details.is_empty() { self.read_with(from, read) } else { read(from) }
     }
 

@@ -165,7 +165,7 @@ pub(in crate::node) struct Exchange {
     pub disk: Arc<Disk>,
     /// Whether the node reaches a quorum.
     pub link: Link,
-    /// The channel `main`, unless this is that channel.
+    /// The channel `main`; `None` if this exchange belongs to `main` itself.
     pub main: Option<MainChannel>,
     /// The node's Prometheus metrics.
     pub metrics: Arc<Metrics>,

@@ -51,9 +51,12 @@ impl Exchange {
     }
 }
 
-/// Whether a partner's findings can lack a rated field that `share` reveals in the partner's clean
-/// results. A result is delivered under the agreement that withholds the fewest fields. For a
-/// finding, that can be an agreement with categories instead of one of the `complete` ones.
+/// Whether an agreement can hide a rated field in a partner's results with findings, while `share`
+/// reveals that field in the clean results. This would bias the rates.
+///
+/// A result is delivered under the agreement that withholds the fewest fields. For a result with a
+/// finding, that can be an agreement limited to categories, instead of one of the `complete`
+/// agreements, which share all results.
 fn hides_from_findings(
     all: &[Agreement],
     asked: &Asked<'_>,

@@ -52,8 +52,7 @@ type Source = (MemberId, NodeId);
 /// An own record in a pass.
 struct Own {
     record_type: RecordType,
-    /// The versions with different documents, the newest first, each with whether the vault lacks
-    /// it.
+    /// The versions with different documents, the newest first.
     versions: Vec<(Version<Facts>, bool)>,
     /// The nodes with a recorded delivery of the newest version.
     known_holders: Vec<NodeId>,
@@ -79,8 +78,7 @@ struct Page {
     sources: Vec<Source>,
 }
 
-/// The positions of a record in its [`Page`] and of a version in that record, and the query about
-/// that version.
+/// A query about one version of a record in a [`Page`].
 type Query = (usize, usize, Reclaim);
 
 impl Page {
@@ -161,7 +159,7 @@ impl Exchange {
                     owner::blocking(move || this.page(record_type, after.as_ref())).await?;
                 let Some(last) = page.records.last() else { break };
                 after = Some(RecordKey::of(&last.versions[0].0));
-                // The pass leaves half of a core to the node's other work.
+                // Sleep for as long as the page took, so that the pass uses at most half of a core.
                 sleep(start.elapsed()).await;
                 if page.records.iter().any(Own::is_missing) {
                     give_way_until = start;

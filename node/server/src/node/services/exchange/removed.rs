@@ -1,5 +1,5 @@
-//! An additional channel has its own members, but shares no record with one that `main` has
-//! removed.
+//! Applies removals from `main` to additional channels. An additional channel has its own members,
+//! but shares no records with a member that `main` has removed.
 
 use precinto_core::{LedgerCell, StatePort};
 use precinto_execution::Registry;
@@ -14,8 +14,8 @@ pub(in crate::node) struct MainChannel {
 }
 
 impl MainChannel {
-    /// Whether a member still belongs to the network. A node that is cut off from `main` cannot
-    /// know that.
+    /// Whether a member is known to still belong to the network. Returns false while this node is
+    /// cut off from `main`.
     pub(super) fn vouches_for(&self, member: &str) -> bool {
         let former = Registry::new(&StatePort(self.ledger.view())).former_members();
         self.link.cut_off().is_none()

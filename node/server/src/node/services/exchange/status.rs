@@ -68,7 +68,8 @@ impl Status {
         }
     }
 
-    /// Returns complete counts or an error: clients wait for `owed` to reach zero.
+    /// Returns the status with complete counts, or an error. Partial counts would mislead clients
+    /// that wait for `owed` to reach zero.
     pub(in crate::node) async fn current(&self) -> Result<ExchangeStatus, NodeError> {
         let status = timeout(WAIT, self.read()).await.map_err(|_| {
             let message = "the node is still counting its records";

@@ -226,9 +226,9 @@ fn each_from(
 }
 
 impl Exchange {
-    /// Finds the missing records among the events from `next` on and among the `rests` that did not
-    /// fit in full queues. With `everything`, scans all records instead. Also erases the copies
-    /// that this node may no longer hold.
+    /// Finds the missing records in the events from `next` on. Also refills each queue that
+    /// overflowed, starting at its entry in `rests`. With `everything`, scans all records instead.
+    /// Erases the copies that this node may no longer hold.
     fn look(
         &self,
         mut next: Position,
@@ -324,7 +324,8 @@ impl Exchange {
             watched.due.extend(times.map(|it| (it, record.clone())));
         }
         let soon = (wall_clock_ms() + TICK.as_millis() as u64, record.clone());
-        // If even a whole copy may stay, the vault need not be read.
+        // Read the vault only if a complete copy is forbidden. Otherwise, any partial copy is
+        // allowed too.
         if agreed.bars_copy(&self.member, version, &[])? {
             for commitment in self.versions(&record)? {
                 let withheld = self.vault.withheld(&commitment).map_err(vault_error)?;
@@ -373,7 +374,7 @@ impl Exchange {
             Due::Fetch(_) if self.vault.is_undeclared(&record()).map_err(vault_error)? => {
                 watched.due.insert((wall_clock_ms() + TICK.as_millis() as u64, record()));
             }
-            // The owner may have another source for a lost record by now.
+            // Request even a record that is marked as lost: the owner may have recovered it.
             Due::Fetch(wanted) => {
                 if let Some(lacking) = lacking.get_mut(&version.member) {
                     lacking.push(wanted);

@@ -29,7 +29,7 @@ pub(in crate::node) struct Basis<'a> {
     pub(super) grant: Option<Grant<'a>>,
     /// The end of the retention period under all agreements.
     pub(super) ends_ms: Option<u64>,
-    /// See [`Basis::findings_only`].
+    /// Whether the record is excluded from rates; see [`Basis::findings_only`].
     pub(super) findings_only: bool,
     /// The time at which the document was filed, if a projection has looked it up.
     pub(in crate::node) filed_ms: Option<u64>,
@@ -65,8 +65,8 @@ impl<'a> Basis<'a> {
         self.grant.map(|grant| grant.agreement.id.clone())
     }
 
-    /// Whether the record's finding determines that this node has the record, or which of its
-    /// fields. Such a record is excluded from rates.
+    /// Whether the sharing of the record, or of some of its fields, depends on the record's
+    /// finding. Such a record would bias rates, so it is excluded from them.
     pub(in crate::node) fn findings_only(self) -> bool {
         self.findings_only
     }

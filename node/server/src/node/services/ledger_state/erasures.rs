@@ -81,8 +81,8 @@ impl Notarized {
         Ok(self.value::<EraseCopies>(&key)?.map(|it| it.ordered_ms))
     }
 
-    /// Returns the version that first filed the document of `version`. A withdrawal, or an
-    /// agreement with annotations, repeats the commitment of the previous version.
+    /// Returns the version that first filed the document of `version`. A withdrawal, or a partner's
+    /// endorsement of annotations, repeats the commitment of the previous version.
     pub(in crate::node) fn filing_of(
         &self,
         record_type: RecordType,

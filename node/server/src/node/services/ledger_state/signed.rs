@@ -17,8 +17,8 @@ use precinto_protocol::{
 };
 use precinto_records::{Facts, RecordType, Schema};
 
-/// The agreements that a member has signed. As a slice, they apply to every record that cannot have
-/// photos.
+/// The agreements that a member has signed. The type dereferences to the agreements as they apply
+/// to records that cannot have photos.
 #[derive(Default)]
 pub(in crate::node) struct Signed {
     all: Vec<Agreement>,
@@ -33,7 +33,8 @@ pub(in crate::node) fn can_have_photos(version: &Version<Facts>) -> bool {
     matches!(version.facts, Facts::Control(_)) && Schema::has_photos(version.schema)
 }
 
-/// Whether an agreement of [`Signed::of`] shares the photos of that version.
+/// Whether a grant includes photos. The grant must come from the agreements that [`Signed::of`]
+/// returned.
 pub(in crate::node) fn shares_photos(grant: &Grant<'_>) -> bool {
     !grant.share.withholds(Share::PHOTOS)
 }
@@ -48,12 +49,13 @@ impl Signed {
         Signed { shares_photos: shares_photos.collect(), all, ..Signed::default() }
     }
 
-    /// Returns the agreements as each of them applies to a version.
+    /// Returns the agreements, each with the fields that it withholds from `version`.
     pub(in crate::node) fn of(&self, version: &Version<Facts>) -> &[Agreement] {
         if can_have_photos(version) { self.for_photos() } else { &self.all }
     }
 
-    /// Returns the agreements as they apply to a result whose photos one of them shares.
+    /// Returns the agreements with photos removed from their withheld fields. They apply to a
+    /// result if any covering agreement shares its photos.
     pub(in crate::node) fn with_photos(&self) -> &[Agreement] {
         self.with_photos.get_or_init(|| {
             let mut all = self.all.clone();

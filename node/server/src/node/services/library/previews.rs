@@ -113,8 +113,8 @@ impl Library {
         }
     }
 
-    /// Renders the missing thumbnails of the newest scans. Uses only files that the node has,
-    /// because a partner would take a request for a sign of a reader's interest.
+    /// Renders the missing thumbnails of the newest scans. Uses only files that the node already
+    /// has, because a partner would interpret a request as a user's interest in the scan.
     async fn prepare_newest(&self) -> Result<(), NodeError> {
         let (scans, _) = self.scans.latest().await?;
         let exchange = self.exchange.clone();

@@ -86,8 +86,8 @@ impl Parts {
         if changes.as_ref().is_some_and(Vec::is_empty) {
             return Ok(plain(RecordVerdict::Unchanged));
         }
-        // The document may repeat the missing version, unless `follows` names a version that
-        // exists.
+        // The vault lacks the newest version, so the document might be a repetition of it. Make the
+        // client retry, unless `follows` explicitly names an existing version.
         if changes.is_none()
             && submitted.follows.is_none_or(|it| it > present.number)
             && self.may_arrive(record.record_type, present)

@@ -57,8 +57,8 @@ impl Parts {
         } else if self.approval.contains(&record_type) {
             let _deciding = self.deciding();
             self.check_undecided(ledger, record_type, &id)?;
-            // The proposal needs its own identifier, because the commitment has already identified
-            // the proposal to file that document.
+            // Derive a separate identifier for this proposal. The plain commitment already
+            // identified the earlier proposal to file the document.
             let commitment = tagged("precinto/erase-replaced", &[newest.commitment.as_bytes()]);
             if self.proposal(record_type, &id)?.is_none_or(|it| it.record.commitment != commitment)
             {

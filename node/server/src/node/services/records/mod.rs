@@ -106,7 +106,7 @@ struct Parts {
     lookup_key: Zeroizing<[u8; 32]>,
     /// Record types whose changes need four-eyes approval.
     approval: BTreeSet<RecordType>,
-    /// See [`Parts::deciding`].
+    /// Held while a proposal is approved, declined or replaced.
     deciding: Mutex<()>,
     /// Recognizes the repetition of a pending change.
     recent: Recent,
@@ -314,7 +314,7 @@ impl RecordsPort for Keeper {
 
     fn file_state(&self, digest: Hash) -> PortFuture<'_, Option<FileState>> {
         Box::pin(self.blocking(move |parts| {
-            // A client that finds its file here does not upload the file again.
+            // Renew the upload, because a client that finds its file here does not upload it again.
             parts.exchange.vault.renew_upload(&digest);
             let found = parts.exchange.vault.file(&digest);
             found.map(|it| it.map(state)).map_err(|error| internal(&error.into()))

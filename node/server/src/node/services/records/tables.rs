@@ -52,8 +52,8 @@ enum Content {
     Codes(Codes),
     /// No node can validate records against the file.
     Unusable,
-    /// Other nodes may validate against the file, so this node refuses the codes. Holds the time of
-    /// the next attempt to read it.
+    /// This node cannot read the file but other nodes may, so this node refuses the table's codes.
+    /// Holds the time of the next attempt, if one is planned.
     Unknown(Option<Instant>),
 }
 
@@ -71,8 +71,8 @@ enum List {
     Codes(String, Date),
     /// An edition of the Harmonized System, with its label and its effective date.
     Edition(String, Date),
-    /// A version of any member's taxonomy. It may be withdrawn, because stored scans keep its
-    /// meanings.
+    /// A version of any member's taxonomy. Withdrawn versions are included, because stored scans
+    /// still use their labels.
     Labels(Box<TableVersion>),
 }
 

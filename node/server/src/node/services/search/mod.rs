@@ -55,9 +55,9 @@ const MAX_CANDIDATES: usize = 500;
 pub(in crate::node) struct Indexes {
     exchange: Arc<Exchange>,
     names: Live<NameIndex>,
-    /// Built at the first request for the counters or the rates.
+    /// The projections of control results, built at the first request for counters or rates.
     controls: Arc<follower::Live<Controls>>,
-    /// Also built at the first request.
+    /// The projection of findings, built at the first request.
     findings: follower::Live<Alerts>,
     register: LiveRegister,
 }

@@ -24,7 +24,7 @@ const MAX_CODE_BYTES: usize = 40;
 /// A code; `None` if the field is absent or withheld.
 type Code = Option<Box<str>>;
 
-/// Quantities are added up only for the same type of irregularity, drug and unit.
+/// The irregularity type, the drug and the unit. Quantities are added up only if all three match.
 type Goods = [Code; 3];
 
 /// The key of one total for a member and month.
@@ -37,7 +37,7 @@ pub(in crate::node) enum Key {
     Unknown,
 }
 
-/// A total, and the number of results in it.
+/// The sum of the seized amounts under one key.
 type Tally = (u128, u64);
 
 /// The totals of all members.

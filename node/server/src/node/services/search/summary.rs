@@ -42,7 +42,7 @@ pub(in crate::node) enum Key {
     Delay(u8),
 }
 
-/// The number of results, and the number of those with an irregularity.
+/// The counts of the control results under one key.
 type Tally = (u64, u64);
 
 /// The counters of all members.
