@@ -68,10 +68,9 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
             ));
         }
         if filter.after.is_none() {
-            added
-                .gaps
-                .iter()
-                .for_each(|it| output::notice(format_args!("warning: {}", describe(it))));
+            for gap in &added.gaps {
+                output::notice(format_args!("warning: {}", describe(gap)));
+            }
         }
         let page = entries.gather(page, "entries", |it| &mut it.entries);
         match page.next {

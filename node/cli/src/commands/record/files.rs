@@ -10,6 +10,7 @@ use anyhow::Context;
 use precinto_client::{CHUNK_BYTES, Client, ClientError, types::FileAnswer};
 use precinto_protocol::{commitment::RecordType, hash::Hash};
 use precinto_server::temporary::Temporary;
+use precinto_wire::additions;
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
 
@@ -133,10 +134,11 @@ pub(super) async fn fetch(
     json: bool,
 ) -> anyhow::Result<()> {
     let record = client.record(record_type.name(), id, member).received().await?;
+    let added: additions::Record = record.decode()?;
     let is_lost = client.is_lost(record_type.name(), &record).await?;
     documents::note_terms(&record);
     let Listed { images, spectra, photos, file } =
-        serde_json::from_str(documents::of(&record, is_lost)?)?;
+        serde_json::from_str(documents::of(&record, &added, is_lost)?)?;
     fs::create_dir_all(to).with_context(|| format!("cannot create {}", to.display()))?;
     let mut files = Vec::new();
     for file in images.iter().chain(&spectra).chain(&photos).chain(&file) {

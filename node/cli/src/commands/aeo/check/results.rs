@@ -213,7 +213,6 @@ pub(super) fn write_table(
     file: &Path,
     manifest: &Manifest,
     checked: &CheckAnswer,
-
     list: &ListCheck,
 ) -> anyhow::Result<()> {
     const HEADINGS: &str = "line entry match eligible reason issuer number status name status_since valid_until arrangements \
