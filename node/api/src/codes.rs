@@ -4,7 +4,7 @@
 //! Contracts can add their own codes. A rejection with an unlisted code is returned as 422 with the
 //! contract's message.
 
-/// What a code means to a client.
+/// The description of an error code.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CodeInfo {
     /// Stable kebab-case code.
@@ -13,15 +13,15 @@ pub struct CodeInfo {
     pub status: u16,
     /// The kind of problem, the same for every occurrence.
     pub title: &'static str,
-    /// What to do about it.
+    /// Suggested action for the client.
     pub hint: &'static str,
 }
 
 /// The body is not JSON of the expected shape.
 pub const MALFORMED_BODY: &str = "malformed-body";
-/// A parameter in path or query is not of the expected form.
+/// A path or query parameter is invalid.
 pub const INVALID_PARAMETER: &str = "invalid-parameter";
-/// A field of the body is not of the expected form.
+/// A field of the body is invalid.
 pub const INVALID_FIELD: &str = "invalid-field";
 /// The content type is not one the endpoint takes.
 pub const UNSUPPORTED_MEDIA_TYPE: &str = "unsupported-media-type";
@@ -35,7 +35,7 @@ pub const IDEMPOTENCY_KEY_REUSED: &str = "idempotency-key-reused";
 pub const BAD_FILE: &str = "bad-file";
 /// An XML message of another sender was to be imported as the member's own list.
 pub const PARTNER_MESSAGE: &str = "partner-message";
-/// No bearer token, or one that is nobody's.
+/// The bearer token is missing, unknown or expired.
 pub const UNAUTHORIZED: &str = "unauthorized";
 /// A request with a session cookie comes from another origin.
 pub const CROSS_ORIGIN: &str = "cross-origin";
@@ -67,7 +67,7 @@ pub const UNKNOWN_USER: &str = "unknown-user";
 pub const USER_EXISTS: &str = "user-exists";
 /// The account has no such token.
 pub const UNKNOWN_TOKEN: &str = "unknown-token";
-/// Nobody could manage accounts any more.
+/// The change would leave no admin who can manage accounts.
 pub const LAST_ADMIN_ACCOUNT: &str = "last-admin-account";
 /// The request needs a session, not a token.
 pub const NO_SESSION: &str = "no-session";
@@ -77,15 +77,15 @@ pub const AUDIT_UNAVAILABLE: &str = "audit-unavailable";
 pub const UNKNOWN_PATH: &str = "unknown-path";
 /// The node does not take part in a channel of this name.
 pub const UNKNOWN_CHANNEL: &str = "unknown-channel";
-/// The node takes part in the channel, which did not start.
+/// The node takes part in the channel, but failed to start that channel.
 pub const CHANNEL_CLOSED: &str = "channel-closed";
-/// The path does not take the method.
+/// The path does not support the HTTP method.
 pub const METHOD_NOT_ALLOWED: &str = "method-not-allowed";
 /// The node does not have the block.
 pub const UNKNOWN_BLOCK: &str = "unknown-block";
-/// Too few members have signed a history with it yet.
+/// Too few members have yet signed a history that contains the subject of the proof.
 pub const NOT_ATTESTED: &str = "not-attested";
-/// The node came by a snapshot and lacks what was before.
+/// The node started from a snapshot, and lacks the earlier history.
 pub const HISTORY_NOT_HELD: &str = "history-not-held";
 /// A proof would be larger than a bundle may be.
 pub const PROOF_TOO_LARGE: &str = "proof-too-large";
@@ -99,7 +99,7 @@ pub const NO_CHECKPOINT: &str = "no-checkpoint";
 pub const NOT_COMMITTED: &str = "not-committed";
 /// The request took too long.
 pub const REQUEST_TIMEOUT: &str = "request-timeout";
-/// Too many requests or event streams at once.
+/// Too many concurrent requests or event streams.
 pub const OVERLOADED: &str = "overloaded";
 /// The node failed.
 pub const INTERNAL: &str = "internal";
@@ -111,15 +111,15 @@ pub const CUT_OFF: &str = "cut-off";
 pub const CLOCK_WRONG: &str = "clock-wrong";
 /// A queue of the node is full.
 pub const QUEUE_FULL: &str = "queue-full";
-/// The member has used up its budget.
+/// The member has exceeded its rate limit.
 pub const BUDGET_EXCEEDED: &str = "budget-exceeded";
-/// By the node's clock it has expired, by ledger time it has not.
+/// The transaction has expired by the node's clock, but not yet by ledger time.
 pub const EXPIRED_BY_CLOCK: &str = "expired-by-clock";
-/// The leader did not answer: the transaction may or may not be ordered.
+/// The leader did not reply: the transaction may or may not be ordered.
 pub const OUTCOME_UNKNOWN: &str = "outcome-unknown";
-/// Members whose endorsement a policy asks for refused or did not answer.
+/// The policy requires endorsements from members that refused or did not reply.
 pub const ENDORSEMENT_FAILED: &str = "endorsement-failed";
-/// The node does not execute any more.
+/// The node has stopped executing blocks.
 pub const NODE_HALTED: &str = "node-halted";
 /// Half of the members signed another history than this node computed.
 pub const HISTORY_DISPUTED: &str = "history-disputed";
@@ -129,7 +129,7 @@ pub const DISK_FULL: &str = "disk-full";
 pub const NODE_STOPPING: &str = "node-stopping";
 /// The client reads an event stream too slowly.
 pub const SLOW_CLIENT: &str = "slow-client";
-/// The node has as many webhooks as it may.
+/// The node has the maximum number of webhooks.
 pub const TOO_MANY_WEBHOOKS: &str = "too-many-webhooks";
 /// No webhook has this id.
 pub const UNKNOWN_WEBHOOK: &str = "unknown-webhook";
@@ -137,9 +137,9 @@ pub const UNKNOWN_WEBHOOK: &str = "unknown-webhook";
 pub const NOT_SUBMITTED: &str = "not-submitted";
 /// Not a transaction or statement in its deterministic encoding.
 pub const MALFORMED: &str = "malformed";
-/// The node has not executed what a cursor refers to.
+/// The node has not yet executed the block to which a cursor refers.
 pub const NODE_BEHIND: &str = "node-behind";
-/// The node does not know yet which private records were taken back while it was off.
+/// The node does not know yet which private records were withdrawn while it was offline.
 pub const NOT_CAUGHT_UP: &str = "not-caught-up";
 /// An authorization that does not exist.
 pub const UNKNOWN_AUTHORIZATION: &str = "unknown-authorization";
@@ -147,9 +147,9 @@ pub const UNKNOWN_AUTHORIZATION: &str = "unknown-authorization";
 pub const UNKNOWN_MRA: &str = "unknown-mra";
 /// No such agreement.
 pub const UNKNOWN_AGREEMENT: &str = "unknown-agreement";
-/// No record that is here has this file.
+/// No record at this node lists the file.
 pub const UNKNOWN_FILE: &str = "unknown-file";
-/// A file that its owner's node did not give.
+/// The owner's node did not deliver the file.
 pub const FILE_NOT_HERE: &str = "file-not-here";
 /// A file of which the node cannot render a preview.
 pub const NO_PREVIEW: &str = "no-preview";
@@ -159,13 +159,13 @@ pub const FILE_MISSING: &str = "file-missing";
 pub const FILE_LOST: &str = "file-lost";
 /// Data in the vault is not what was written.
 pub const VAULT_DAMAGED: &str = "vault-damaged";
-/// No other member's node has told what it notarized of its reading in this transaction.
+/// No other member's node has delivered an access report that this transaction notarizes.
 pub const UNKNOWN_READING: &str = "unknown-reading";
-/// A chunk of a file out of turn, or not as long as it must be.
+/// A chunk of a file is out of order, or has the wrong length.
 pub const WRONG_CHUNK: &str = "wrong-chunk";
-/// A file is not what its digest says.
+/// A file does not match its digest.
 pub const WRONG_DIGEST: &str = "wrong-digest";
-/// The vault cannot take another key now.
+/// The vault key cannot be rotated now.
 pub const KEY_NOT_ROTATED: &str = "key-not-rotated";
 /// A document that nobody issued.
 pub const UNKNOWN_DOCUMENT: &str = "unknown-document";
@@ -197,7 +197,8 @@ pub const NODES_NOT_READY: &str = "nodes-not-ready";
 pub const WOULD_LOSE_HISTORY: &str = "would-lose-history";
 /// The request needs a newer version of a contract than the channel has.
 pub const CONTRACT_OUTDATED: &str = "contract-outdated";
-/// A proof would show benefits as due that the node withholds together with a linked operator's.
+/// The node withholds an operator's benefits because of a linked operator, but the ledger does not
+/// record that. A proof would wrongly show the benefits as due.
 pub const WITHHOLDING_NOT_RECORDED: &str = "withholding-not-recorded";
 /// A change follows a version that is no longer the newest.
 pub const NOT_NEWEST: &str = "not-newest";
@@ -215,7 +216,7 @@ const fn info(
     CodeInfo { code, status, title, hint }
 }
 
-/// Codes of the interface itself.
+/// Codes of the HTTP API itself.
 #[rustfmt::skip]
 const INTERFACE: &[CodeInfo] = &[
     info(MALFORMED_BODY, 400, "Malformed body", "Send JSON as /v1/openapi.json describes it; unknown fields are refused."),
@@ -267,7 +268,7 @@ const INTERFACE: &[CodeInfo] = &[
     info(NOT_SUBMITTED, 422, "Not submitted", "Correct the bad rows, or send the batch with mode `skip-bad`."),
 ];
 
-/// Codes of a node that cannot do what it is asked at the moment.
+/// Codes of a node that is temporarily unable to serve the request.
 #[rustfmt::skip]
 const NODE: &[CodeInfo] = &[
     info(CLOCK_WRONG, 503, "Clock is wrong", "Fix the time synchronization of this node's machine, or use another node."),
@@ -473,7 +474,7 @@ pub fn all() -> impl Iterator<Item = &'static CodeInfo> {
     [INTERFACE, NODE, EXECUTION, CONTRACTS, GOVERNANCE].into_iter().flatten()
 }
 
-/// What `code` means; a rejection by a contract if it is not listed.
+/// Returns the description of `code`. An unlisted code is described as a contract's rejection.
 pub fn lookup(code: &str) -> CodeInfo {
     let unlisted = info(
         "rejected",

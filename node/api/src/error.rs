@@ -110,7 +110,7 @@ impl ApiError {
         ApiError { hint: (!hint.is_empty()).then(|| hint.into()), ..self }
     }
 
-    /// Sets the option that settles the error.
+    /// Sets the import option that would resolve the error.
     pub(crate) fn with_remedy(self, remedy: Option<Box<Remedy>>) -> ApiError {
         ApiError { remedy, ..self }
     }
@@ -259,12 +259,12 @@ impl IntoResponse for ApiError {
     }
 }
 
-/// The option that settles an error of an import. Show it as the flag or the form field that your
+/// The option that resolves an error of an import. Show it as the flag or the form field that your
 /// client has for it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 pub(crate) struct RemedyAnswer {
-    /// Key of the option in the mapping or in the request. `fields` and `defaults` ask for a source
-    /// of the fields in `values`.
+    /// Key of the option in the mapping or in the request. The keys `fields` and `defaults` mean
+    /// that the fields listed in `values` need a source.
     #[schema(example = "days")]
     option: String,
     /// The values to choose from; with `all`, the entries to add. Empty if the user supplies the

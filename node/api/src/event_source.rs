@@ -10,24 +10,24 @@ use crate::ports::{
     records::RecordsPort,
 };
 
-/// Events in order.
+/// A source of ordered events.
 #[derive(Clone)]
 pub(crate) enum Feed {
-    /// Of committed transactions.
+    /// The events of committed transactions.
     Ledger(Arc<dyn NodePort>),
-    /// Records of other members that came to this node and are the notarized ones.
+    /// The arrivals of other members' records, after the node has verified them against the ledger.
     Received(Arc<dyn RecordsPort>),
 }
 
-/// Whether an event is of a topic such as `aeo.suspended`, or of one that begins so, if this ends
-/// with a full stop: `aeo.`.
+/// Whether an event matches a topic such as `aeo.suspended`. A `topic` that ends with a dot, such
+/// as `aeo.`, matches as a prefix.
 pub(crate) fn is_of_topic(event: &EventView, topic: &str) -> bool {
     let found = &event.event.topic;
     if topic.ends_with('.') { found.starts_with(topic) } else { found == topic }
 }
 
 impl Feed {
-    /// At most `limit` events from a place on.
+    /// Returns up to `limit` events, starting at `from`.
     pub(crate) fn events(&self, from: Cursor, limit: usize) -> PortFuture<'_, Vec<EventView>> {
         match self {
             Feed::Ledger(node) => node.events(from, limit),
@@ -35,7 +35,7 @@ impl Feed {
         }
     }
 
-    /// The first place that it can tell of.
+    /// Returns the earliest position from which the node has the events.
     pub(crate) async fn first(&self) -> Result<Cursor, NodeError> {
         let height = match self {
             Feed::Ledger(node) => node.first_height().await?,
@@ -44,12 +44,12 @@ impl Feed {
         Ok(Cursor { height, index: 0 })
     }
 
-    /// Whether the events before [`Feed::first`] are on their way.
+    /// Whether the node expects to receive the events before [`Feed::first`].
     pub(crate) fn expects_history(&self) -> bool {
         matches!(self, Feed::Ledger(node) if node.expects_history())
     }
 
-    /// The height of the newest events: changes when there are more, and ends when the node stops.
+    /// Watches the height of the newest events. The receiver closes when the node stops.
     pub(crate) fn heights(&self) -> watch::Receiver<u64> {
         match self {
             Feed::Ledger(node) => node.heights(),
@@ -57,7 +57,7 @@ impl Feed {
         }
     }
 
-    /// Where the next events will be.
+    /// Returns the position at which future events start.
     pub(crate) fn next(&self) -> Cursor {
         Cursor { height: self.heights().borrow().saturating_add(1), index: 0 }
     }

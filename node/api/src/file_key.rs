@@ -28,7 +28,7 @@ impl FileKey {
         stored.starts_with(LABEL)
     }
 
-    /// Returns the encrypted form of a text, as one line without its end.
+    /// Encrypts a text, and returns one line without a line feed.
     pub fn encrypt(&self, text: &str) -> String {
         let nonce = XNonce::from(random_bytes::<NONCE_BYTES>());
         let encrypted = self.0.encrypt(&nonce, text.as_bytes()).expect("a file is below 256 GiB");

@@ -30,25 +30,25 @@ use crate::{access::accounts::random_bytes, codes, error::ApiError, json_file};
 /// The start of a placeholder's reference.
 const NOT_PUBLISHED: &str = "not-published";
 
-/// Precedes a reference that [`Grounds::restore`] has put in. No reference on the ledger can have a
-/// colon.
+/// Prefix of a reference that [`Grounds::restore`] has filled in from the file. The prefix is
+/// unambiguous, because no reference on the ledger can have a colon.
 const RESTORED: &str = "private:";
 
-/// Decisions whose grounds one channel keeps.
+/// Maximum number of decisions whose grounds a node stores for one channel.
 const MAX_KEPT: usize = 100_000;
 
-/// The place where the grounds of a decision are.
+/// The location of a decision's grounds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Place {
-    /// The entry has them, because a node of release 0.5 recorded it.
+    /// The grounds are in the ledger entry, because a node of release 0.5 recorded the decision.
     Ledger,
-    /// This node keeps them.
+    /// The grounds are in this node's file.
     Private,
-    /// Another node keeps them, or they are erased.
+    /// The grounds are at another node, or were erased.
     Unavailable,
 }
 
-/// Returns the place of a decision's grounds, and the reference to show.
+/// Returns the location of a decision's grounds, and the reference to show.
 pub(crate) fn locate(decision: &Withholding) -> (Place, &str) {
     match decision.reference.strip_prefix(RESTORED) {
         Some(reference) => (Place::Private, reference),
@@ -156,11 +156,11 @@ impl Grounds {
         })
     }
 
-    /// Returns the ledger's decisions with the grounds that this node keeps for those of `party`.
+    /// Returns the ledger's decisions. In the decisions of `party`, the grounds from this node's
+    /// file replace the placeholders.
     pub(crate) fn restore(&self, ledger: Arc<Withholdings>, party: &str) -> Arc<Withholdings> {
         let mut restored = self.restored.lock();
-        // The ledger's list only grows, so a longer one from a concurrent request is at least as
-        // new.
+        // The ledger's list only grows, so a cached list of at least the same length is current.
         if let Some(known) =
             restored.as_ref().filter(|it| it.recorded().len() >= ledger.recorded().len())
         {
@@ -182,8 +182,8 @@ impl Grounds {
         restored.insert(Arc::new(entries.into_iter().collect())).clone()
     }
 
-    /// Applies a change to the grounds by placeholder, and returns its result once the file is on
-    /// disk.
+    /// Applies a change to the map from placeholders to grounds, and returns the result once the
+    /// file is on disk.
     fn change<T>(
         &self,
         change: impl FnOnce(&mut BTreeMap<String, Kept>) -> Result<T, ApiError>,

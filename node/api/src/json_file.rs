@@ -19,7 +19,7 @@ pub(crate) fn read<T: DeserializeOwned>(path: &Path) -> io::Result<Option<T>> {
     }
 }
 
-/// Writes beside the file, syncs, and takes its place: a crash leaves the old file or the new one.
+/// Replaces a file atomically with a value in JSON. See [`write_text`].
 pub(crate) fn write(path: &Path, value: &impl Serialize) -> io::Result<()> {
     write_text(path, &serde_json::to_string_pretty(value)?)
 }

@@ -21,7 +21,6 @@ pub struct KeyGuard(Arc<Held>, Vec<Hash>);
 
 impl Held {
     fn keys(&self) -> MutexGuard<'_, HashSet<Hash>> {
-        // A panic under the lock leaves a whole set.
         self.keys.lock()
     }
 

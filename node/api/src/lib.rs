@@ -58,7 +58,7 @@ pub mod trust;
 mod watching;
 mod webhooks;
 
-/// What [`router`] makes and [`serve`] serves.
+/// The router type that [`router`] builds and [`serve`] serves.
 pub use axum::Router;
 
 pub use access::{

@@ -1,7 +1,7 @@
 //! The kinds of problems that a node lists. docs/operating/OPERATIONS.md has a table that is
 //! generated from this file.
 
-/// How urgent a problem is.
+/// The urgency of a problem.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Severity {
     /// The node is not ready.
@@ -48,7 +48,7 @@ macro_rules! codes {
 }
 
 impl Code {
-    /// Returns the kind that has a code.
+    /// Returns the kind of problem with this stable code.
     pub fn named(name: &str) -> Option<Code> {
         Code::ALL.iter().copied().find(|it| it.kind().name == name)
     }

@@ -1,8 +1,8 @@
 //! The spellings that officers have confirmed. All accounts share one file, which leaves the node
 //! only in its backups.
 //!
-//! No erasure reaches the file, so it holds names only as keyed hashes. Every use drops the
-//! decisions whose legal name has changed or is gone.
+//! Erasing a record does not change this file, so the file holds names only as keyed hashes. Each
+//! access drops the decisions whose operator's legal name has changed or is gone.
 
 use std::{collections::BTreeMap, fs::DirBuilder, os::unix::fs::DirBuilderExt, path::PathBuf};
 
@@ -53,7 +53,8 @@ impl Spellings {
             current = Some(it.clone());
             Ok(())
         });
-        // A full disk only delays the deletion of ended decisions.
+        // A failed write, as on a full disk, is ignored. It only delays the deletion of outdated
+        // decisions.
         current.map_or_else(|| stored.map(|()| Decisions::new()), Ok)
     }
 

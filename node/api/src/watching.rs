@@ -2,8 +2,8 @@
 //! backups.
 //!
 //! An account has one file in the directory. The files name operators only by lookup tag, because
-//! no erasure reaches them. The identifier that an officer types to watch a firm is encrypted, and
-//! stays only while the firm is watched.
+//! erasing a record does not change them. The identifier that an officer types to watch a firm is
+//! encrypted, and stays only while the firm is watched.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{error::ApiError, json_file};
 
-/// What an account watches and has seen.
+/// An account's watched operators, and the notices that it has seen or dismissed.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Watch {
     /// Lookup tags of the watched operators, in hexadecimal.
@@ -26,19 +26,22 @@ pub(crate) struct Watch {
     /// lookup tag.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) firms: BTreeMap<String, String>,
-    /// The ledger time up to which all changes are dismissed; absent until the account first looks.
+    /// The ledger time up to which all changes are dismissed; `None` until the account first lists
+    /// its changes.
     pub(crate) seen_ms: Option<u64>,
-    /// The times of later changes that are dismissed, by `member/number` or `cause:member/number`;
-    /// those of arrangements by `mra:id/partner`.
+    /// The times of the dismissed changes after `seen_ms`. The key is `member/number` or
+    /// `cause:member/number` for an authorization, and `mra:id/partner` for an arrangement.
     pub(crate) dismissed: BTreeMap<String, u64>,
-    /// The recording times of the dismissed findings, by `member/id`. `seen_ms` does not cover
-    /// findings, because a record can arrive long after its recording. The notices of agreements
-    /// are here too, by `agreement:id/partner`, and the dismissals that apply only to the list
-    /// `findings`, by `findings:member/id`.
+    /// The recording times of the dismissed findings. `seen_ms` does not cover findings, because a
+    /// record can arrive long after its recording. The keys are:
+    ///
+    /// * `member/id` for a finding;
+    /// * `findings:member/id` for a dismissal that applies only to the list `findings`;
+    /// * `agreement:id/partner` for a notice about an agreement.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) findings: BTreeMap<String, u64>,
     /// The recording times of the findings that the account was shown, by `member/id`. The account
-    /// is told of their end even if the node can no longer read them.
+    /// is notified when such a finding ends, even if the node can no longer read the finding.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) told: BTreeMap<String, u64>,
     /// The recording times of the dismissed decisions of partners, by `party/operator`. `seen_ms`

@@ -42,7 +42,7 @@ impl Caller {
     pub(crate) fn acting_as(&self, role: Role, channel: &Hash) -> Result<OnBehalf, ApiError> {
         self.require(role)?;
         let officer = self.0.account.on_behalf(role, channel);
-        // The member's own record of who stands behind a pseudonym.
+        // This log line lets the member find the account behind a pseudonym.
         let pseudonym = hex::encode(officer.pseudonym);
         tracing::info!(account = self.name(), pseudonym, %role, "acts on the ledger");
         Ok(officer)
@@ -96,7 +96,6 @@ impl Caller {
         self.0.account.scope_of(digest)
     }
 
-    /// The account in use.
     pub(crate) fn login(&self) -> &Login {
         &self.0
     }
@@ -112,7 +111,8 @@ impl<S: Send + Sync> FromRequestParts<S> for Caller {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Caller, ApiError> {
-        // Absent only if a route was put outside of `require_account`: refuse, never let pass.
+        // The caller is absent only if a route was registered without `require_account`. Refuse the
+        // request in that case.
         parts.extensions.get::<Caller>().cloned().ok_or_else(|| missing("no token was sent"))
     }
 }
@@ -175,12 +175,12 @@ pub(crate) fn bearer_token(header: &HeaderValue) -> Option<&str> {
 /// Returns the client's address, for throttling only. `X-Forwarded-For` is trusted only from the
 /// configured proxy.
 pub(crate) fn source(state: &AppState, extensions: &Extensions, headers: &HeaderMap) -> IpAddr {
-    // Only without a socket, in tests.
+    // Only tests, which use no socket, have no peer address.
     let peer = peer(extensions).unwrap_or(Ipv4Addr::UNSPECIFIED.into());
     if state.trusted_proxy.map(|proxy| proxy.to_canonical()) != Some(peer) {
         return peer;
     }
-    // The proxy adds whom it saw at the end; what stands before is the client's to invent.
+    // The proxy appends its client's address. The client can forge all earlier entries.
     let added = headers.get_all("x-forwarded-for").iter().next_back();
     let added = added.and_then(|value| value.to_str().ok()?.rsplit(',').next());
     let added = added.and_then(|address| address.trim().parse::<IpAddr>().ok());

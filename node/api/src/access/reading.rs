@@ -63,7 +63,6 @@ impl FilesRead {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<FileRead, Instant>> {
-        // Inserts and removals are single steps: whoever panicked left a whole map.
         self.0.lock()
     }
 }
@@ -80,9 +79,11 @@ pub(crate) struct Reading {
 }
 
 impl Reading {
-    /// Records the query, the height and the number of results. Erasure never reaches the trail, so
-    /// operators are named by lookup tag, and a search for text, a reference or a consignment
-    /// passes the ids of its matches, not its input.
+    /// Records the query, the height and the number of results.
+    ///
+    /// Entries of the trail cannot be erased. The caller must therefore name operators by lookup
+    /// tag. For a search by text, reference or consignment, it must pass the ids of the matches
+    /// instead of the search input.
     ///
     /// # Errors
     /// `audit-unavailable`: the handler must then withhold its result.
@@ -105,7 +106,8 @@ impl FromRequestParts<AppState> for Reading {
 
     async fn from_request_parts(parts: &mut Parts, state: &AppState) -> Result<Self, ApiError> {
         let caller = Caller::from_request_parts(parts, state).await?;
-        // Absent only if a route was put outside of `require_reading`: then nobody checks it.
+        // The flag is absent only if a route was registered without `require_reading`, in which
+        // case nothing would enforce the audit entry.
         let receipt = parts.extensions.get::<Receipt>().cloned().ok_or_else(unaudited)?;
         Ok(Reading { trail: state.trail.clone(), receipt, act: act(parts, &caller, Kind::Read) })
     }
@@ -127,7 +129,7 @@ impl OptionalFromRequestParts<AppState> for Reading {
     }
 }
 
-/// A [`Reading`] for a route that writes, and shows stored content only in some responses.
+/// A [`ReadAudit`] for a route that writes, and shows stored content only in some responses.
 pub(crate) struct OccasionalReading(pub(crate) Reading);
 
 impl FromRequestParts<AppState> for OccasionalReading {

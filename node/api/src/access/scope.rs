@@ -1,5 +1,5 @@
-//! The scopes of the tokens without roles. Everything that this file does not list is refused to
-//! them.
+//! The scopes of tokens without roles. Such a token may make only the requests that this file
+//! lists.
 
 use axum::extract::{MatchedPath, Request};
 use precinto_protocol::{governance::CONTRACT, transaction::Transaction};
@@ -46,12 +46,12 @@ pub(crate) fn check_route(caller: &Caller, request: &Request) -> Result<(), ApiE
     })
 }
 
-/// Refuses a restore token any query but the list of nodes.
+/// Checks that a restore token queries only the list of nodes.
 pub(crate) fn check_query(caller: &Caller, call: &QueryCall) -> Result<(), ApiError> {
     check(caller, || call.contract == CONTRACT && call.method == "nodes")
 }
 
-/// Refuses a restore token any transaction but the replacement or promotion of a node.
+/// Checks that a restore token submits only the replacement or promotion of a node.
 pub(crate) fn check_transaction(caller: &Caller, encoded: &[u8]) -> Result<(), ApiError> {
     check(caller, || {
         Transaction::decode(encoded).is_ok_and(|transaction| {

@@ -26,7 +26,8 @@ pub(crate) struct FeedPage {
     pub(crate) items: Vec<FeedItem>,
     /// Value of `after` for the next page. Store it together with the items.
     pub(crate) next: String,
-    /// `false` if a copy with these items equals the node's state.
+    /// Whether more changes follow. If `false`, a copy that has applied these items equals the
+    /// node's state.
     pub(super) more: bool,
     /// Genesis hash of the channel.
     pub(super) channel: String,
@@ -34,7 +35,8 @@ pub(crate) struct FeedPage {
     pub(crate) as_of: AsOf,
 }
 
-/// The present state of one key, or a mark. Ignore an item of an unknown kind.
+/// The present state of one key, or a `reset` or `synced` marker. Ignore an item of an unknown
+/// kind.
 #[serde_with::skip_serializing_none]
 #[derive(Default, Serialize, ToSchema)]
 pub(crate) struct FeedItem {
@@ -74,7 +76,7 @@ pub(crate) struct FeedItem {
     reason: Option<&'static str>,
 }
 
-/// A row of `/v1/aeo/register`, without what private records say.
+/// A row of `/v1/aeo/register`, without the data from private records.
 #[derive(Serialize, ToSchema)]
 struct FeedAuthorization {
     #[serde(flatten)]
@@ -151,7 +153,7 @@ struct FeedRevision {
 }
 
 impl FeedItem {
-    /// Adds what replaced the item's earlier findings.
+    /// Adds the correction or withdrawal that replaced the item's earlier findings.
     pub(super) fn revised(self, notice: Option<&Notice<'_>>, view: &View<'_>) -> FeedItem {
         let revision = notice.map(|it| FeedRevision {
             change: it.change().name(),

@@ -36,10 +36,10 @@ pub(crate) struct Selection {
 }
 
 impl Selection {
-    /// Reads the names of types; none stands for all.
+    /// Creates a selection from the names of item types. An empty list selects all types.
     ///
     /// # Errors
-    /// The reason why a name is not a type.
+    /// A message that names the first unknown type.
     pub(crate) fn new(
         types: &[impl AsRef<str>],
         purpose: Option<Purpose>,

@@ -22,11 +22,11 @@ use crate::{
     routes::{aeo::names::Names, register::rows::Rows},
 };
 
-/// Interval between the checks of a waiting request, and its longest wait for an index: a change of
-/// status must not queue behind a pass over all records.
+/// Interval at which a waiting request checks for changes. It is also the longest wait for an
+/// index, so that a change of status is not delayed while the node scans all records.
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 
-/// Longest wait of a node for the state that a consumer has seen at another node.
+/// Maximum time that a node waits to reach the state that a consumer has seen at another node.
 const CATCH_UP_WITHIN: Duration = Duration::from_secs(2);
 
 /// The feed of one channel.
@@ -55,8 +55,8 @@ struct Place {
     records: u64,
     #[n(4)]
     findings: u64,
-    /// The last change of the findings before the consumer had any, and so could need to delete
-    /// one.
+    /// The newest change number of the findings journal when the consumer first read that journal.
+    /// The consumer needs deletions only for later changes.
     #[n(5)]
     first_findings: Option<u64>,
     /// The newest state that the consumer has seen at any node.
@@ -85,7 +85,7 @@ struct Filling<'a> {
     wanted: &'a Selection,
     place: Place,
     items: Vec<FeedItem>,
-    /// Number of further items with a key that fit.
+    /// Number of items that the page can still take. Markers do not count.
     remaining: usize,
     more: bool,
 }
@@ -237,14 +237,13 @@ impl StateFeed {
             let mut shown = Vec::new();
             for (number, key, linked) in it.links.after(page.place.findings) {
                 let may_have_key = number > first && !it.links.is_new(key);
-                // The node cannot tell whose firms an erased finding named, so every consumer may
-                // have been told of it.
+                // The node no longer knows which firms an erased finding named, so any consumer may
+                // have received that finding.
                 let may_be_told = may_have_key || it.links.is_erased(key);
                 audience.told = may_be_told.then(|| key.clone()).into_iter().collect();
                 let revised =
                     it.links.notice(key, &view, &audience).filter(|it| !it.earlier.is_empty());
-                // A consumer learns of a retraction also after a reset, when it has no key to
-                // delete.
+                // A retraction is sent even after a reset, when the consumer has no key to delete.
                 let is_retracted = revised.is_some_and(|it| {
                     it.change() != ResultChange::Corrected || it.standing.is_none()
                 });

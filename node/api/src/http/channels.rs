@@ -14,8 +14,8 @@ use tower::ServiceExt;
 
 use crate::{codes, error::ApiError, state::Shared};
 
-/// The channels of a node besides `main` by name: the genesis hash of each, or why it cannot be
-/// served.
+/// A node's additional channels by name. Each has its genesis hash, or the reason why the channel
+/// cannot be served.
 pub type FurtherChannels = BTreeMap<String, Result<Hash, String>>;
 
 /// Lets the APIs of a node's channels read each other, without keeping a closed channel alive.
@@ -52,21 +52,21 @@ impl Shared {
 pub struct Channels {
     main: Router,
     served: RwLock<Served>,
-    /// Publishes the channel list to the APIs. They must not own each other: a node stops only once
-    /// they are dropped.
+    /// Publishes the list of channels to their APIs. The APIs must not hold strong references to
+    /// each other, because a node stops only once all are dropped.
     told: watch::Sender<FurtherChannels>,
 }
 
 /// The routers that are currently served.
 struct Served {
     further: BTreeMap<String, Router>,
-    /// The routers of `further` and `main`, combined.
+    /// The routers of `additional` and `main`, combined.
     all: Router,
 }
 
 impl Channels {
     /// Serves only `main` at first. Channels that are added later are announced to all APIs through
-    /// `told`.
+    /// `announcer`.
     pub fn new(main: Router, told: watch::Sender<FurtherChannels>) -> Arc<Channels> {
         let served = RwLock::new(Served { further: BTreeMap::new(), all: main.clone() });
         Arc::new(Channels { main, served, told })
@@ -89,7 +89,6 @@ impl Channels {
     }
 
     fn change(&self, change: impl FnOnce(&mut BTreeMap<String, Router>)) {
-        // Whoever panicked while holding it left whole routers.
         let mut served = self.served.write();
         change(&mut served.further);
         let nest = |all: Router, (name, interface): (&String, &Router)| {

@@ -8,8 +8,8 @@ use axum::{
 
 use crate::{codes, error::ApiError, ports::port::CutOff};
 
-/// Response header: the start of the outage, the node's present, and `; stale` once the outage has
-/// lasted for the configured age.
+/// Response header: the start of the outage, the node's current time, and `; stale` once the outage
+/// has lasted for the configured age.
 const CUT_OFF: HeaderName = HeaderName::from_static("precinto-cut-off");
 
 /// Request header: the longest outage that the caller accepts, in seconds, or `configured`.

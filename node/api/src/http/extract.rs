@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 
 use crate::{codes, error::ApiError};
 
-/// A JSON body. Its types refuse unknown fields.
+/// A JSON body. By convention, `T` refuses unknown fields.
 pub(crate) struct ApiJson<T>(pub(crate) T);
 
 impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for ApiJson<T> {
@@ -73,7 +73,7 @@ fn bad_bytes(rejection: &BytesRejection) -> ApiError {
     }
 }
 
-/// Parameters of the query string. Their types refuse unknown ones.
+/// The parameters of the query string. By convention, `T` refuses unknown parameters.
 pub(crate) struct ApiQuery<T>(pub(crate) T);
 
 impl<T: DeserializeOwned, S: Send + Sync> FromRequestParts<S> for ApiQuery<T> {

@@ -60,7 +60,8 @@ pub(crate) async fn observe(
     let mut response = next.run(request).instrument(span.clone()).await;
     let headers = response.headers_mut();
     headers.insert(X_REQUEST_ID, id_header);
-    // A request that outlasts the outage may have read its data before the end.
+    // Also mark the response if the outage ended during the request, which may have read stale
+    // data.
     cut_off::mark(headers, state.node.cut_off().or(was_cut_off));
     headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
@@ -134,8 +135,8 @@ pub(crate) async fn for_writer(
     Ok(bounded(&state, idempotency::serve(&state, request, next)).await)
 }
 
-/// Whether a write is small and an admin's: the CLI submits governance calls as signed
-/// transactions.
+/// Whether a write is small and comes from an admin. The CLI submits governance calls as ordinary
+/// signed transactions, so the route does not identify them.
 fn may_be_governance(request: &Request) -> bool {
     let caller = request.extensions().get::<Caller>();
     caller.is_some_and(|caller| caller.roles().contains(&Role::Admin))

@@ -73,7 +73,8 @@ impl Outbound {
     }
 
     fn build(trust: impl Fn(ClientBuilder) -> ClientBuilder) -> reqwest::Result<Outbound> {
-        // Whoever was first chose the same.
+        // This fails only if a provider is already installed, and all callers install the same
+        // provider.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let builder = || {
             trust(Client::builder())

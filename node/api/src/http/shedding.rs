@@ -27,14 +27,15 @@ const WINDOW: Duration = Duration::from_secs(4);
 /// Shortest interval between two samples; bounds the history to 17 samples.
 const SAMPLE_EVERY: Duration = Duration::from_millis(250);
 
-/// The node's own clients may always submit one transaction for this many that finish.
+/// The node's own clients may always submit one transaction for every `OWN_SHARE` transactions that
+/// finish.
 const OWN_SHARE: u64 = 4;
 
 /// Shortest interval between two privileged requests that pass in spite of overload.
 const EXEMPT_EVERY: Duration = Duration::from_secs(1);
 
-/// Pause of a thread that has refused one of very many writes. The admitted writes then wait for
-/// seconds anyway.
+/// Pause of a thread that has refused a write because [`MAX_WRITES`] were in progress. The admitted
+/// writes take seconds under such load, so the pause hardly delays them.
 const PAUSE: Duration = Duration::from_millis(25);
 
 thread_local! {
@@ -108,7 +109,6 @@ impl Shedder {
         let writes = self.writes.fetch_add(1, Ordering::Relaxed);
         let admitted = Admitted(&self.writes);
         let backlog = node.backlog();
-        // A panic under the lock leaves whole samples.
         let mut history = self.history.lock();
         let now = Instant::now();
         let admits =

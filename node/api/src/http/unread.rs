@@ -24,7 +24,7 @@ impl<T> Impatient<T> {
     }
 
     /// Passes on the result of a write, or fails with `TimedOut` once writes have been blocked for
-    /// `patience`.
+    /// `timeout`.
     fn bounded(
         &mut self,
         written: Poll<io::Result<usize>>,

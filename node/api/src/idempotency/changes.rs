@@ -1,5 +1,5 @@
-//! The calls of which the `aeo` contract commits at most one attempt, because each names the
-//! version that it follows.
+//! Calls of the `aeo` contract that are safe to repeat. Each names the version that it follows, so
+//! the contract commits at most one attempt.
 
 use std::ops::RangeInclusive;
 
@@ -30,8 +30,8 @@ pub(super) enum Change {
 }
 
 impl Change {
-    /// Reads a call. A change of an authorization must have the guarded form, which early modules
-    /// do not accept.
+    /// Decodes a call. A change of an authorization is recognized only if its arguments have a
+    /// `Guard`, which early contract modules do not accept.
     pub(super) fn of(call: &OfficerCall) -> Option<Change> {
         let args = &call.args;
         match (call.contract.as_str(), call.method.as_str()) {
@@ -55,7 +55,7 @@ impl Change {
         }
     }
 
-    /// Whether the client has left the version to the node.
+    /// Whether the client omitted the version, so that the node must supply it.
     pub(super) fn lacks_version(&self) -> bool {
         match self {
             Change::Grant(_) => false,
@@ -87,8 +87,8 @@ impl Change {
         })
     }
 
-    /// Refuses the call if it may repeat a change in the `unseen` blocks: one of the same officer
-    /// with the same method.
+    /// Refuses the call if it may repeat a change in the blocks that the node lacks (`unseen`). Any
+    /// change by the same officer with the same method counts.
     pub(super) async fn check_unseen(
         &self,
         node: &dyn NodePort,

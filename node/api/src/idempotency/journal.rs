@@ -24,8 +24,8 @@ use crate::{
     ports::records::Filed,
 };
 
-/// What a request with a key has submitted. An entry holds only hashes and ids, because no erasure
-/// reaches the journal.
+/// The submissions of a request with a key. An entry holds only hashes and ids, because erasing a
+/// record does not change the journal.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
 pub(super) struct Entry {
     /// Hash of the account and the key.
@@ -60,7 +60,7 @@ impl Entry {
             || self.records.iter().any(Option::is_some)
     }
 
-    /// Returns the place for the transaction of the call at a position.
+    /// Returns the slot for the transaction id of the call at `position`.
     pub(super) fn slot(&mut self, position: u16) -> &mut Option<TransactionId> {
         let index = if position == COMMAND { 0 } else { usize::from(position) };
         self.calls.resize(self.calls.len().max(index + 1), None);
@@ -97,8 +97,8 @@ impl Segment {
                 let stated = String::from_utf8_lossy(&line).trim_end().parse();
                 segment.since_ms = stated.unwrap_or(since_ms);
             } else if let Some(entry) = Entry::parse(&line) {
-                // A power failure can damage the lines after the last sync, and no submission has
-                // relied on those.
+                // Damaged lines are skipped. A power failure can damage only the lines after the
+                // last sync, and no submission has relied on those.
                 segment.lines.insert(entry.key, (segment.end, line.len()));
             }
             segment.end += line.len() as u64;
@@ -121,7 +121,7 @@ impl Segment {
     }
 }
 
-/// See the module.
+/// The two files of the journal, with their indexes.
 pub(super) struct Journal {
     directory: PathBuf,
     current: Segment,
@@ -135,8 +135,8 @@ impl Journal {
         let previous = directory.join("previous");
         let previous = previous.try_exists()?.then(|| Segment::open(&previous, since_ms));
         let previous = previous.transpose()?;
-        // After an interrupted replacement, an early time would cause another one, which would drop
-        // recent keys.
+        // If a rotation was interrupted, `current` is missing and must be created with the present
+        // time. An earlier time could trigger a second rotation, which would drop recent keys.
         let since_ms = if previous.is_some() { crate::clock::now_ms() } else { since_ms };
         Ok(Journal {
             previous,

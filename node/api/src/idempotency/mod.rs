@@ -5,19 +5,23 @@
 //! expiry and arguments that depend on the state. [`serve`] looks the key up, and runs the handler
 //! with an [`Attempt`] in a task-local variable. Handlers write to the ledger only through
 //! [`submit`] and [`change_records`], which skip each item that an earlier attempt has submitted.
-//! Each mechanism covers one state of the first attempt:
 //!
-//! | The first attempt | Is recognized by |
-//! |---|---|
-//! | Was executed, whichever node signed it | Its [`nonces`] in the last day's blocks |
-//! | Is pending at another node, or in blocks that this node has not executed | The version that the node adds to [`changes`] of authorizations and withholdings ([`rounds`]). Other calls can then apply twice |
-//! | Is in blocks before this node's snapshot | Its author in the changed record log; the node refuses until it has the blocks |
-//! | Is pending or has expired at this node, or has changed records | The [`journal`], which no backup includes |
-//! | Changed records at another node | The documents' content (see the server's `services::records`) |
+//! The state of the first attempt decides how the node recognizes it:
+//!
+//! * **Executed**, whichever node signed it: by its [`nonces`] in the last day's blocks.
+//! * **Pending at another node, or in blocks that this node has not executed:** by the version that
+//!   the node adds to [`changes`] of authorizations and withholdings ([`rounds`]). Other calls can
+//!   apply twice in this case.
+//! * **In blocks before this node's snapshot:** by its author in the changed record log. The node
+//!   refuses the request until it has the blocks.
+//! * **Pending or expired at this node, or has changed records here:** by the [`journal`], which no
+//!   backup includes.
+//! * **Has changed records at another node:** by the documents' content (see the server's
+//!   `services::records`).
 //!
 //! # Invariants
-//! * Attempts with one key submit one after the other, and a submission ends even if its client
-//!   disconnects.
+//! * Attempts with one key submit one after the other, and a submission completes even if its
+//!   client disconnects.
 //! * The key is on disk before a call without a version is signed. If the node stops before it has
 //!   recorded the transactions, a repetition fails with `outcome-unknown`, unless the ledger has
 //!   the call.
@@ -151,12 +155,12 @@ impl Keys {
 /// A request with a key.
 struct Attempt {
     state: AppState,
-    /// What earlier attempts have submitted.
+    /// The submissions of earlier attempts.
     entry: Entry,
     nonces: Nonces,
     /// The time for which the client waits for outcomes, if it does.
     wait: Option<Duration>,
-    /// The time that the submission has taken of that.
+    /// The part of `wait` that the submission has already used.
     spent: OnceLock<Duration>,
     /// Excludes other attempts until this one has submitted.
     turn: Mutex<Option<KeyGuard>>,
@@ -194,7 +198,7 @@ async fn serve_with_key(
         let hint = "Read the present state. If the change is missing after five minutes, send it with a new key.";
         return Err(ApiError::new(codes::OUTCOME_UNKNOWN, detail).with_hint(hint));
     }
-    // The handler's checks may refuse a command that is already applied.
+    // Skip the handler, because its checks may refuse a command that is already applied.
     if let (true, &[Some(id)]) = (entry.is_command, &entry.calls[..]) {
         drop(turn);
         let Query(wait) = Query::<WaitParams>::try_from_uri(&parts.uri)
@@ -226,8 +230,8 @@ fn wait_of(parts: &Parts) -> Option<Duration> {
     )
 }
 
-/// Drops the guarded calls that must be signed again from a journal's entry, and adds the calls
-/// that the ledger has.
+/// Updates a journal entry from the ledger. Removes the guarded calls that must be signed again,
+/// and adds the calls that were executed.
 async fn complete(node: &dyn NodePort, nonces: &Nonces, entry: &mut Entry) -> Result<(), ApiError> {
     if entry.is_guarded == Some(true) {
         let views = node.wait(entry.calls.iter().flatten().copied().collect(), NO_WAIT).await?;
@@ -299,7 +303,8 @@ pub(crate) fn earlier_transaction() -> Option<TransactionId> {
 /// The response of a route that submits calls.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Reply {
-    /// The transaction of the only call. A repetition gets it without the handler.
+    /// The route responds with the transaction of its only call. A repeated request gets that
+    /// transaction without running the handler.
     Transaction,
     /// Anything else. The handler also runs for a repetition.
     Custom,

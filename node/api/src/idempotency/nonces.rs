@@ -22,14 +22,15 @@ use crate::{
 /// Bytes of the two digests.
 const DIGESTS: usize = 10;
 
-/// The position of the only call of a route that responds with that call's transaction.
+/// The special position that marks a command: a request with one call, whose response is that
+/// call's transaction.
 pub(super) const COMMAND: u16 = u16::MAX;
 
 /// The nonces of one request.
 #[derive(Clone, Copy)]
 pub(super) struct Nonces([u8; DIGESTS]);
 
-/// What the ledger has of a request.
+/// The calls of a request that the node has executed.
 pub(super) struct Executed {
     /// The transactions, by the positions of their calls.
     pub(super) calls: BTreeMap<u16, TransactionId>,

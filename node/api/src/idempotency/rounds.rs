@@ -47,15 +47,15 @@ pub(super) struct Rounds<'a> {
     pub(super) node: &'a dyn NodePort,
     pub(super) officer: OnBehalf,
     pub(super) nonces: Nonces,
-    /// The end of the waits for outcomes.
+    /// The deadline for all waits for outcomes.
     pub(super) until: Instant,
     /// Whether the client waits for the outcomes in any case.
     pub(super) is_awaited: bool,
 }
 
 impl Rounds<'_> {
-    /// Sends the calls, and returns the last result of each. `sent` gets the results so far before
-    /// each wait.
+    /// Sends the calls, and returns the last result of each. Before each wait, calls `on_sent` with
+    /// the results so far.
     pub(super) async fn run<F: Future<Output = ()>>(
         &self,
         mut open: Vec<Open>,

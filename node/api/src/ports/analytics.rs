@@ -33,8 +33,8 @@ pub trait AnalyticsPort: Send + Sync + 'static {
     /// Checks that a registered model is an external one.
     fn check_external(&self, id: RecordId) -> PortFuture<'_, ()>;
 
-    /// Checks, if a card is that of an external model, that the member may train on each record of
-    /// its uploaded manifest.
+    /// For the card of an external model, checks that the member may train on each record in the
+    /// uploaded manifest.
     fn check_card(&self, card: String) -> PortFuture<'_, ()>;
 
     /// Returns the hit rates of one member or of all, and whether the node has counted all results.
@@ -122,7 +122,7 @@ pub struct ScoreRequest {
 pub struct Scores {
     /// Name of the model.
     pub model: String,
-    /// Control results behind the rates.
+    /// Number of control results from which the rates were computed.
     pub results: u64,
     /// Warnings about the model, the tables that it uses, and the declarations as a whole.
     pub warnings: Vec<ModelWarning>,
@@ -181,8 +181,8 @@ pub struct ThreatAnswer {
     pub found_codes: Vec<String>,
 }
 
-/// The sum over the lines of the score for revenue, times the value, times the share of the value
-/// that findings recovered.
+/// The expected recovery, summed over the declaration's lines. For each line, it is the revenue
+/// score, times the line's value, times the share of the value that past findings recovered.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct MoneyAtStake {
     /// The amount, as a decimal number.

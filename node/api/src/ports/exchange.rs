@@ -83,9 +83,10 @@ pub struct Recovery {
     pub awaited: Vec<u64>,
 }
 
-/// The records that this node delivered to a partner, that were then withdrawn for the reason
-/// `rights`, lost a needed consent or got an order to erase their replaced versions, and whose
-/// erasure a node of the partner has not declared.
+/// The records that a partner must erase, but whose erasure one of the partner's nodes has not
+/// declared. This node delivered each record, and then one of three things happened: the record was
+/// withdrawn for the reason `rights`, it lost a required consent, or its owner ordered the erasure
+/// of its replaced versions.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct OutstandingErasures {
     /// Id of the partner member.
@@ -155,7 +156,7 @@ pub struct Holder {
 /// milliseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct ReplacedErasure {
-    /// Number of the first version that stays.
+    /// Number of the first version that is not erased.
     pub before: u32,
     /// Time of the order.
     pub ordered_ms: u64,

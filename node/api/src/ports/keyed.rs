@@ -8,7 +8,7 @@ use precinto_protocol::transaction::TransactionId;
 /// The nonce of a call.
 pub type Nonce = [u8; 16];
 
-/// Number of a keyed call's first bytes of the nonce, which identify the account and the key.
+/// Length of the nonce prefix that identifies the account and the idempotency key, in bytes.
 pub const KEY_BYTES: usize = 7;
 
 /// The last bytes of every keyed call's nonce.
@@ -22,7 +22,7 @@ pub struct KeyedCalls {
     pub calls: Vec<(Nonce, TransactionId)>,
     /// The ledger time from which the node knows every keyed call.
     pub since_ms: u64,
-    /// The ledger times of the retention period whose blocks the node lacks, because it started
-    /// from a snapshot.
+    /// The range of ledger times, within the retention period, for which the node lacks the blocks
+    /// because it started from a snapshot.
     pub unseen: Option<RangeInclusive<u64>>,
 }

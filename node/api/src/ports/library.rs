@@ -19,7 +19,8 @@ pub trait LibraryPort: Send + Sync + 'static {
         limit: usize,
     ) -> PortFuture<'_, ScanPage>;
 
-    /// Counts the scans. A label with fewer than `few` own images can be a gap.
+    /// Counts the scans. The report can list a label as a gap if the member has fewer than `few`
+    /// images of its own with that label.
     fn report(&self, tables: Arc<LabelTables>, few: u64) -> PortFuture<'_, LibraryReport>;
 
     /// Returns a PNG preview of a record's file, which the node fetches from the owner if

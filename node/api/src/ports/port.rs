@@ -63,7 +63,7 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
         calls: Vec<OfficerCall>,
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>>;
 
-    /// Like [`NodePort::call_as`], for calls that the node makes by itself.
+    /// Like [`NodePort::call_as`], for calls that the node makes automatically, without an officer.
     fn call_own(
         &self,
         calls: Vec<OfficerCall>,
@@ -176,14 +176,15 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// the node stops.
     fn heights(&self) -> watch::Receiver<u64>;
 
-    /// Returns since when the node is cut off. Called for each request, so it must be cheap.
+    /// Returns the current outage, if the node is cut off. Called for each request, so it must be
+    /// cheap.
     fn cut_off(&self) -> Option<CutOff>;
 
     /// Whether the node can serve.
     fn health(&self) -> Health;
 
-    /// Returns the counts by which writes are shed. Called for each write request, so it must be
-    /// cheap.
+    /// Returns the counts on which load shedding is based. Called for each write request, so it
+    /// must be cheap.
     fn backlog(&self) -> Backlog;
 }
 
@@ -256,7 +257,8 @@ pub enum ProofOf {
     },
 }
 
-/// A call the node signs for an officer; nonce, expiry and contract version are the node's.
+/// A call that the node signs for an officer. The node chooses the nonce, expiry and contract
+/// version.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct OfficerCall {
     /// Name of the contract.
@@ -306,7 +308,7 @@ pub struct TransactionView {
     pub id: TransactionId,
     /// Status at this node.
     pub status: Status,
-    /// Present once it was executed.
+    /// The outcome; `None` until the transaction is executed.
     pub outcome: Option<OutcomeRecord>,
     /// Whether the channel's required number of members have signed a history that contains the
     /// transaction.
@@ -358,11 +360,11 @@ pub struct BlockItem {
 pub struct NodeView {
     /// Its registry entry.
     pub node: Node,
-    /// Whether it is this node.
+    /// Whether this entry describes the local node.
     pub this: bool,
-    /// Whether a connection to it is open; true for this node.
+    /// Whether a connection to the node is open; true for the local node.
     pub connected: bool,
-    /// Whether this node regards it as the leader.
+    /// Whether the local node regards this node as the leader.
     pub leader: bool,
     /// Whether it is a Raft voter, according to the entries that this node has executed.
     pub votes: bool,
@@ -438,11 +440,11 @@ pub struct CheckpointView {
     pub node: NodeId,
     /// Its member.
     pub member: MemberId,
-    /// Leaves covered.
+    /// Number of log leaves that the checkpoint covers.
     pub size: u64,
-    /// Root over them.
+    /// Root hash of these leaves.
     pub root: Hash,
-    /// When it was signed by the signer's clock, Unix time in seconds.
+    /// Time of signing by the signer's clock, Unix time in seconds.
     pub time_s: u64,
     /// The signed note (C2SP tlog-checkpoint with a cosignature line).
     pub note: String,
@@ -511,7 +513,7 @@ impl FromStr for Cursor {
     /// Parses a cursor. A height alone means the first event of that block.
     fn from_str(text: &str) -> Result<Cursor, ParseCursorError> {
         let (height, index) = text.split_once('-').unwrap_or((text, "0"));
-        // `parse` would take a sign.
+        // Integer parsing would accept a plus sign.
         if text.contains('+') {
             return Err(ParseCursorError);
         }
@@ -571,8 +573,8 @@ pub struct Health {
 pub struct CutOff {
     /// Time up to which the node has every change, Unix time in milliseconds.
     pub since_ms: u64,
-    /// The present by the node's clock, at which expiries and scheduled changes take effect. Unix
-    /// time in milliseconds.
+    /// Current time by the node's clock, Unix time in milliseconds. The node applies expiries and
+    /// scheduled changes up to this time.
     pub now_ms: u64,
     /// Whether the outage has lasted for the node's setting `cut_off.max_age_seconds`.
     pub stale: bool,

@@ -80,13 +80,14 @@ pub(crate) fn operator_of(node: &dyn NodePort, member: &str, number: &str) -> Op
 pub(crate) enum ProofParam {
     /// A file that proves the answer to anybody, without this node.
     Bundle,
-    /// The same without the seals, for verifiers that have a current trust file.
+    /// Like `Bundle` without the seals, for verifiers that have a current trust file.
     Short,
     /// The whole file without a question or names, for verifiers before release 0.4.
     Bare,
 }
 
-/// Proves `what` as of the newest state that members have signed. The file is named `name`.
+/// Responds with a proof of `subjects` as of the newest state that members have signed. The file is
+/// named `name`.
 pub(crate) async fn bundle(
     node: &dyn NodePort,
     format: ProofParam,
@@ -107,7 +108,7 @@ pub(crate) async fn bundle(
 pub(crate) enum Recipient {
     /// Sends no `User-Agent`.
     EarlierRust,
-    /// Sends that of httpx.
+    /// Sends the `User-Agent` of httpx.
     EarlierPython,
     Current,
 }
@@ -170,7 +171,8 @@ pub(crate) async fn answer(
     }
     let Asked { subject, as_of, what, details } = asked;
     let (bundle, details) = with_details(node, format, what, details).await?;
-    // A node that is cut off answers for its clock, which is later than its newest block.
+    // A node that is cut off takes the effective time from its clock, which is later than its
+    // newest block.
     let proven_ms = bundle.head.block.time_ms;
     let effective_ms = node.cut_off().map_or(proven_ms, |it| it.now_ms.max(proven_ms));
     let as_of = as_of.unwrap_or(aeo::AsOf { effective_ms, recorded_ms: proven_ms });
@@ -179,8 +181,8 @@ pub(crate) async fn answer(
     Ok(download(name, file))
 }
 
-/// Returns the bundle that proves `what` and the records of some details, with the details that it
-/// supports.
+/// Proves `subjects` and the records behind `details`. Returns the bundle, and the details that the
+/// bundle supports.
 pub(crate) async fn with_details(
     node: &dyn NodePort,
     format: ProofParam,
@@ -204,7 +206,7 @@ fn check_size(file: &[u8], added: &str) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Like [`bundle`], and adds disclosed fields of a private record that `what` covers.
+/// Like [`bundle`], and adds disclosed fields of a private record that `subjects` covers.
 pub(crate) async fn bundle_with(
     node: &dyn NodePort,
     format: ProofParam,
@@ -215,7 +217,7 @@ pub(crate) async fn bundle_with(
     Ok(download(name, with_fields(decoded(node, format, what).await?, disclosure)?))
 }
 
-/// Returns the bundle that proves `what`.
+/// Returns the bundle that proves `subjects`.
 pub(crate) async fn decoded(
     node: &dyn NodePort,
     format: ProofParam,
@@ -240,7 +242,8 @@ fn with_fields(mut bundle: ProofBundle, disclosure: Disclosure) -> Result<Vec<u8
 
 /// Responds with a `.precinto` file.
 pub(crate) fn download(name: &str, file: Vec<u8>) -> Response {
-    // Names come from identifiers and numbers; a header takes no quotes or controls.
+    // Names come from identifiers and numbers. The header must not contain quotes or control
+    // characters.
     let name: String = name.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').collect();
     let disposition = format!("attachment; filename=\"{name}.precinto\"");
     let headers =
@@ -272,9 +275,9 @@ pub(crate) fn of_identifier(tag: Hash, operators: impl Iterator<Item = Hash>) ->
     what
 }
 
-/// All inputs of a benefit decision, for any time and any two `parties`: the arrangement, the
-/// aliases of the identifier, and the histories of every operator that a party ever declared it to
-/// mean.
+/// Selects all inputs of a benefit decision, for any time and any two `parties`. These are the
+/// arrangement, the aliases of the identifier, and the history of every operator to which a party's
+/// alias ever pointed.
 pub(crate) fn of_benefit(
     node: &dyn NodePort,
     tag: Hash,
@@ -293,7 +296,8 @@ pub(crate) fn of_benefit(
     Ok(operators.iter().map(of_operator).chain([of_aeo(aliases), of_mra(mra)]).collect())
 }
 
-/// All inputs of the verdicts on these `tags`, whose aliases have these `meanings`.
+/// Selects all inputs of the verdicts on `tags`. `alias_targets` are the operators to which the
+/// aliases of these tags point.
 pub(crate) fn of_list(tags: &BTreeSet<Hash>, meanings: impl Iterator<Item = Hash>) -> Vec<ProofOf> {
     let operators: BTreeSet<Hash> = meanings.chain(tags.iter().copied()).collect();
     let aliases = tags.iter().map(|tag| of_aeo([aeo::ALIAS, tag.as_bytes()]));

@@ -251,7 +251,8 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// note.
     fn encrypt_note(&self, record: RecordId, text: String) -> PortFuture<'_, Vec<u8>>;
 
-    /// Decrypts such a note; `None` if none of the member's keys fits.
+    /// Decrypts a note from [`RecordsPort::encrypt_note`]; `None` if none of the member's keys
+    /// fits.
     fn decrypt_note(&self, record: RecordId, note: Vec<u8>) -> PortFuture<'_, Option<String>>;
 
     /// Rotates the vault key. The records stay usable while they are re-wrapped in the background.
@@ -328,7 +329,7 @@ pub struct Proposed {
 pub struct Pending {
     /// The record and the document concerned.
     pub proposed: Proposed,
-    /// Why the record is to be withdrawn; `None` if the document is to be filed.
+    /// The reason for the proposed withdrawal; `None` if the document is to be filed.
     pub withdrawal: Option<WithdrawalReason>,
     /// Whether the replaced versions are to be erased instead. The document is then the last of
     /// them.
@@ -386,9 +387,10 @@ pub struct RecordQuestion {
     pub purpose: Option<Purpose>,
     /// Only records that changed or arrived since this point.
     pub changed_since: Option<ChangedSince>,
-    /// Whether the order is reversed. Changes have no order.
+    /// Whether the oldest records come first. Has no effect with `changed_since`, whose results are
+    /// unordered.
     pub oldest_first: bool,
-    /// Whether withdrawn records are listed. Changes always list them.
+    /// Whether withdrawn records are listed. A query with `changed_since` always lists them.
     pub withdrawn: bool,
 }
 
@@ -397,7 +399,8 @@ pub struct RecordQuestion {
 pub struct ChangedSince {
     /// Earliest ledger time of a version, Unix time in milliseconds.
     pub time_ms: u64,
-    /// Number of the first arrival of a partner's record; if `None`, arrivals go by `time_ms`.
+    /// Number of the first arrival of a partner's record to list. If `None`, `time_ms` also selects
+    /// the arrivals.
     pub arrival: Option<u64>,
 }
 
@@ -471,10 +474,11 @@ pub struct KeptRecord {
     pub document: Option<String>,
     /// Whether only some of the fields were delivered to this node.
     pub partial: bool,
-    /// The fields that agreements withhold of the document, as they name them.
+    /// The fields of the document that agreements withhold, under the names that the agreements
+    /// use.
     pub withheld: Vec<String>,
-    /// Without a document of a partner's newest version: the last replaced version that this node
-    /// holds.
+    /// The last replaced version that this node holds, if the node lacks the document of a
+    /// partner's newest version.
     pub earlier: Option<EarlierCopy>,
     /// Whether the owner has lost the document.
     pub lost: bool,
@@ -493,7 +497,7 @@ pub struct EarlierCopy {
     pub reference: Option<String>,
 }
 
-/// A version of a record with all that its commitment is computed from.
+/// A version of a record with all inputs of its commitment.
 pub struct Opened {
     /// Number of the version.
     pub version: u32,
@@ -529,8 +533,8 @@ pub struct Mentioning {
     pub document: String,
     /// JSON pointers of the fields that match.
     pub places: Vec<String>,
-    /// The nodes that may have received any of `places` of an own document, and whether that is
-    /// certain.
+    /// For an own document: the nodes that may have received a field in `places`. The flag says
+    /// whether the node certainly received one.
     pub holders: Vec<(Holder, bool)>,
     /// For a partner's record: the rule for onward transfer of each agreement that covers it.
     pub onward: Vec<Option<precinto_protocol::agreements::Onward>>,

@@ -71,8 +71,8 @@ pub trait SearchPort: Send + Sync + 'static {
     /// record.
     fn details(&self, of: Vec<(MemberId, String)>) -> PortFuture<'_, Vec<OperatorDetails>>;
 
-    /// Discloses, of usable `aeo` records given by owner and id, the legal name and the identifiers
-    /// that some texts spell.
+    /// Discloses fields of usable `aeo` records: the legal name, and the identifiers that match one
+    /// of the record's texts. The argument maps each record's owner and id to those texts.
     fn disclose(
         &self,
         of: BTreeMap<(MemberId, RecordId), Vec<String>>,
@@ -133,8 +133,8 @@ pub struct ControlSummary {
     /// Outcomes of the cases that a model or chance selected, by member, month and model. They
     /// count the results that may be used for training.
     pub hit_rates: Vec<HitRateRow>,
-    /// The partners with results that enter no rate, because an agreement selects them, or their
-    /// fields, by their finding.
+    /// The partners whose results are excluded from all rates, because the finding decides whether
+    /// an agreement shares a result or its fields.
     #[schema(required = false)]
     pub left_out: Vec<LeftOut>,
     /// The seized quantities by goods and by the countries of dispatch and destination.
@@ -149,7 +149,7 @@ pub struct ControlSummary {
     pub seized_unknown: u64,
 }
 
-/// The results of one partner that enter no rate.
+/// The results of one partner that are excluded from all rates.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct LeftOut {
     /// Id of the partner.

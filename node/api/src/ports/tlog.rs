@@ -93,7 +93,7 @@ impl FromStr for Tile {
 
     fn from_str(text: &str) -> Result<Tile, ParseTileError> {
         let tile = parse(text).ok_or(ParseTileError)?;
-        // One tile has one path.
+        // Accept only the canonical path, so that each tile has exactly one.
         if tile.to_string() == text { Ok(tile) } else { Err(ParseTileError) }
     }
 }

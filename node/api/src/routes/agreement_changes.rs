@@ -1,4 +1,4 @@
-//! What a successor adds to an agreement, and what it removes.
+//! The differences between an agreement and the successor that replaces it.
 
 use precinto_protocol::{
     agreements::{Agreement, Share, Terms},
@@ -12,7 +12,8 @@ pub(super) fn changes(old: &Agreement, parties: &[String], new: &Terms) -> Vec<T
     let old_parties = Vec::from_iter(old.parties.iter().map(|it| it.member.clone()));
     let old = &old.terms;
     let mut of_parties = of_list("parties", &old_parties, parties);
-    // A successor replaces an agreement only between its own parties.
+    // A successor replaces an agreement only between its own parties, so a missing party is
+    // omitted, not removed.
     of_parties
         .iter_mut()
         .filter(|it| it.effect == "removes")
@@ -39,8 +40,8 @@ pub(super) fn changes(old: &Agreement, parties: &[String], new: &Terms) -> Vec<T
     all
 }
 
-/// Returns the terms that are single values. A successor has its own first day, so that is no
-/// difference.
+/// Returns the terms that are single values. `valid_from` is left out, because every successor has
+/// its own first day.
 fn values(terms: &Terms) -> [(&'static str, Option<String>); 5] {
     [
         ("valid_until", terms.valid_until.map(|it| it.to_string())),
@@ -68,7 +69,7 @@ fn of_list<T: PartialEq + ToString>(term: &str, old: &[T], new: &[T]) -> Vec<Ter
     both(term, only_in(new, old), only_in(old, new))
 }
 
-/// Compares two limits, of which an empty one admits everything.
+/// Compares two lists that restrict a share. An empty list means no restriction.
 fn of_limit<T: PartialEq + ToString>(term: &str, old: &[T], new: &[T]) -> Vec<TermChange> {
     let (effect, limit) = match (old, new) {
         ([], [_, ..]) => ("removes", new),
@@ -84,7 +85,7 @@ fn of_share(old: &Share, new: &Share) -> Vec<TermChange> {
         Vec::from_iter(of.withheld.iter().filter(|it| !other.withholds(it)).cloned())
     };
     let mut fields = both("fields", shared_by(&new, &old), shared_by(&old, &new));
-    // A field that becomes shared must not seem to include its parts that stay withheld.
+    // If a newly shared field has nested fields that stay withheld, list those too.
     if let Some(added) = fields.iter_mut().find(|it| it.effect == "adds") {
         let wider = Share { withheld: added.values.clone(), ..new.clone() };
         added.staying = new.withheld.iter().filter(|it| wider.withholds(it)).cloned().collect();

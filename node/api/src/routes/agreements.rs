@@ -38,7 +38,7 @@ use crate::{
 /// The role in which a member concludes, suspends and leaves agreements.
 const ROLE: Role = Role::Supervisor;
 
-/// Agreements of one page of the contract.
+/// Number of agreements that one query of the contract returns.
 const PAGE: u32 = 100;
 
 /// The terms of an agreement. The terms are immutable: different terms require a new agreement.
@@ -161,7 +161,7 @@ impl ShareForm {
             let known = FILED.map(RecordType::name).join(", ");
             return Err(Wrong::new("type", format!("must be one of {known}")));
         }
-        // A misspelled one would withhold nothing.
+        // Refuse unknown fields, because a misspelled pointer would silently withhold nothing.
         let schema = Schema::newest(record_type);
         if let Some(unknown) = self.withheld.iter().find(|it| !schema.has(it)) {
             let rule = format!(
@@ -190,7 +190,7 @@ impl ShareForm {
     }
 }
 
-/// Names that a share is limited to, if any.
+/// Parses the values to which a share is limited. An empty list means no limit.
 fn limits<T: FromStr<Err = UnknownName> + Ord>(
     field: &'static str,
     names: &[String],
@@ -300,7 +300,7 @@ pub(crate) struct AgreementAnswer {
     /// omit this field.
     #[schema(required = false)]
     among_all: &'static str,
-    /// What the agreement changes of the one that it replaces; absent if it replaces none.
+    /// The differences from the agreement that this one replaces; absent if it replaces none.
     #[serde(skip_serializing_if = "Option::is_none")]
     changes: Option<Vec<TermChange>>,
 }
@@ -424,7 +424,7 @@ pub(crate) struct SuccessorForm {
 /// The differences between two agreements.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct TermChanges {
-    /// What the successor adds, removes and changes.
+    /// The terms that the successor adds, removes and changes.
     changes: Vec<TermChange>,
 }
 
@@ -448,7 +448,7 @@ pub(crate) async fn compare(
     Ok(Json(TermChanges { changes: changes(&old, &form.parties, &terms) }))
 }
 
-/// Who would have whose records.
+/// The owner and the receiver whose sharing is queried.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

@@ -19,10 +19,11 @@ use crate::{
     state::AppState,
 };
 
-/// Subjects of one search: the authorizations, lookup tags and records of a company.
+/// Maximum subjects of one search: enough for the authorizations, lookup tags and records of one
+/// company.
 const MAX_SUBJECTS: usize = 32;
 
-/// Which lines.
+/// The filters and the pagination of a search in the audit trail.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -117,8 +118,8 @@ async fn search(
     let asked = json!({
         "account": known, "from_ms": params.from_ms, "to_ms": params.to_ms,
         "after": params.after,
-        // Only their number: a subject is searched text, and this entry would match every later
-        // search.
+        // Record only the number of subjects. The trail must not hold searched text, and this entry
+        // would otherwise match every later search for the same subjects.
         "subjects": Some(subjects.len()).filter(|it| *it > 0),
     });
     let search = Search {
@@ -151,7 +152,8 @@ async fn search(
         )
     })?;
     reading.record(asked, None, found.entries.len())?;
-    // A refused login can name a person who has no account, anywhere in the trail.
+    // A refused login can name a person who has no account. In the account entries, an unknown name
+    // is therefore an error only after the whole trail was searched.
     let is_absent = found.entries.is_empty()
         && params.after.is_none()
         && (kind == Kind::Read || found.next.is_none());
@@ -170,7 +172,7 @@ async fn search(
     }))
 }
 
-/// Reads the parameter `subject` into the spellings of the trail.
+/// Parses the parameter `subject`, and normalizes each subject to the format that the trail uses.
 async fn read_subjects(state: &AppState, list: Option<&str>) -> Result<Vec<String>, ApiError> {
     let invalid = || {
         let rule = format!(

@@ -1,4 +1,4 @@
-//! Blocks.
+//! Routes that list blocks and show one block.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use crate::{
     ports::port::{BlockDetail, BlockItem, BlockSummary, NodePort},
 };
 
-/// Which blocks.
+/// Selects a page of blocks.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

@@ -27,7 +27,7 @@ use crate::{
 const CBOR: &str = "application/cbor";
 const WASM: &str = "application/wasm";
 
-/// Which blocks.
+/// Selects the blocks to download.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

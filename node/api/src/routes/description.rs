@@ -1,4 +1,4 @@
-//! Completes the OpenAPI document with what the handlers' annotations do not express, mostly for
+//! Adds the parts of the OpenAPI document that the handlers' annotations cannot express, mostly for
 //! client generators.
 
 use utoipa::openapi::{
@@ -22,7 +22,8 @@ const GOVERNANCE_WRITES: [&str; 6] = [
     "submit_seal",
 ];
 
-/// The deprecated parameters, each with its replacement. `proof` is current on the `/proof` paths.
+/// The deprecated parameters, each with its replacement. `proof` is not deprecated on the `/proof`
+/// paths.
 const DEPRECATED: [(&str, &str); 3] = [
     (
         "changed_since",
@@ -126,7 +127,7 @@ fn rewrite(schema: &mut RefOr<Schema>, resolve: &dyn Fn(&Ref) -> Option<Object>)
     }
     let parts: Vec<_> = match schema {
         Schema::Object(object) => {
-            // openapi-typescript takes an object without properties for an empty one.
+            // openapi-typescript would treat an object without listed properties as always empty.
             if is_free(object) {
                 object.additional_properties = Some(Box::new(AdditionalProperties::FreeForm(true)));
             }

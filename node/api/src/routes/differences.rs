@@ -181,14 +181,15 @@ fn compare(main: &Keys, here: &Keys, name: &str, member: &str) -> Vec<ChannelDif
     let is_admin = |it: &&Identity| it.roles.contains(&Role::Admin);
     let valid = || here.identities.iter().filter(|it| lasts(it));
     let ended: Vec<_> = valid().filter(|it| main.find(it).is_some_and(|it| !lasts(it))).collect();
-    // An ended admin key may have enrolled others, so all of them go, unless `main` vouches for
-    // one.
+    // A revoked or expired admin key may have enrolled other keys. All admin keys must then be
+    // replaced, unless one of them is also valid in `main`.
     let mut replace_admins = ended.iter().any(is_admin)
         && !valid().filter(is_admin).any(|it| main.find(it).is_some_and(lasts));
     let mut admins_replaced = false;
     let admins = main.identities.iter().filter(is_admin);
     for admin in admins.filter(|it| lasts(it) && it.valid_until_ms == NO_END_MS) {
-        // The member chose among its older keys when it joined the channel.
+        // A key that is older than the channel is not missing: the member chose among those keys
+        // when it joined.
         if here.find(admin).is_none() && (replace_admins || admin.valid_from_ms > here.founded_ms) {
             let id = KeyId::of(&admin.public_key);
             let option = if replace_admins { " --revoke-others" } else { "" };

@@ -29,7 +29,7 @@ use crate::{
     state::AppState,
 };
 
-/// The record's owner, and the form of the file.
+/// The record's owner, and the size of an optional preview.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

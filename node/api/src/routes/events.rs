@@ -48,7 +48,7 @@ use crate::{
 /// Header with which a client resumes.
 const LAST_EVENT_ID: &str = "last-event-id";
 
-/// Which events.
+/// The start and the filters of an event stream.
 #[derive(Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -189,8 +189,8 @@ pub(crate) async fn follow(
         false => Feed::Ledger(state.node.clone()),
     };
     let cursor = begin(&source, &params, &headers)?;
-    // What is not there is a problem now: who is told so by `closed` only comes back to the same
-    // place.
+    // Fail before the stream opens if the node lacks these events. After a `closed` message, the
+    // client would only reconnect at the same position.
     source.events(cursor, 1).await?;
     let asked = json!({
         "from": cursor.to_string(), "contract": params.contract, "topic": params.topic,
@@ -198,7 +198,8 @@ pub(crate) async fn follow(
     });
     let height = *state.node.heights().borrow();
     reading.record(asked, height, None)?;
-    // Only an id: a client that is cut off before its first event resumes here all the same.
+    // The first message has only an id, so that a client that is disconnected before its first
+    // event still resumes here.
     let opening = cursor.previous().map(|before| sse::Event::default().id(before.to_string()));
     let (events, buffer) = mpsc::channel(EVENT_BUFFER);
     let outlet = Outlet { filter: params, events, patience: SLOW_CLIENT };
@@ -222,7 +223,7 @@ pub(crate) async fn follow(
     Ok(Sse::new(messages.map(Ok::<_, Infallible>)).keep_alive(keep_alive).into_response())
 }
 
-/// Where a stream begins.
+/// Returns the position at which a stream starts.
 fn begin(source: &Feed, params: &EventsParams, headers: &HeaderMap) -> Result<Cursor, ApiError> {
     if let Some(last) = headers.get(LAST_EVENT_ID) {
         let last: Result<Cursor, _> = last.to_str().unwrap_or_default().parse();
@@ -248,22 +249,22 @@ fn closed(data: &ClosedData) -> sse::Event {
 /// Reads events into one stream's buffer.
 struct Feeder {
     accounts: Accounts,
-    /// What the stream was opened with.
+    /// The session or token that opened the stream.
     by: Credential,
     node: Arc<dyn NodePort>,
-    /// The time from which an outage ends the stream. A stream that opens during one lasts a while,
-    /// so that its client does not reconnect without a pause.
+    /// The earliest time at which an outage ends the stream. A stream that opens during an outage
+    /// stays open for a while, so that its client does not reconnect in a tight loop.
     outage_from: Instant,
     source: Feed,
-    /// Where to go on.
+    /// The position of the next event to read.
     cursor: Cursor,
     outlet: Outlet,
 }
 
-/// Why a feed ends.
+/// The reason why a stream ends.
 #[derive(Debug, PartialEq, Eq)]
 enum End {
-    /// The client went away.
+    /// The client disconnected.
     Gone,
     /// The client does not read.
     Slow,
@@ -278,7 +279,8 @@ enum End {
 }
 
 impl Feeder {
-    /// Feeds until the client is gone (then `None`) or the stream must be closed.
+    /// Fills the buffer until the stream ends. Returns the data of the `closed` message, or `None`
+    /// if the client disconnected.
     async fn run(mut self) -> Option<ClosedData> {
         let (code, hint) = match self.feed().await {
             End::Gone => return None,
@@ -326,11 +328,11 @@ impl Feeder {
     }
 }
 
-/// The end of a stream's buffer that is fed.
+/// The sending side of a stream's buffer.
 struct Outlet {
     filter: EventsParams,
     events: mpsc::Sender<EventView>,
-    /// How long the buffer may stay full.
+    /// Time for which the buffer may stay full.
     patience: Duration,
 }
 

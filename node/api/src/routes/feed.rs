@@ -24,7 +24,7 @@ use crate::{
     state::AppState,
 };
 
-/// The position and the items of a consumer.
+/// The consumer's cursor, and the items that it requests.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

@@ -52,7 +52,8 @@ pub(super) fn digest(text: &str) -> Result<Hash, ApiError> {
     hash("sha256", text).map_err(Wrong::parameter)
 }
 
-/// Refuses a caller who files no images, photos, documents or models and publishes no tables.
+/// Checks that the caller has a role that may upload files: images, photos, documents, models or
+/// tables.
 pub(super) fn check_author(caller: &Caller) -> Result<(), ApiError> {
     match [Role::Officer, Role::Inspector, Role::Supervisor, Role::Analyst]
         .iter()
@@ -82,7 +83,7 @@ pub(crate) async fn show(
     state.map(|state| Json(state.into())).ok_or_else(unknown)
 }
 
-/// How large the whole file is.
+/// The size of the file to which a chunk belongs.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -119,7 +120,7 @@ pub(crate) async fn add(
     Ok(Json(state.into()))
 }
 
-/// Whose record it is.
+/// Selects the owner of a record.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -176,7 +177,7 @@ pub(crate) async fn read(
     let content = state.records.chunk(record.clone(), digest, chunk).await?;
     reading.record(asked, None, 1)?;
     let read = (caller.name().to_owned(), record.clone(), digest);
-    // Whoever wants the file may begin anywhere.
+    // A client may start at any chunk, so the read is also reported if none is in progress.
     if chunk == 0 || !state.files_read.is_under_way(&read) {
         let reader = if params.training { Reader::training(&caller) } else { Reader::of(&caller) };
         state.records.note_reads(reader, Content::Attachment, vec![record]).await?;

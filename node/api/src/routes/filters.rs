@@ -9,7 +9,7 @@ use crate::{
     ports::port::NodePort,
 };
 
-/// Known values that an error lists in full.
+/// Maximum number of known values that an error lists in full.
 const MAX_LISTED: usize = 20;
 
 /// Returns the ids of the present and the former members.
@@ -49,7 +49,8 @@ pub(super) async fn check_contract(
     check_known("contract", contract, "a contract of this channel", &names)
 }
 
-/// Refuses a parameter whose value is not among the `known` ones, each of which is `what`.
+/// Refuses a parameter whose value is not in `known`. `expected` describes a valid value, such as
+/// "a member of this channel".
 pub(super) fn check_known(
     name: &str,
     value: &str,
@@ -64,7 +65,8 @@ pub(super) fn check_known(
     }
 }
 
-/// Says that a value is not `what`, and offers the known values, or the nearest of many.
+/// Formats the message for an unknown value. It suggests all known values, or the most similar ones
+/// if there are many.
 pub(super) fn unknown(value: &str, what: &str, known: &[impl AsRef<str>]) -> String {
     let value: String = value.chars().take(100).collect();
     let known: Vec<&str> = known.iter().map(AsRef::as_ref).collect();

@@ -29,7 +29,7 @@ use crate::{
 /// Maximum number of identities in a response.
 const MAX_IDENTITIES: usize = 10_000;
 
-/// Roles that manage, approve or audit the work of colleagues, and therefore resolve their
+/// Roles that manage, approve or audit the work of colleagues, and may therefore resolve their
 /// pseudonyms.
 const OVERSEERS: [Role; 3] = [Role::Admin, Role::Supervisor, Role::Auditor];
 

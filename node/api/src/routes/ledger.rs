@@ -69,8 +69,8 @@ pub(crate) async fn query(
     }))
 }
 
-/// Returns the first lookup tags and digests in CBOR arguments, for the audit trail. Other
-/// arguments may name a person.
+/// Returns the first lookup tags and digests in CBOR arguments, for the audit trail. The other
+/// arguments are left out, because they may name a person.
 fn hashes(args: &[u8]) -> Vec<String> {
     let mut decoder = Decoder::new(args);
     let mut found = Vec::new();

@@ -32,13 +32,13 @@ use crate::{
     state::AppState,
 };
 
-/// Mappings of one kind: with [`MAX_BYTES`], a list has about 3 MiB at most.
+/// Maximum mappings for one kind of import. With [`MAX_BYTES`], their list has at most about 3 MiB.
 const MAX_MAPPINGS: usize = 50;
 
-/// A mapping as JSON, in bytes: enough for some thousand translated codes.
+/// Maximum size of a mapping's JSON, in bytes: enough for a few thousand translated codes.
 const MAX_BYTES: usize = 64 * 1024;
 
-/// A name, in characters.
+/// Maximum length of a mapping's name, in characters.
 const MAX_NAME_CHARS: usize = 80;
 
 /// The kind of import.
@@ -119,9 +119,9 @@ pub(crate) async fn list(
 /// for a new name. A kind has up to 50 mappings. Only a preview checks the mapping's fields and
 /// columns.
 ///
-/// Requires a role whose job the import is: `analyst`, `officer` or `inspector` for `declarations`,
-/// `officer` or `inspector` for `entries`, and otherwise the role of the import. The audit trail
-/// records the change.
+/// Requires a role that is responsible for the import: `analyst`, `officer` or `inspector` for
+/// `declarations`, `officer` or `inspector` for `entries`, and otherwise the role of the import.
+/// The audit trail records the change.
 #[utoipa::path(
     post, path = "/v1/mappings/{kind}", operation_id = "save_mapping", tag = "imports", params(KindParam),
     request_body = SaveMappingForm,
@@ -205,8 +205,8 @@ pub(super) async fn mentioning(
         .map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))?
 }
 
-/// Turns each object into a list of its keys and values, because a table of codes has a file's
-/// texts as its keys.
+/// Turns each object into a list of its keys and values, so that a search also covers the keys. The
+/// keys of a code translation are texts from an import file.
 fn with_keys(value: Value) -> Value {
     match value {
         Value::Object(it) => {
@@ -264,11 +264,11 @@ fn check_mapping(json: &str) -> Result<(), ApiError> {
     checked.map(drop).map_err(|error| ApiError::field("mapping", error.message))
 }
 
-/// The file of one kind.
+/// The content of the file that holds the mappings for one kind of import.
 #[derive(Default, Serialize, Deserialize)]
 struct Stored {
-    /// The last version that was assigned. A deleted mapping's version thus never returns with its
-    /// name.
+    /// The last version number that was assigned. Numbers are never reused, even if a deleted
+    /// mapping's name is.
     version: u64,
     mappings: Vec<SavedMapping>,
 }
@@ -295,8 +295,9 @@ impl Mappings {
         Ok(json_file::read(&path).map_err(|it| json_file::failure(&path, &it))?.unwrap_or_default())
     }
 
-    /// Replaces the version `follows` of a name with a mapping and its author, or with nothing. The
-    /// change is stored only after `record` has accepted its description.
+    /// Replaces the mapping `name`, whose present version must be `follows`. `new` is the new
+    /// mapping and its author, or `None` to delete the mapping. The change is stored only after
+    /// `record` has written its audit entry.
     fn replace(
         &self,
         kind: &str,

@@ -1,7 +1,10 @@
 //! The router and the OpenAPI document. Each resource has a module of handlers, which are
-//! registered here, in `record_routes` (audited: the handler must call `Reading::record`),
-//! `write_routes` (refused under overload), `import_routes` (large bodies) or `account_routes` (all
-//! others that need a token).
+//! registered here in one of these groups:
+//!
+//! * `record_routes` are audited: the handler must call `Reading::record`.
+//! * `write_routes` are refused under overload.
+//! * `import_routes` take large bodies.
+//! * `account_routes` are all others that need a token.
 
 pub(crate) mod aeo;
 mod agreement_changes;

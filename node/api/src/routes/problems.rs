@@ -39,7 +39,7 @@ pub(crate) struct ProblemsAnswer {
     problems: Vec<NodeProblem>,
 }
 
-/// A condition that needs a person.
+/// A condition that requires action by an operator.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct NodeProblem {
     #[serde(skip)]
@@ -54,7 +54,7 @@ pub(crate) struct NodeProblem {
     /// The additional channel that has the problem; absent for the channel of the request.
     #[serde(skip_serializing_if = "Option::is_none")]
     channel: Option<String>,
-    /// The present facts.
+    /// Description of the current situation.
     detail: String,
     /// The operator's task.
     action: &'static str,
@@ -271,7 +271,8 @@ async fn unfinished_upgrade(channel: &Shared) -> Result<Option<String>, ApiError
     Ok((!lacks.is_empty()).then(|| lacks.join("; ")))
 }
 
-/// Finds outdated modules by what they offer. Their hashes also change when their rules do not.
+/// Finds outdated contract modules by the methods and queries that they offer. Comparing hashes
+/// would not work, because a module's hash can change while its rules stay the same.
 async fn outdated_contracts(
     channel: &Shared,
     configuration: &Configuration,

@@ -20,7 +20,8 @@ use crate::{
     ports::{port::NodePort, tlog::TlogPort},
 };
 
-/// Whether a response includes the seals. Its routes have always ignored other parameters.
+/// Selects whether a response includes the seals. Unknown parameters are ignored, because existing
+/// clients may rely on that.
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct SealsParams {
@@ -92,7 +93,7 @@ pub(crate) async fn of_all_nodes(
     params.respond(&*node, statement)
 }
 
-/// An older log.
+/// Selects the earlier log size of a consistency proof.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

@@ -137,8 +137,8 @@ struct RecordHit {
     state: &'static str,
     /// Reason for which the record was withdrawn, if it was. Its findings then no longer hold.
     withdrawn: Option<&'static str>,
-    /// The number of the last version that this node holds, if it lacks the owner's correction.
-    /// That version no longer holds.
+    /// The number of the last version that this node has, if the node lacks the owner's correction.
+    /// That version is no longer valid.
     replaces_held: Option<u32>,
     /// Terms of use of a partner's record; absent for own records.
     sharing: Option<Sharing>,
@@ -224,7 +224,8 @@ pub(crate) async fn search(
         let read: Vec<_> = same.iter().map(|it| it.1.clone()).collect();
         note_reads(&*state.records, Reader::of(&caller), same[0].0, &read).await?;
     }
-    // A search does not wait for the indexes, which the extensions need.
+    // Extending withholdings to linked operators needs the indexes. A search does not wait for
+    // them, and uses only the recorded withholdings while they load.
     let removals = match search.indexing {
         true => state.extender.recorded().await?,
         false => state.extender.removals().await?,
@@ -294,10 +295,10 @@ struct Search<'a> {
     state: &'a AppState,
     caller: &'a Caller,
     text: &'a str,
-    /// The identifiers and the authorization number that the text may be.
+    /// The possible interpretations of the text as an identifier and as an authorization number.
     identifiers: Vec<(Scheme, String)>,
     number: Option<String>,
-    /// The CNPJ of the head office whose root the text may be.
+    /// The head office's CNPJ (Brazilian tax number), if the text can be the root of a CNPJ.
     root: Option<String>,
     /// The authorizations with a similar name.
     similar: Vec<(MemberId, String)>,
@@ -330,7 +331,7 @@ impl Search<'_> {
         } else {
             self.indexing = !self.state.search.is_ready().await;
         }
-        // One more than the limit shows that there are more.
+        // Read one match beyond the limit, to detect that more exist.
         for (member, number) in distinct(keys, Clone::clone).into_iter().take(self.limit + 1) {
             found.extend(self.authorization(member, number).await?);
         }

@@ -154,7 +154,8 @@ async fn begin(state: &AppState, parts: &Parts, form: LoginForm) -> Result<NewSe
     match attempt {
         Ok(session) => record_login(state, session, act(json!({ "source": source }))),
         Err(AccountError::WrongPassword) => {
-            // What is no account's name may be a password that went into the wrong field.
+            // Do not record an unknown name: it may be a password that was typed into the wrong
+            // field.
             let account = if state.accounts.exists(&name) { name } else { String::new() };
             let asked = json!({ "source": source, "refused": codes::WRONG_PASSWORD });
             state.trail.record(Act { account, ..act(asked) })?;
@@ -187,7 +188,7 @@ pub(crate) async fn log_out(
         let detail = "these credentials are a token, not a session";
         return Err(ApiError::new(codes::NO_SESSION, detail));
     };
-    // Never refused for want of the trail: who leaves must be able to.
+    // Logging out must succeed even if the audit trail is unavailable.
     let _ = state.trail.record(crate::access::reading::act(&parts, &caller, Kind::Account));
     state.accounts.log_out(digest);
     let by_cookie = !parts.headers.contains_key(header::AUTHORIZATION);

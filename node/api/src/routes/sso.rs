@@ -32,7 +32,7 @@ use crate::{
 /// Groups that the log lists for a person without a role.
 const LOGGED_GROUPS: usize = 20;
 
-/// What a login page needs: the node's single sign-on, and its member.
+/// The data for a login page: the node's single sign-on settings, and its member.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct SsoAnswer {
     /// Whether single sign-on is configured.

@@ -25,7 +25,7 @@ use crate::{
     ports::{port::NodePort, reader::Reader, records::RecordsPort},
 };
 
-/// Most rows of a page, and most codes of a request.
+/// Maximum number of rows on a page, and of codes in a request.
 const MAX_ITEMS: usize = 10_000;
 
 /// Size at which a page ends early, and largest size of converted codes, in bytes.

@@ -1,4 +1,4 @@
-//! How the file of a published table reaches other members.
+//! Sharing the file of a published table with other members.
 
 use std::sync::Arc;
 
@@ -67,7 +67,7 @@ pub(super) async fn publish(
     published
 }
 
-/// The table as which the file is published.
+/// Selects whether the file is published as a common table.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

@@ -41,7 +41,7 @@ use crate::{
     routes::read_time,
 };
 
-/// How paths name the owner of a common table.
+/// The owner name that paths use for a table that is common to all members.
 const COMMON_NAME: &str = "common";
 
 /// A table version to publish.
@@ -201,7 +201,7 @@ impl From<TableVersion> for TableVersionView {
     }
 }
 
-/// When.
+/// The date, the recorded time and the response format of a query for the version in force.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -307,14 +307,14 @@ pub(crate) async fn read(
     Ok(([(header::CONTENT_TYPE, "application/octet-stream")], content))
 }
 
-/// Returns the earliest time at which a table has a file, and refuses a file that is no version of
-/// this table.
+/// Returns the earliest time at which any table published a file. Fails if the file is not a
+/// version of the specified table.
 pub(super) async fn first_published(
     node: &dyn NodePort,
     (owner, name): (&str, &str),
     digest: Hash,
 ) -> Result<u64, ApiError> {
-    /// Tables in which one file may be published: the most that the contract gives at once.
+    /// Maximum publications of one file that are examined: the contract's largest page.
     const TABLES: u32 = 100;
     let query = DigestQuery { digest, after: Vec::new(), limit: TABLES };
     let local = ConsistencyParam::default();
@@ -332,7 +332,7 @@ pub(super) fn read_owner(text: &str) -> String {
     if text == COMMON_NAME { COMMON.into() } else { text.into() }
 }
 
-/// Which page of a list.
+/// The pagination of a list.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

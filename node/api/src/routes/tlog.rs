@@ -22,15 +22,15 @@ use crate::{
 
 const TEXT: &str = "text/plain; charset=utf-8";
 
-/// What a checkpoint covers stays as it is for ever.
+/// The `Cache-Control` value of tiles, which never change once a checkpoint covers them.
 const FOR_EVER: &str = "max-age=31536000, immutable";
 
-/// What holds no records.
+/// Returns the routes for the checkpoint and the policy, which contain no records.
 pub(crate) fn frame() -> Router<AppState> {
     Router::new().route("/tlog/checkpoint", get(checkpoint)).route("/tlog/policy", get(policy))
 }
 
-/// Hashes, and the entries themselves.
+/// Returns the route for tiles, which contain hashes or the log's entries.
 pub(crate) fn tiles() -> Router<AppState> {
     Router::new().route("/tlog/tile/{*tile}", get(tile))
 }

@@ -28,18 +28,18 @@ const BUILT_IN: [(&str, &str); 11] = [
     ("table-details", "notarized corrected withdrawn"),
 ];
 
-/// The topics of one feed.
+/// The topics of one event source.
 pub(super) struct Topics {
     known: Vec<String>,
-    /// Whether the feed has events of a contract that is not built in, whose topics the node cannot
-    /// know.
+    /// Whether the source has events of a contract that is not built in, whose topics the node
+    /// cannot know.
     has_custom: bool,
     what: String,
 }
 
 impl Topics {
-    /// Returns the topics of the ledger or of `received` records, of all contracts or `only` of
-    /// one.
+    /// Returns the topics of the ledger's events or, if `received` is set, of received records.
+    /// `only` limits them to one contract.
     pub(super) async fn of(
         node: &dyn NodePort,
         received: bool,

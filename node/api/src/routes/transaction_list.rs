@@ -95,12 +95,12 @@ struct ListedTransaction {
     status: &'static str,
     /// Error code, if the transaction was rejected.
     code: Option<String>,
-    /// What the transaction is about. Absent if it was rejected, and for calls without such a
-    /// subject, such as changes of keys and calls of custom contracts.
+    /// The subject of the transaction. Absent if the transaction was rejected, and for calls
+    /// without such a subject, such as changes of keys and calls of custom contracts.
     subject: Option<TransactionSubject>,
 }
 
-/// What a committed transaction is about.
+/// The subject of a committed transaction.
 #[serde_with::skip_serializing_none]
 #[derive(Default, Serialize, ToSchema)]
 struct TransactionSubject {
@@ -196,8 +196,8 @@ impl From<TransactionOutline> for ListedTransaction {
     fn from(outline: TransactionOutline) -> ListedTransaction {
         let TransactionOutline { id, position, time_ms, member, contract, method, outcome, events } =
             outline;
-        // Side effects come first: the retirement of the previous model, or the cancellation of
-        // another proposal.
+        // Use the last event. Contracts emit side effects first, such as the retirement of the
+        // previous model or the cancellation of another proposal.
         let subject = events.iter().rev().find_map(TransactionSubject::of);
         let (status, code) = match outcome {
             Outcome::Committed => ("committed", None),

@@ -36,7 +36,7 @@ use crate::{
     routes::EventData,
 };
 
-/// What becomes of a submission.
+/// The options of a submission: waiting and endorsement.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -57,7 +57,7 @@ pub(crate) struct SubmitParams {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Endorse {
-    /// The node.
+    /// The node collects the endorsements.
     Collect,
 }
 
@@ -130,7 +130,7 @@ impl From<Result<TransactionAnswer, ApiError>> for ItemAnswer {
     }
 }
 
-/// What a body carries.
+/// The encoded transactions of a request body.
 enum Submission {
     One(Vec<u8>),
     Many(Vec<Vec<u8>>),
@@ -221,7 +221,7 @@ fn read_submission(headers: &HeaderMap, body: &[u8]) -> Result<Submission, ApiEr
     }
 }
 
-/// Reads an array of byte strings; its length is checked before anything is kept.
+/// Decodes an array of byte strings. The array's length is checked before any item is copied.
 fn read_cbor_array(body: &[u8]) -> Result<Vec<Vec<u8>>, ApiError> {
     let malformed = |reason: &dyn std::fmt::Display| {
         let detail = format!("not a CBOR array of byte strings: {reason}");
@@ -244,7 +244,7 @@ fn decode_base64((index, text): (usize, &String)) -> Result<Vec<u8>, ApiError> {
         .map_err(|error| ApiError::field(&format!("transactions[{index}]"), error))
 }
 
-/// At least one and at most [`MAX_BATCH`].
+/// Checks that a request has between 1 and [`MAX_BATCH`] items.
 pub(crate) fn check_count(count: usize) -> Result<(), ApiError> {
     match count {
         0 => Err(ApiError::new(codes::MALFORMED_BODY, "the request has no items")),
@@ -277,7 +277,8 @@ async fn submit_and_settle(
     if answers.len() == count { Ok(answers) } else { Err(miscounted()) }
 }
 
-/// Accepted transactions after the wait that was asked for; why the others were not accepted.
+/// Waits for the accepted transactions as requested. Returns, for each item, its transaction's
+/// status or its original error.
 pub(crate) async fn settle_each(
     node: &dyn NodePort,
     accepted: Vec<Result<TransactionId, ApiError>>,
@@ -292,15 +293,16 @@ pub(crate) async fn settle_each(
     settled.collect()
 }
 
-/// Accepted transactions after the wait that was asked for. That they were accepted stays true
-/// whatever becomes of the wait, so a failed one leaves them `pending`.
+/// Waits for accepted transactions as requested, and returns their statuses. If the wait fails,
+/// they are reported as `pending`, because the node has still accepted them.
 async fn settle(
     node: &dyn NodePort,
     ids: Vec<TransactionId>,
     limit: Option<Wait>,
 ) -> Vec<TransactionView> {
     let pending = |id| TransactionView::unfinished(id, Status::Pending);
-    // The transactions of a repetition may have ended long ago.
+    // A repeated request always reads the status, because its transactions may have finished long
+    // ago.
     let settled = match limit.or(is_repetition().then_some(NO_WAIT)) {
         Some(limit) if !ids.is_empty() => node.wait(ids.clone(), remaining(limit)).await.ok(),
         _ => None,
@@ -308,12 +310,12 @@ async fn settle(
     settled.unwrap_or_else(|| ids.into_iter().map(pending).collect())
 }
 
-/// The node broke its contract to answer every item.
+/// Returns the internal error for a port that did not return one result for each item.
 pub(crate) fn miscounted() -> ApiError {
     ApiError::new(codes::INTERNAL, "the node did not return a result for every item")
 }
 
-/// Whether to wait, and in which form to answer.
+/// The wait and the response format of a request for a transaction's status.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

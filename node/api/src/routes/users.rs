@@ -21,7 +21,7 @@ use crate::{
     state::AppState,
 };
 
-/// Longest life of a token that ends, in days: ten years.
+/// Maximum lifetime of a token that expires, in days: ten years.
 const MAX_TOKEN_DAYS: u32 = 3_650;
 
 /// All accounts.
@@ -98,7 +98,7 @@ impl UserAnswer {
     }
 }
 
-/// Names of roles, for an answer.
+/// Returns the names of roles, for a response.
 pub(super) fn role_list(roles: &BTreeSet<Role>) -> Vec<String> {
     roles.iter().map(ToString::to_string).collect()
 }
@@ -107,8 +107,8 @@ fn read_roles(names: &[String]) -> Result<BTreeSet<Role>, ApiError> {
     names.iter().map(|name| name.parse().map_err(|error| ApiError::field("roles", error))).collect()
 }
 
-/// Does `work` between the lines of the trail: first that it is tried, then, if so, that it was
-/// refused. Without the first line it is not done.
+/// Runs `work` and records it in the audit trail. One entry records the attempt, and a second entry
+/// records a failure. If the first entry cannot be written, `work` does not run.
 pub(super) async fn audited<T>(
     state: &AppState,
     parts: &Parts,
@@ -122,7 +122,7 @@ pub(super) async fn audited<T>(
     if let Err(error) = &done {
         let mut asked = act.asked.clone();
         asked["refused"] = error.problem().code.into();
-        // That it was tried is recorded already.
+        // An error is ignored here, because the attempt is already recorded.
         let _ = state.trail.record(Act { asked, ..act });
     }
     done

@@ -18,13 +18,13 @@ use crate::{
     webhooks::{FeedOptions, Webhook, WebhookView},
 };
 
-/// An address, in bytes.
+/// Maximum length of a webhook's URL, in bytes.
 const MAX_URL_BYTES: usize = 2_048;
 
-/// Topics of one webhook: more are better left out altogether.
+/// Maximum topics of one webhook. A receiver that needs more can subscribe to all topics.
 const MAX_TOPICS: usize = 32;
 
-/// A topic, in bytes.
+/// Maximum length of a topic, in bytes.
 const MAX_TOPIC_BYTES: usize = 64;
 
 /// Hours for which a replaced secret still signs: by default, and at most.
@@ -227,7 +227,7 @@ pub(crate) async fn rotate(
     Ok(Json(WebhookSecretAnswer { secret, previous_until_ms }))
 }
 
-/// Writes a file, so not on the threads that serve everybody.
+/// Runs work that writes a file on a blocking thread, so that it does not delay other requests.
 async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
 ) -> Result<T, ApiError> {

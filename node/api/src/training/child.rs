@@ -1,10 +1,10 @@
 //! The process of a training job, as its parent sees it. `node/cli/src/job.rs` is the other side.
 //!
-//! | Stream | Content |
-//! |---|---|
-//! | standard input | one line with the API's address and the token; the child exits when the stream ends |
-//! | standard error | lines of JSON with `progress`, and with `error` at the end; other lines are ignored |
-//! | standard output | the registered model, as JSON |
+//! * Standard input carries one line with the API's address and the token. The child exits when the
+//!   stream ends.
+//! * Standard error carries lines of JSON with `progress`, and with `error` at the end. Other lines
+//!   are ignored.
+//! * Standard output carries the registered model, as JSON.
 
 use std::{env, io, process::Stdio, time::Duration};
 
@@ -21,7 +21,7 @@ use super::{TrainingError, TrainingProgress, TrainingStep};
 /// The environment variable that makes the binary run its command as the job of a node.
 pub const JOB_VARIABLE: &str = "PRECINTO_NODE_JOB";
 
-/// Most bytes of each output stream. An hour of progress lines has about 1 MiB.
+/// Maximum size of each output stream, in bytes. An hour of progress lines has about 1 MiB.
 const MAX_OUTPUT_BYTES: u64 = 8 << 20;
 
 const USE_THE_CLI: &str =
@@ -111,7 +111,8 @@ async fn follow(
     let (Some(mut input), Some(output), Some(reports)) = pipes else {
         unreachable!("the child has three pipes")
     };
-    // A child that has already ended explains itself below.
+    // The write fails if the child has already exited. Its output and exit status then give the
+    // cause.
     let _ = input.write_all(access.as_bytes()).await;
     let (output, error) = tokio::try_join!(read_output(output), read_reports(reports, report))?;
     let status = child.wait().await?;

@@ -1,7 +1,8 @@
 //! The access of a training job to the API: a loopback port that accepts only the job's token.
 //!
-//! The node's own address would not do: its certificate may have another name, and an issuer that
-//! the host does not trust. The token is in no account, so every other port refuses it.
+//! The job cannot use the node's normal address, whose certificate may have another name or an
+//! issuer that the host does not trust. The token belongs to no account, so every other port
+//! refuses it.
 
 use std::{collections::BTreeSet, io, net::Ipv4Addr, sync::Arc};
 

@@ -35,7 +35,7 @@ use crate::{
     state::AppState,
 };
 
-/// Longest wait of a cancellation for the end of the job.
+/// Maximum time that a cancellation waits for the job to end.
 const END_WITHIN: Duration = Duration::from_secs(10);
 
 /// A training job.
@@ -106,7 +106,7 @@ struct TrainingError {
 
 /// The training jobs of one channel.
 pub(crate) struct Trainer {
-    /// The right to run a job. All channels of a node use that of `main`.
+    /// The permit to run a job. All channels of a node use the permit of the channel `main`.
     slot: Arc<Semaphore>,
     latest: Mutex<Option<Handle>>,
 }

@@ -26,14 +26,15 @@ use crate::{
     routes::EventData,
 };
 
-/// Events of one delivery: a list that is being imported does not become thousands of requests, and
-/// a delivery stays under a mebibyte.
+/// Maximum events in one delivery. Batching keeps a bulk import from causing thousands of requests,
+/// and the limit keeps a delivery under 1 MiB.
 const DELIVERY_EVENTS: usize = 64;
 
-/// Pause before the first repetition; doubled each time.
+/// Pause before the first retry. It doubles with each further retry.
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
 
-/// Longest pause between repetitions: after an outage, however long, news arrive within it.
+/// Longest pause between retries. After an outage of any length, deliveries resume within this
+/// time.
 const LONGEST_PAUSE: Duration = Duration::from_secs(60);
 
 /// Longest pause that a receiver can ask for with `Retry-After`.
@@ -45,20 +46,20 @@ const HISTORY_WITHIN: Duration = Duration::from_secs(5 * 60);
 /// The receiver answered 410 Gone: it wants no more deliveries.
 pub(super) struct Gone;
 
-/// How deliveries fare.
+/// The recent successes and failures of a webhook's deliveries.
 #[derive(Clone, Default)]
 pub(crate) struct DeliveryState {
-    /// When the last one arrived, milliseconds since 1970.
+    /// Time of the last successful delivery, Unix time in milliseconds.
     pub(crate) delivered_ms: Option<u64>,
-    /// Failures since then.
+    /// Number of failures since the last successful delivery.
     pub(crate) failures: u32,
-    /// The last failure since then.
+    /// Description of the last of these failures.
     pub(crate) problem: Option<String>,
-    /// The receiver's first failure since then.
+    /// Time of the first of these failures that the receiver caused.
     pub(super) refused_since: Option<Instant>,
 }
 
-/// The state of deliveries, as the task leaves it for others.
+/// The delivery state, which the webhook's task writes and handlers read.
 #[derive(Default)]
 pub(super) struct Progress(Mutex<DeliveryState>);
 
@@ -77,32 +78,31 @@ impl Progress {
         state.problem = Some(problem);
     }
 
-    /// Notes a failure of the receiver.
+    /// Records a failure of the receiver.
     pub(super) fn refused(&self, problem: String) {
         self.failed(problem);
         self.0.lock().refused_since.get_or_insert_with(Instant::now);
     }
 }
 
-/// What is posted.
+/// The JSON body of a delivery.
 #[derive(Serialize)]
 struct Body {
     /// Genesis hash of the channel.
     channel: String,
-    /// In order.
+    /// The events, oldest first.
     events: Vec<BodyEvent>,
-    /// Instead of events: which ones the node cannot tell.
+    /// Sent instead of events: the range of events that the node cannot deliver.
     #[serde(skip_serializing_if = "Option::is_none")]
     missed: Option<Missed>,
 }
 
-/// Places of events, as their ids name them. The node came by a snapshot of a later height, and
-/// does not have them.
+/// A range of event ids that the node lacks, because it started from a snapshot of a later height.
 #[derive(Serialize)]
 struct Missed {
-    /// The first one.
+    /// Id of the first missing event.
     from: String,
-    /// Where the next deliveries go on.
+    /// The position at which the next delivery continues.
     to: String,
 }
 
@@ -199,15 +199,18 @@ impl Delivery {
     async fn report_missed(&mut self, first: Cursor) -> Result<(), Gone> {
         let from = self.webhook.cursor.to_string();
         let to = first.to_string();
-        // No event's id: another node may deliver the events that begin here.
+        // The delivery id must not be an event's id. Another node may deliver these events, and the
+        // receiver would drop that delivery as a duplicate.
         self.deliver(&format!("missed-{from}-{to}"), vec![], Some(Missed { from, to })).await?;
         self.advance(first).await;
         Ok(())
     }
 
-    /// Delivers the wanted events of a page. A delivery's id is that of its first event, and
-    /// receivers drop an id that they have seen. The end of a delivery is therefore stored first,
-    /// so that a repetition after a restart has no further events.
+    /// Delivers the events of a page that match the webhook's topics.
+    ///
+    /// A delivery has the id of its first event, and receivers drop an id that they have seen. A
+    /// delivery that is repeated after a restart must therefore not gain events, so its last
+    /// position is stored before it is sent.
     async fn deliver_all(&mut self, page: Vec<EventView>) -> Result<(), Gone> {
         let Some(end) = page.last().map(|last| last.cursor.next()) else { return Ok(()) };
         let wanted: Vec<EventView> = page.into_iter().filter(|view| self.wants(view)).collect();
@@ -227,7 +230,7 @@ impl Delivery {
             self.advance(last.next()).await;
             rest = &rest[count..];
         }
-        // What is not wanted is not worth a write: it is read again after a restart.
+        // Skipped events advance the cursor only in memory. After a restart they are skipped again.
         self.webhook.cursor = end;
         Ok(())
     }
@@ -275,7 +278,7 @@ impl Delivery {
                 }
                 Ok(response) if response.status() == StatusCode::GONE => return Err(Gone),
                 Ok(response) => (refused(response.status()), retry_after(&response)),
-                // Without the address, which may hold a secret of the receiver.
+                // Omit the URL, which may hold a secret of the receiver.
                 Err(error) => (reason(&error.without_url()), None),
             };
             let webhook = &self.webhook.id;
@@ -323,7 +326,7 @@ fn refused(status: StatusCode) -> String {
     format!("the receiver returned {status}")
 }
 
-/// An error with what caused it: "connection refused" stands at the end of the chain.
+/// Formats an error with all its causes. The useful one, such as "connection refused", is the last.
 fn reason(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut cause = error.source();
@@ -334,8 +337,8 @@ fn reason(error: &dyn std::error::Error) -> String {
     text
 }
 
-/// Between three quarters of a pause and all of it, so that receivers are not met by all nodes at
-/// once when they return.
+/// Returns a random 75 to 100 percent of `pause`, so that the nodes do not all retry at the same
+/// moment when a receiver recovers.
 fn spread(pause: Duration) -> Duration {
     let [byte] = signature::random();
     pause - pause / 4 * u32::from(byte) / 256

@@ -49,16 +49,17 @@ use store::{Store, StoreError};
 const GONE: &str = "disabled, because the receiver returned 410 Gone; remove the webhook, \
                     or add it again from its next event";
 
-/// How long a receiver may fail, as for a restart, before the node lists a problem.
+/// Time for which a receiver may fail before the node lists a problem: enough for the receiver to
+/// restart.
 const TOLERATED: Duration = Duration::from_secs(3 * 60);
 
-/// Webhooks cannot be used.
+/// The reason why the webhooks cannot be started.
 #[derive(Debug, thiserror::Error)]
 pub enum WebhooksError {
-    /// Their file cannot be read or written.
+    /// The webhooks file cannot be read or written.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// No HTTP client can be made.
+    /// The HTTP client cannot be created.
     #[error("failed to create the HTTP client for webhooks: {0}")]
     Client(#[from] reqwest::Error),
 }
@@ -70,7 +71,7 @@ pub struct Webhooks {
     client: Outbound,
     store: Arc<Store>,
     running: Mutex<BTreeMap<String, Running>>,
-    /// See [`Webhooks::follow`].
+    /// The feed and the audit trail, once [`Webhooks::follow`] has supplied them.
     state: OnceLock<(Arc<StateFeed>, Trail)>,
 }
 
@@ -85,7 +86,7 @@ impl Drop for Running {
     }
 }
 
-/// What is known of a webhook.
+/// A webhook with the state of its deliveries.
 pub(crate) struct WebhookView {
     pub(crate) webhook: Webhook,
     pub(crate) state: DeliveryState,
@@ -105,10 +106,10 @@ impl WebhookView {
 }
 
 impl Webhooks {
-    /// Reads the webhooks of `file` (none if it does not exist) and goes on with their deliveries.
+    /// Reads the webhooks from `file`, if it exists, and resumes their deliveries.
     ///
     /// # Errors
-    /// If the file is damaged or may be read by others.
+    /// If the file is damaged, or other users can read it.
     pub fn open(
         file: &Path,
         node: Arc<dyn NodePort>,
@@ -133,20 +134,20 @@ impl Webhooks {
         let running = Mutex::default();
         let webhooks = Webhooks { node, records, client, store, running, state: OnceLock::new() };
         for mut webhook in webhooks.store.all().into_iter().filter(|it| it.feed.is_none()) {
-            // A delivery whose end is not stored had a single event.
+            // Without a stored end position, an interrupted delivery had a single event.
             webhook.sending_until.get_or_insert(webhook.cursor);
             webhooks.start(&webhook);
         }
         Ok(webhooks)
     }
 
-    /// Starts the webhooks of the feed, once the API has one.
+    /// Starts the webhooks that deliver the feed. The API calls this after it has created the feed.
     pub(crate) fn follow(&self, feed: Arc<StateFeed>, trail: Trail) {
         self.state.get_or_init(|| (feed, trail));
         self.store.all().iter().filter(|it| it.feed.is_some()).for_each(|it| self.start(it));
     }
 
-    /// Adds a webhook; events from `from` on are delivered, from the next block if absent.
+    /// Adds a webhook. Its deliveries start at `from`, or by default at the next block.
     pub(crate) fn add(
         &self,
         url: reqwest::Url,
@@ -174,7 +175,7 @@ impl Webhooks {
         Ok(webhook)
     }
 
-    /// Removes a webhook; a delivery under way is given up.
+    /// Removes a webhook, and aborts a delivery in progress.
     pub(crate) fn remove(&self, id: &str) -> Result<(), ApiError> {
         self.running().remove(id);
         if self.store.remove(id).map_err(failed)? {
@@ -183,7 +184,8 @@ impl Webhooks {
         Err(unknown(id))
     }
 
-    /// Returns a new secret for a webhook. The replaced secret also signs before `until_ms`.
+    /// Returns a new secret for a webhook. Until `until_ms`, deliveries are also signed with the
+    /// old secret.
     pub(crate) fn rotate(&self, id: &str, until_ms: u64) -> Result<String, ApiError> {
         let secret = signature::new_secret();
         let exists = self.store.rotate(id, &secret, until_ms).map_err(failed)?;
@@ -239,7 +241,6 @@ impl Webhooks {
     }
 
     fn running(&self) -> MutexGuard<'_, BTreeMap<String, Running>> {
-        // Whoever panicked while holding it left a whole map: inserts and removes are single steps.
         self.running.lock()
     }
 }

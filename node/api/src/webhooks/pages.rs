@@ -1,5 +1,5 @@
-//! A webhook of the feed of current state. Its cursor is not stored, because no cursor outlasts the
-//! node's process.
+//! Delivery of the feed to a webhook. The cursor is not stored, because a restart of the node
+//! invalidates all feed cursors.
 
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ use crate::{
     http::limits::MAX_WAIT,
 };
 
-/// Items of one delivery, which then stays under a mebibyte.
+/// Maximum items in one delivery, which keeps a delivery under 1 MiB.
 const DELIVERY_ITEMS: usize = 500;
 
 /// Pause after the node could not read a page.

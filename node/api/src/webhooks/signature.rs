@@ -6,7 +6,7 @@ use base64ct::{Base64, Encoding};
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 
-/// What a secret begins with in text.
+/// The prefix of a secret's text encoding.
 const SECRET_PREFIX: &str = "whsec_";
 
 /// Random bytes from the system.
@@ -21,7 +21,7 @@ pub(super) fn new_secret() -> String {
     format!("{SECRET_PREFIX}{}", Base64::encode_string(&random::<32>()))
 }
 
-/// Whether a text is a secret.
+/// Whether a text is a well-formed secret of at least 24 bytes.
 pub(super) fn is_secret(text: &str) -> bool {
     key(text).is_some_and(|key| key.len() >= 24)
 }
@@ -30,7 +30,7 @@ fn key(secret: &str) -> Option<Vec<u8>> {
     Base64::decode_vec(secret.strip_prefix(SECRET_PREFIX)?).ok()
 }
 
-/// The header `webhook-signature`.
+/// Returns one signature for the header `webhook-signature`.
 pub(super) fn sign(secret: &str, id: &str, timestamp_s: u64, body: &[u8]) -> String {
     let key = key(secret).expect("a stored secret was checked");
     let mut mac = Hmac::<Sha256>::new_from_slice(&key).expect("HMAC takes a key of any length");
@@ -45,7 +45,7 @@ mod tests {
 
     #[test]
     fn the_published_vector_is_met() {
-        // Of the specification's reference libraries.
+        // The test vector of the specification's reference libraries.
         let signature = sign(
             "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw",
             "msg_p5jXN8AQM9LWM0D4loKWxJek",

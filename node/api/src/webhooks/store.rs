@@ -21,22 +21,23 @@ use crate::{FileKey, clock::now_ms, json_file, ports::port::Cursor};
 pub(crate) struct Webhook {
     /// 16 hexadecimal characters.
     pub(crate) id: String,
-    /// Where events are posted.
+    /// The URL to which deliveries are posted.
     pub(crate) url: String,
-    /// Topics, or their beginnings if they end with a full stop; all if empty.
+    /// The topics to deliver; all if empty. A topic that ends with a dot matches as a prefix.
     pub(crate) topics: Vec<String>,
-    /// Whether it is told of records that have come, instead of the ledger's events.
+    /// Whether the webhook receives the arrivals of partners' records, instead of the ledger's
+    /// events.
     #[serde(default)]
     pub(crate) received: bool,
-    /// Present if it gets the feed of current state, whose types are the `topics`.
+    /// Present if the webhook receives the feed. `topics` then lists the item types.
     #[serde(default)]
     pub(crate) feed: Option<FeedOptions>,
-    /// What deliveries are signed with; never shown again after it was made.
+    /// The secret that signs deliveries. The API shows it only once, when it is generated.
     pub(crate) secret: String,
     /// The secret before the last rotation, which also signs until the overlap ends.
     #[serde(default)]
     pub(super) previous: Option<PreviousSecret>,
-    /// When it was made, milliseconds since 1970.
+    /// Time of creation, Unix time in milliseconds.
     pub(crate) created_ms: u64,
     /// The first event that is not delivered yet.
     #[serde(with = "cursor_text")]
@@ -53,7 +54,7 @@ pub(crate) struct Webhook {
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct FeedOptions {
-    /// Name of the purpose for which records get `use`.
+    /// Name of a purpose. Records that may be used for it get the field `use` in the feed.
     pub(crate) purpose: Option<String>,
 }
 
@@ -73,26 +74,26 @@ impl Webhook {
     }
 }
 
-/// The file cannot be used.
+/// The reason why the webhooks file cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
-    /// It cannot be read or written.
+    /// The file cannot be read or written.
     #[error("{path}: {error}")]
     Io {
         /// The file.
         path: PathBuf,
-        /// Why.
+        /// The cause.
         error: io::Error,
     },
-    /// Others than its owner may read it.
+    /// Other users can read the file.
     #[error("{0} contains secrets and is readable by other users: run `chmod 600` on the file")]
     Open(PathBuf),
-    /// It does not hold webhooks.
+    /// The file's content is invalid.
     #[error("{path}: {problem}")]
     Damaged {
         /// The file.
         path: PathBuf,
-        /// What is wrong.
+        /// Description of the damage.
         problem: String,
     },
 }
@@ -114,7 +115,7 @@ impl Store {
         self.lock().values().cloned().collect()
     }
 
-    /// `false` if there are `max` already.
+    /// Adds a webhook. Returns `false` if there are already `max` webhooks.
     pub(super) fn add(&self, webhook: &Webhook, max: usize) -> Result<bool, StoreError> {
         let mut webhooks = self.lock();
         if webhooks.len() >= max {
@@ -126,7 +127,7 @@ impl Store {
         Ok(true)
     }
 
-    /// `false` if there is none.
+    /// Removes a webhook. Returns `false` if no webhook has this id.
     pub(super) fn remove(&self, id: &str) -> Result<bool, StoreError> {
         let mut webhooks = self.lock();
         if !webhooks.contains_key(id) {
@@ -138,8 +139,8 @@ impl Store {
         Ok(true)
     }
 
-    /// Replaces a webhook's secret; the replaced one also signs before `until_ms`. `false` if there
-    /// is no such webhook.
+    /// Replaces a webhook's secret. The old secret also signs until `until_ms`. Returns `false` if
+    /// no webhook has this id.
     pub(super) fn rotate(&self, id: &str, new: &str, until_ms: u64) -> Result<bool, StoreError> {
         let mut webhooks = self.lock();
         let Some(mut webhook) = webhooks.get(id).cloned() else { return Ok(false) };
@@ -167,7 +168,7 @@ impl Store {
         })
     }
 
-    /// The change is on disk before it counts.
+    /// Applies a change to the file first, and then to `webhooks`.
     fn replace(
         &self,
         webhooks: &mut BTreeMap<String, Webhook>,
@@ -188,7 +189,6 @@ impl Store {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Webhook>> {
-        // The map is replaced as a whole: whoever panicked left the one before.
         self.webhooks.lock()
     }
 }

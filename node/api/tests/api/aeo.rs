@@ -1,4 +1,4 @@
-//! What officers and supervisors command.
+//! The AEO commands of officers and supervisors.
 
 use axum::http::StatusCode;
 use precinto_protocol::{

@@ -1,4 +1,4 @@
-//! Last days that take effect after they have passed, with the real contract.
+//! Amendments that set a last day of validity in the past, with the real contract.
 
 use serde_json::{Value, json};
 
@@ -14,7 +14,7 @@ fn start_ms(text: &str) -> u64 {
     day(text).start_ms()
 }
 
-/// The ledger's clock stands at noon.
+/// Returns noon of a day, which is the time of day of the test ledger.
 fn noon_ms(text: &str) -> u64 {
     start_ms(text) + 12 * 3_600_000
 }

@@ -94,7 +94,8 @@ async fn a_node_behind_the_cursor_says_so() {
     page(&ahead, vec![authorization("UY-1", "2028-12-31")], &[1]);
     let first = ahead.get(&format!("{PATH}?limit=1")).await.json();
     let cursor = first["next"].as_str().unwrap().to_owned();
-    // The fake reads at HEIGHT whatever its applied height: only the latter decides.
+    // The fake's queries always report `HEIGHT`. Only its applied height decides whether it is
+    // behind.
     let behind = api();
     page(&behind, vec![], &[]);
     assert_eq!(behind.get(&format!("{PATH}?cursor={cursor}")).await.status, 200);

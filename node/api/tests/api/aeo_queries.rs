@@ -1,4 +1,4 @@
-//! What anyone with an account asks about authorizations.
+//! The queries about authorizations that every account may make.
 
 use axum::http::StatusCode;
 use precinto_api::{Consistency, Cursor};

@@ -1,4 +1,4 @@
-//! The audit trail: every read of records leaves a line, or is not answered.
+//! The audit trail: every read of records is recorded, or else refused.
 
 use std::time::Duration;
 
@@ -13,7 +13,8 @@ use crate::{
     support::{ADMIN, Api, OFFICER, api, unaudited_api, unknown_id},
 };
 
-/// Reads that are of no record: the ledger's public frame, the node, and one's own account.
+/// Paths that return no records, but public ledger data, the node's state or the caller's own
+/// account.
 const NOT_RECORDS: &[&str] = &[
     "/v1/agreements",
     "/v1/exchange",
@@ -59,7 +60,7 @@ const NOT_RECORDS: &[&str] = &[
     "/v1/users",
 ];
 
-/// The lines of a kind, once there are `count`.
+/// Waits until the trail has `count` entries of a kind, and returns them.
 pub(crate) async fn trail(api: &Api, kind: &str, query: &str, count: usize) -> Vec<Value> {
     for _ in 0..3_000 {
         let page = api.get(&format!("/v1/audit/{kind}?limit=100&{query}")).await.json();
@@ -219,7 +220,7 @@ async fn a_long_name_hides_nothing_that_comes_after_it() {
     assert_eq!(lines[1]["asked"]["refused"], "invalid-field");
 }
 
-/// Every read is either of no record or leaves a line: when no line can be taken, it is refused.
+/// While the trail accepts no entries, every route that returns records must refuse.
 #[tokio::test]
 async fn no_record_is_read_while_the_trail_takes_no_lines() {
     let api = unaudited_api(false);

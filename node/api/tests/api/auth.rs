@@ -96,7 +96,7 @@ async fn every_account_reads_but_only_officers_write() {
     ];
     for (path, complete) in forms {
         let path = format!("/v1/aeo/authorizations{path}");
-        // The role is checked first: nobody learns more than that it is missing.
+        // The role is checked first, so the caller learns only that the role is missing.
         let detail = api.post_as(AUDITOR, &path, complete).await.problem(403, "role-required");
         assert!(detail.contains("officer") && detail.contains("aldo"), "{detail}");
         api.post_as(AUDITOR, &path, json!({})).await.problem(400, "malformed-body");

@@ -1,4 +1,4 @@
-//! The Rust client against the interface, over a real socket: the shapes of both must agree.
+//! The Rust client against the HTTP API, over a real socket: their JSON types must agree.
 
 use std::{net::SocketAddr, sync::Arc, time::Duration};
 

@@ -1,4 +1,4 @@
-//! What auditors take away to execute it again.
+//! The downloads with which auditors re-execute the ledger.
 
 use precinto_protocol::hash::Hash;
 

@@ -1,4 +1,4 @@
-//! Documents and reference tables: what the Rust client asks for, and what the contracts are told.
+//! Documents and reference tables: the Rust client's requests, and the resulting contract calls.
 
 use std::time::Duration;
 
@@ -162,7 +162,7 @@ async fn a_document_is_shown_with_its_holder_and_its_goods() {
     };
     let places = vec![place(ON_ITS_WAY, vec![1]), place("br-rfb", vec![2])];
     api.node.answer("carnet", &CarnetAnswer { places });
-    // A block is committed between the two questions.
+    // A block is committed between the two queries.
     api.node.seen().heights = vec![HEIGHT - 1];
     let shown =
         client.detailed_document(FILE, Some(DAY_TEXT), Consistency::Linearizable).await.unwrap();
@@ -219,7 +219,7 @@ async fn tables_are_published_and_found() {
     api.node.answer("in-force", &Some(version.clone()));
     let found = client.table_in_force("common", "hs", Some(DAY_TEXT), None).await.unwrap();
     assert_eq!((found.digest, found.effective.as_str(), found.rows), (FILE, DAY_TEXT, 6939));
-    // The file is what the fake keeper has, and no other.
+    // The client accepts the fake's file only under its true digest.
     api.node.answer("digest", &VersionPage { items: vec![version.clone()], next: vec![] });
     assert_eq!(client.table_file("common", "hs", &sha256(&[&[0]])).await.unwrap(), [0]);
     assert!(client.table_file("common", "hs", &FILE).await.is_err());

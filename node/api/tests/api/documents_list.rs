@@ -1,4 +1,4 @@
-//! Lists of documents: what the contracts are asked, and what is left out.
+//! Lists of documents: the contract queries, and the filters.
 
 use precinto_protocol::{
     aeo::Date,
@@ -66,7 +66,7 @@ async fn documents_are_filtered_by_all_that_is_asked() {
     }
     let (held, _) = api.node.seen().queries.pop().unwrap();
     assert_eq!(cbor::decode::<HeldQuery>(&held.args).unwrap().holder, [5; 32]);
-    // The contract is not asked for what was issued before.
+    // The query's cursor skips the documents that were issued earlier.
     listed(&api, "from=2026-01-01").await;
     let (issued, _) = api.node.seen().queries.pop().unwrap();
     assert!(cbor::decode::<IssuedQuery>(&issued.args).unwrap().after.starts_with(b"i\0"));
@@ -88,7 +88,7 @@ async fn a_document_is_found_by_what_its_record_says() {
     let found = listed(&api, "text=ARROZ%20CO-2026-5512").await;
     assert_eq!(found[0]["document"], json!("ee".repeat(32)));
     assert!(listed(&api, "text=wheat").await.is_empty());
-    // What was never issued is no document yet.
+    // A record whose document was never issued is not listed.
     api.node.answer("document", &None::<DocumentAnswer>);
     assert!(listed(&api, "text=arroz").await.is_empty());
 }

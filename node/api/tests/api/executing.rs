@@ -1,5 +1,5 @@
-//! The contract `aeo` behind the fake node, on a ledger whose time a test sets. Without [`start`],
-//! the fake answers alone.
+//! The contract `aeo` behind the fake node, on a ledger whose time a test sets. Until a test calls
+//! [`start`], the fake node responds without the contract.
 
 use std::{cell::RefCell, collections::BTreeSet};
 
@@ -80,7 +80,7 @@ pub(crate) fn call(member: &str, call: &OfficerCall) -> Option<Outcome> {
     call_as(member, None, call)
 }
 
-/// The same for an officer for whom the member's node signs.
+/// Like [`call`], for an officer for whom the member's node signs.
 pub(crate) fn call_as(
     member: &str,
     officer: Option<OnBehalf>,
@@ -114,7 +114,8 @@ pub(crate) fn approve_all() {
     });
 }
 
-/// Has a party withhold an operator's benefits, or lift that, from a day on or else now.
+/// Records a party's decision to withhold an operator's benefits, or to lift a withholding. It
+/// takes effect on the day `from`, by default now.
 pub(crate) fn withhold(party: &str, operator: Hash, withholds: bool, from: Option<Date>) {
     let args = ChangeWithholding {
         operator,

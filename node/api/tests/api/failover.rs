@@ -1,5 +1,5 @@
-//! A client that moves between the nodes of its member, with the real contract. Another node is the
-//! same ledger and the same accounts without the journal of keys.
+//! A client that moves between the nodes of its member, with the real contract. The tests simulate
+//! another node with the same ledger and accounts, but without the journal of idempotency keys.
 
 use axum::http::Method;
 use precinto_api::CutOff;
@@ -71,8 +71,8 @@ async fn a_late_repetition_at_another_node_lifts_nothing() {
 async fn of_two_attempts_that_race_the_first_commits_and_is_reported() {
     let api = granted();
     interfere("suspend");
-    // The first attempt is learnt from a ledger of its own, and then executed just before the
-    // second.
+    // Capture the first attempt on a separate ledger, then execute it just before the second
+    // attempt.
     change(&api, "k", "reinstate").await;
     let (nonce, _) = api.node.seen().keyed.pop_first().unwrap();
     let (officer, first) = api.node.seen().calls[0].clone();

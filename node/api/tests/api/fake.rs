@@ -1,4 +1,4 @@
-//! A node for tests: remembers what it was asked and answers what the test put in.
+//! A fake node that records its requests, and returns the results that a test has set.
 
 mod calls;
 
@@ -39,14 +39,14 @@ pub(crate) const LOOKUP_KEY: [u8; 32] = [9; 32];
 pub(crate) const TIME_MS: u64 = 20_779 * aeo::DAY_MS;
 pub(crate) const TIN_MAX_LENGTH: usize = 17;
 pub(crate) const HEIGHT: u64 = 120;
-/// The node came by a snapshot of the block before.
+/// The first block of the fake node, which started from a snapshot of the previous block.
 pub(crate) const FIRST_BLOCK: u64 = 3;
-/// Each of the two files of evidence that it has.
+/// The content of both evidence files of the fake node.
 pub(crate) const EVIDENCE: &[u8] = b"signed twice";
-/// The only contract module that it has.
+/// The hash of the fake node's only contract module.
 pub(crate) const MODULE: Hash = Hash([8; 32]);
 
-/// Numbers that make the fake answer in a special way.
+/// Authorization numbers that trigger a special response of the fake node.
 pub(crate) const DUPLICATE: &str = "DUP";
 pub(crate) const QUEUE_FULL: &str = "FULL";
 pub(crate) const NEVER_FINAL: &str = "SLOW";
@@ -61,18 +61,18 @@ pub(crate) struct Seen {
     pub(crate) proofs: Vec<Vec<ProofOf>>,
     pub(crate) views: BTreeMap<TransactionId, TransactionView>,
     answers: BTreeMap<String, Vec<u8>>,
-    /// Heights of the next answers, the last one first; then [`HEIGHT`].
+    /// A stack of heights for the next query results. Once it is empty, [`HEIGHT`] applies.
     pub(crate) heights: Vec<u64>,
-    /// First height whose events it has.
+    /// The first height for which the node has events.
     pub(crate) first_height: u64,
     /// Whether the earlier blocks arrive as soon as somebody waits for them.
     pub(crate) backfills: bool,
     pub(crate) backlog: Backlog,
     /// The executed keyed calls.
     pub(crate) keyed: BTreeMap<Nonce, TransactionId>,
-    /// The times of the blocks that it lacks.
+    /// The times of the blocks that the node lacks.
     pub(crate) unseen: Option<std::ops::RangeInclusive<u64>>,
-    /// What happens on the ledger just before the next keyed calls.
+    /// An action that runs on the ledger just before the next keyed calls.
     pub(crate) before_keyed: Option<Interlude>,
     events: Vec<EventView>,
 }
@@ -114,7 +114,7 @@ impl FakeNode {
         self.seen.lock().unwrap()
     }
 
-    /// What `query` answers for `method`.
+    /// Sets the result that `query` returns for `method`.
     pub(crate) fn answer<T: minicbor::Encode<()>>(&self, method: &str, result: &T) {
         self.seen().answers.insert(method.into(), cbor::encode(result));
     }
@@ -126,12 +126,12 @@ impl FakeNode {
                 != cbor::encode(&aeo::withholding::EXTENDING_REVISION)
     }
 
-    /// Adds an event of a new block of its own.
+    /// Adds an event at a position, and announces its block.
     pub(crate) fn emit(&self, height: u64, index: u32, topic: &str) {
         self.emit_payload(Cursor { height, index }, topic, vec![0x80]);
     }
 
-    /// The same, with a payload.
+    /// Like `emit`, with a payload.
     pub(crate) fn emit_payload(&self, cursor: Cursor, topic: &str, payload: Vec<u8>) {
         self.seen().events.push(EventView {
             cursor,
@@ -181,7 +181,7 @@ impl FakeNode {
     }
 }
 
-/// What the channel began with: nobody and nothing.
+/// Returns an empty genesis.
 pub(crate) fn genesis() -> Genesis {
     Genesis {
         version: 1,
@@ -229,7 +229,7 @@ impl NodePort for FakeNode {
         ready(results)
     }
 
-    /// Endorses everything but what is no transaction, with a signature of nobody.
+    /// Adds a dummy endorsement to every item that decodes as a transaction.
     fn endorse_and_submit(
         &self,
         transactions: Vec<Vec<u8>>,
@@ -546,7 +546,7 @@ impl NodePort for FakeNode {
     }
 }
 
-/// Its receipts are the bytes of what was asked for.
+/// The fake receipts repeat the bytes of the request.
 impl TlogPort for FakeNode {
     fn receipt(&self, id: TransactionId) -> PortFuture<'_, Vec<u8>> {
         ready(match self.view(id).status {

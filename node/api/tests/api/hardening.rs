@@ -1,5 +1,5 @@
-//! What protects every endpoint: headers, inventory, unknown fields, errors that tell no internals,
-//! and clients that hold connections.
+//! Protections of every endpoint: security headers, the inventory of routes, refusal of unknown
+//! fields, errors without internal details, and timeouts for slow clients.
 
 use std::{net::SocketAddr, time::Duration};
 
@@ -44,7 +44,8 @@ async fn no_answer_may_be_cached_sniffed_or_read_by_another_origin() {
     assert_eq!(ids.len(), 4, "every request has an id of its own");
 }
 
-/// Every path is served because it is documented; the document itself is the exception.
+/// Every route is registered through the OpenAPI document, except the routes that serve the
+/// document.
 #[test]
 fn there_is_no_route_beside_the_documented_ones() {
     let router = include_str!("../../src/routes/mod.rs");
@@ -54,7 +55,7 @@ fn there_is_no_route_beside_the_documented_ones() {
     assert!(operations().len() >= 37);
 }
 
-/// Mass assignment: what a form does not name cannot be set.
+/// Prevents mass assignment: a request body cannot set an undeclared field.
 #[tokio::test]
 async fn every_form_refuses_fields_that_it_does_not_name() {
     let api = api();
@@ -62,7 +63,7 @@ async fn every_form_refuses_fields_that_it_does_not_name() {
     let forms = document["components"]["schemas"].as_object().unwrap().iter();
     let forms: Vec<_> = forms
         .filter(|(name, _)| name.ends_with("Form") || *name == "SubmitMany")
-        // A time, say, has no fields.
+        // Some schemas, such as that of a time, have no fields.
         .filter(|(_, schema)| schema["properties"].is_object())
         .map(|(name, schema)| (name, schema["additionalProperties"] == json!(false)))
         .collect();

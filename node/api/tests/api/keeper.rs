@@ -1,5 +1,5 @@
-//! A node that keeps records in memory, and believes that the ledger takes them all. What is to be
-//! withdrawn, a second person must approve.
+//! A fake record service that stores records in memory, and assumes that the ledger accepts them
+//! all. Withdrawals need four-eyes approval.
 
 use std::{
     sync::{Arc, Mutex},
@@ -31,7 +31,7 @@ use tokio::sync::watch;
 
 use crate::fake::TIME_MS;
 
-/// What every transaction of it is.
+/// The id of every transaction of the fake service.
 pub(crate) const TRANSACTION: TransactionId = TransactionId(Hash([3; 32]));
 
 pub(crate) struct FakeKeeper {
@@ -39,7 +39,7 @@ pub(crate) struct FakeKeeper {
     kept: Mutex<Vec<(Record, KeptRecord)>>,
     pending: Mutex<Vec<Pending>>,
     received: watch::Sender<u64>,
-    /// What owners are told of.
+    /// The reads that were recorded for the owners' access reports.
     pub(crate) reads: Mutex<Vec<Content>>,
     /// The numbers and legal names of Uruguay's authorizations, for the index of names.
     pub(crate) names: Mutex<Vec<(&'static str, &'static str)>>,
@@ -64,7 +64,7 @@ impl FakeKeeper {
 
     fn read(&self, record_type: RecordType, document: &str) -> Result<Record, Unfiled> {
         let schema = Schema::newest(record_type);
-        // Records tell of the past.
+        // Records must be dated in the past, so validate them at a time far in the future.
         let now_ms = TIME_MS + 100 * 365 * 86_400_000;
         self.checker.check(schema, document.as_bytes(), now_ms).map_err(Unfiled::Invalid)
     }

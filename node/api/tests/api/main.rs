@@ -1,5 +1,5 @@
-//! The interface over a node that is a test double: routing, accounts, problems, commands, queries,
-//! events, sessions, users, the audit trail, and the Rust client against it over a real socket.
+//! The HTTP API over a fake node: routing, accounts, problems, commands, queries, events, sessions,
+//! users and the audit trail. The Rust client is tested against it over a real socket.
 #![allow(clippy::unwrap_used, reason = "a failed unwrap is a failed test")]
 
 mod aeo;

@@ -70,7 +70,8 @@ async fn colleagues_do_not_overwrite_each_other() {
     let deleted = api.post(DELETE, json!({ "name": NAME, "follows": 2 })).await;
     assert_eq!(deleted.json(), json!({ "mappings": [] }));
     save(&api, SUPERVISOR, NAME, Some(2)).await.problem(409, "not-newest");
-    // The name returns, but not with a version that a colleague may still hold.
+    // The name can be reused, but gets a new version number, because a colleague may still hold the
+    // old one.
     assert_eq!(save(&api, OFFICER, NAME, None).await.json()["mappings"][0]["version"], 3);
 
     let lines = trail(&api, "accounts", "account=olga", 3).await;

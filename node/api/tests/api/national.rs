@@ -44,7 +44,7 @@ pub(crate) async fn send(api: &Api, request: &Value) {
     }
 }
 
-/// Plans rows as the master of statuses, sends all requests, and returns the plans.
+/// Plans rows and applies their statuses, sends all resulting requests, and returns the plans.
 pub(crate) async fn import(api: &Api, rows: &[Value], mut options: Value) -> Vec<Value> {
     options["rows"] = rows.into();
     options["statuses"] = "criteria".into();
@@ -57,7 +57,7 @@ pub(crate) async fn import(api: &Api, rows: &[Value], mut options: Value) -> Vec
     plans.clone()
 }
 
-/// Suspends what the rows lack, and returns the response about them.
+/// Suspends the authorizations that are missing from the rows, and returns the response.
 pub(crate) async fn suspend_missing(api: &Api, rows: &[Value], mut options: Value) -> Value {
     options["numbers"] = rows.iter().map(|it| it["number"].clone()).collect();
     options["suspend_missing"] = "criteria".into();
@@ -204,7 +204,8 @@ async fn a_successor_takes_the_place_of_a_mistyped_authorization() {
     assert_eq!(imported(&api, held(0, NEW, "valid")).await, "number-taken");
     executing::approve_all();
 
-    // Only a correction without a person's suspension lets the import grant the successor.
+    // The import grants a successor only after a correction, and only if no officer has suspended
+    // the authorization.
     let rows = [0, 1, 2].map(|it| held(it, NEW + it, "valid"));
     let plans = import(&api, &rows, json!({})).await;
     assert_eq!(Vec::from_iter(plans.iter().map(outcome)), ["new", "number-taken", "number-taken"]);
@@ -238,7 +239,8 @@ async fn an_undated_row_ends_only_a_suspension_that_an_import_made() {
     let suspension = json!({ "action": "suspend", "number": "N-0", "class": "security" });
     send(&api, &suspension).await;
     send(&api, &with(suspension.clone(), "number", "N-1")).await;
-    // The import replaces this scheduled suspension, which must not make it an import's.
+    // The import replaces this scheduled suspension, which must still count as an officer's
+    // decision.
     send(&api, &with(with(suspension, "number", "N-2"), "effective", "2026-08-01")).await;
     let end = json!({ "action": "reinstate", "number": "N-2", "class": "security" });
     send(&api, &with(end, "effective", "2026-09-01")).await;

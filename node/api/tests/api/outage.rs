@@ -1,4 +1,4 @@
-//! The list of problems, and the answers of a node that is cut off.
+//! The list of problems, and the responses of a node that is cut off.
 
 use std::{env, fmt::Write, fs, os::unix::fs::PermissionsExt, path::PathBuf, process::Command};
 

@@ -39,7 +39,7 @@ async fn bad_bodies_are_problems_that_say_where() {
     api.post_bytes(OFFICER, "/v1/transactions", "application/cbor", huge)
         .await
         .problem(413, "body-too-large");
-    // Deep nesting must not reach the stack's end.
+    // Deep nesting must not overflow the stack.
     let deep = "[".repeat(1_000_000).into_bytes();
     api.post_bytes(OFFICER, path, "application/json", deep).await.problem(400, "malformed-body");
 }

@@ -1,4 +1,4 @@
-//! Proof bundles in the place of answers.
+//! Queries that return proof bundles instead of JSON.
 
 use axum::http::{Method, header};
 use base64ct::{Base64, Encoding};

@@ -49,7 +49,7 @@ async fn records_are_filed_found_and_shown_as_they_were_written() {
     }
     let id = filed.json()["results"][1]["id"].as_str().unwrap().to_owned();
     let shown = api.get(&format!("{PATH}/{id}")).await;
-    // Numbers and their order are what was committed to.
+    // The commitment covers the exact numbers and their order, so the text must be unchanged.
     let expected: &RawValue = serde_json::from_str(COCAINE).unwrap();
     assert!(String::from_utf8(shown.body.clone()).unwrap().contains(expected.get()));
     assert_eq!(shown.json()["public"]["facts"]["finding"], "discrepancy");
@@ -232,7 +232,7 @@ async fn only_supervisors_drop_what_a_colleague_proposed_and_it_leaves_a_line() 
     assert_eq!(line["route"], "POST /v1/records/{type}/decline");
     assert_eq!(line["asked"]["id"], id);
 
-    // What is one's own one takes back in any role.
+    // The proposer can decline their own proposal in any role.
     let roles = json!({ "roles": ["officer", "supervisor"] });
     api.call(Method::PUT, ADMIN, "/v1/users/olga/roles", Some(roles)).await;
     let token = json!({ "name": "chief", "roles": ["supervisor"] });

@@ -16,7 +16,7 @@ use crate::support::{ADMIN, Answer, Api, OFFICER, api};
 
 pub(crate) const PASSWORD: &str = "correct horse battery";
 
-/// With a password for the officer.
+/// Builds the API, and sets a password for the officer.
 pub(crate) async fn api_with_password() -> Api {
     let api = api();
     reset(&api, "olga", PASSWORD).await;
@@ -40,7 +40,7 @@ async fn the_first_login_is_needed_until_an_enabled_account_has_a_password() {
 }
 
 pub(crate) async fn log_in_from(api: &Api, last: u8, name: &str, password: &str) -> Answer {
-    // As a socket that listens on IPv6, too, tells of it.
+    // A dual-stack socket reports an IPv4 peer as a mapped IPv6 address.
     let from = SocketAddr::from((Ipv4Addr::new(192, 0, 2, last).to_ipv6_mapped(), 4000));
     let request = Request::builder().method(Method::POST).uri("/v1/session");
     let request = request.header(header::CONTENT_TYPE, "application/json");
@@ -96,8 +96,8 @@ async fn wrong_unknown_disabled_and_without_password_are_the_same_answer() {
     assert_eq!(answers.len(), 1, "{answers:?}");
 }
 
-/// Guesses until that comes too early: the first delay is a second, which may pass while a busy
-/// machine computes a hash.
+/// Sends wrong passwords until one is throttled. That can take several tries: the first delay is
+/// one second, which may pass while a busy machine computes a hash.
 async fn guess_too_early(api: &Api, last: u8, name: &str) {
     for _ in 0..4 {
         let answer = log_in_from(api, last, name, "wrong").await;

@@ -41,7 +41,7 @@ async fn confirm(api: &Api, name: &str, number: &str) -> Answer {
     api.post(PATH, json!({ "name": name, "country": "UY", "number": number })).await
 }
 
-/// Returns the row of a name, as another account than the deciding one gets it.
+/// Checks a name and returns its row. The account differs from the one that confirms spellings.
 async fn check(api: &Api, name: &str) -> Value {
     let rows = json!({ "rows": [{ "name": name, "country": "URUGUAY (UY)" }] });
     api.post_as(SUPERVISOR, "/v1/aeo/check", rows).await.json()["rows"][0].clone()
@@ -64,7 +64,7 @@ async fn a_decision_holds_for_all_accounts_and_after_a_restart_until_it_is_delet
     assert_eq!((&row["match"], &row["confirmed"]), (&json!("name"), &decision));
     assert_eq!(row["authorization"]["number"], "N-0");
     assert_eq!(check(&api, "Lanaz del Este Ltda").await["match"], "similar");
-    // An account without names neither gets the decision nor ends it.
+    // An account that may not read names neither sees the confirmation nor removes it.
     let rows = json!({ "rows": [{ "name": "Lanaz del Este", "country": "UY" }] });
     assert_eq!(api.post_as(ADMIN, "/v1/aeo/check", rows).await.json()["rows"][0]["match"], "none");
     assert_eq!(api.get(PATH).await.json(), json!({ "spellings": [decision] }));

@@ -22,7 +22,7 @@ use tokio::net::TcpListener;
 
 pub(crate) const SECRET: &str = "client-secret";
 
-/// How the provider behaves, and what it has received.
+/// The scripted behaviour of the provider, and the data of its last requests.
 #[derive(Default)]
 pub(crate) struct Script {
     pub(crate) issuer: String,
@@ -33,7 +33,7 @@ pub(crate) struct Script {
     pub(crate) key: u8,
     /// Signs with another key, under the id of the published one.
     pub(crate) wrong_key: bool,
-    /// EdDSA if absent.
+    /// The signature algorithm; EdDSA by default.
     pub(crate) algorithm: Option<&'static str>,
     pub(crate) claims: Value,
     pub(crate) user_info: Value,

@@ -1,4 +1,4 @@
-//! Requests without a socket.
+//! Test support: builds the API, and sends requests to it without a socket.
 
 use std::sync::Arc;
 
@@ -40,10 +40,10 @@ pub(crate) struct Api {
     pub(crate) keeper: Arc<FakeKeeper>,
     pub(crate) governance: Arc<FakeGovernance>,
     pub(crate) router: Router,
-    /// What it tells of other channels.
+    /// Sets the additional channels that the API reports.
     pub(crate) channels: watch::Sender<FurtherChannels>,
     pub(crate) directory: TempDir,
-    /// Absent while the trail's lines are written.
+    /// The audit trail's writer; `None` once it runs on its own thread.
     pub(crate) writer: Option<TrailWriter>,
 }
 
@@ -65,7 +65,7 @@ pub(crate) fn api() -> Api {
     api_with(false)
 }
 
-/// Whether what a configuration may open to parties without an account is open.
+/// Builds the API. With `open`, the routes that a configuration can make public need no account.
 pub(crate) fn api_with(open: bool) -> Api {
     let mut api = unaudited_api(open);
     let writer = api.writer.take().unwrap();
@@ -73,7 +73,7 @@ pub(crate) fn api_with(open: bool) -> Api {
     api
 }
 
-/// With an audit trail that nobody writes.
+/// Builds the API without starting the audit trail's writer.
 pub(crate) fn unaudited_api(open: bool) -> Api {
     let directory = tempfile::tempdir().unwrap();
     let users = directory.path().join("users.json");
@@ -87,12 +87,12 @@ pub(crate) fn unaudited_api(open: bool) -> Api {
     start(Arc::new(FakeNode::new()), directory, open, None)
 }
 
-/// A node that was stopped and started again.
+/// Restarts the API with the same node and directory.
 pub(crate) fn again(api: Api) -> Api {
     again_with(api, None)
 }
 
-/// The same, with single sign-on as specified.
+/// Restarts the API with the specified single sign-on.
 pub(crate) fn again_with(api: Api, sso: Option<Sso>) -> Api {
     let Api { node, directory, router, writer, .. } = api;
     drop((router, writer));

@@ -1,4 +1,4 @@
-//! What is proven of the log in formats of others.
+//! Proofs about the log in standard formats.
 
 use axum::{
     body::Body,

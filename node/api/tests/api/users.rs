@@ -30,7 +30,7 @@ async fn an_account_lives_from_its_making_to_its_disabling_and_survives_a_restar
     let session = session["token"].as_str().unwrap();
     let roles = put(&api, "/v1/users/eva/roles", json!({ "roles": ["auditor", "supervisor"] }));
     assert_eq!(roles.await.json()["roles"], json!(["supervisor", "auditor"]));
-    // At once, in a session that began before.
+    // The new role applies immediately, even in an existing session.
     let trail = api.call(Method::GET, session, "/v1/audit/reads", None).await;
     assert_eq!(trail.status, StatusCode::OK);
     let gone = post(&api, "/v1/users/eva/disable", None).await.json();
@@ -71,7 +71,7 @@ async fn a_tokens_roles_are_of_the_accounts_and_it_ends_when_revoked() {
         json!({ "scheme": "aeo", "identifier": "X1", "number": "A", "class": "examination" });
     let act = api.post_as(token, "/v1/aeo/authorizations/suspend", form).await;
     act.problem(403, "role-required");
-    // What the account loses, its tokens lose.
+    // A token loses the roles that its account loses.
     put(&api, "/v1/users/olga/roles", json!({ "roles": ["officer"] })).await;
     can_audit().await.problem(401, "unauthorized");
     put(&api, "/v1/users/olga/roles", json!({ "roles": ["auditor"] })).await;

@@ -30,13 +30,13 @@ const PATIENCE: Duration = Duration::from_secs(20);
 /// Headers and body of a delivery.
 type Delivery = (HeaderMap, Vec<u8>);
 
-/// A national system that notes what it is told.
+/// A fake national system that records the deliveries.
 #[derive(Clone, Default)]
 struct Receiver {
     seen: Arc<Mutex<Vec<Delivery>>>,
-    /// Answers before the good ones, last first.
+    /// A stack of error statuses to return before the receiver accepts a delivery.
     bad: Arc<Mutex<Vec<StatusCode>>>,
-    /// Headers of every answer.
+    /// Headers of every response.
     headers: HeaderMap,
 }
 
@@ -204,7 +204,7 @@ async fn what_a_receiver_missed_arrives_after_a_restart_of_the_node() {
     tokio::spawn(async move { axum::serve(listener, router).await });
     assert_eq!(receiver.until(1).await, [[format!("{}-0", HEIGHT + 1)]]);
 
-    // And what was delivered is not sent again.
+    // Delivered events are not sent again.
     let delivered = async {
         while list(&api).await[0]["cursor"] != format!("{}-1", HEIGHT + 1) {
             tokio::time::sleep(Duration::from_millis(5)).await;

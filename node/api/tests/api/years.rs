@@ -39,16 +39,17 @@ struct Listed {
     is_corrected: bool,
 }
 
-/// What all lists so far say about an operator.
+/// The expected state of an operator after all lists so far.
 #[derive(Default)]
 struct Model {
     /// The first and the last day of each period.
     periods: Vec<(u32, u32)>,
-    /// The day from which the operator is out or in again, in the order of the lists.
+    /// The changes of status in the order of the lists: the day, and whether the operator is
+    /// ineligible from then on.
     out: Vec<(u32, bool)>,
-    /// The same for its consent.
+    /// Like `out`, for the absence of the operator's consent.
     silent: Vec<(u32, bool)>,
-    /// The same for Brazil's withholding.
+    /// Like `out`, for Brazil's withholding.
     withheld: Vec<(u32, bool)>,
     was_omitted: bool,
 }

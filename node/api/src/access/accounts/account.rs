@@ -15,11 +15,11 @@ use crate::access::{scope::Scope, sso::Person};
 /// Longest name of an account or token, in bytes.
 pub(crate) const MAX_NAME_BYTES: usize = 64;
 
-/// Tokens of one account: a token per program, and nobody runs more than a few.
+/// Maximum number of tokens of one account. Each application needs only one token.
 const MAX_TOKENS: usize = 16;
 
-/// What is stored of a bearer token: its SHA-256. A token has 256 random bits, so no slow hash is
-/// needed.
+/// Returns the SHA-256 of a bearer token, which the node stores instead of the token. A token has
+/// 256 random bits, so no slow hash is needed.
 pub fn token_digest(token: &str) -> Hash {
     sha256(&[token.as_bytes()])
 }
@@ -35,7 +35,7 @@ pub(crate) fn random_bytes<const N: usize>() -> [u8; N] {
     bytes
 }
 
-/// A person or program that may use this node's interface.
+/// A person or application that may use this node's HTTP API.
 #[serde_with::skip_serializing_none]
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -57,34 +57,36 @@ pub struct Account {
     pub(super) sso: Option<SsoIdentity>,
 }
 
-/// A long-lived bearer token of an account, for programs.
+/// A long-lived bearer token of an account, for applications.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ApiToken {
-    /// For people, unique within the account.
+    /// Human-readable name, unique within the account.
     pub(crate) name: String,
     #[serde(with = "hash_text")]
     pub(super) sha256: Hash,
-    /// What the token may do: of the account's roles. Empty for a restore token and a monitoring
-    /// token.
+    /// The token's roles: a subset of the account's roles. Empty for a restore token and a
+    /// monitoring token.
     #[serde(with = "role_names")]
     pub(crate) roles: BTreeSet<Role>,
-    /// When it was made, milliseconds since 1970.
+    /// Time of creation, Unix time in milliseconds.
     pub(crate) created_ms: u64,
-    /// When it ends, milliseconds since 1970; absent if it does not.
+    /// Time of expiry, Unix time in milliseconds; `None` if the token never expires.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) expires_ms: Option<u64>,
-    /// Whether it reads only the node's metrics, status and problems.
+    /// Whether the token can read only the node's metrics, status and problems.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) monitoring: bool,
 }
 
 impl Account {
-    /// A new account without password and tokens. The seed of its pseudonyms is drawn here and
-    /// never changes: without it past actions can no longer be attributed within the member.
+    /// Creates an account without a password or tokens.
+    ///
+    /// The seed of the account's pseudonyms is generated here and never changes. The member needs
+    /// that seed to attribute past actions to the account.
     ///
     /// # Errors
-    /// `account-invalid`.
+    /// [`AccountError::Invalid`] if the name or the roles are invalid.
     pub fn new(name: &str, roles: BTreeSet<Role>) -> Result<Account, AccountError> {
         let account = Account {
             name: name.to_owned(),
@@ -114,20 +116,21 @@ impl Account {
         Ok(account)
     }
 
-    /// Whether it logs in through the identity provider.
+    /// Whether the account logs in through the identity provider.
     pub(crate) fn uses_sso(&self) -> bool {
         self.sso.is_some()
     }
 
-    /// Its name, unique at this node.
+    /// Returns the account's name, which is unique at this node.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Gives it a token.
+    /// Adds a token to the account.
     ///
     /// # Errors
-    /// `account-invalid` if the token's name or roles are not as they must be.
+    /// [`AccountError::Invalid`] if the token's name is taken, its name or roles are invalid, or
+    /// the account has too many tokens.
     pub fn add_token(&mut self, token: ApiToken) -> Result<(), AccountError> {
         if self.tokens.iter().any(|other| other.name == token.name) {
             let detail = format!(
@@ -140,8 +143,8 @@ impl Account {
         self.check()
     }
 
-    /// The account's holder acting as `role`, as the ledger sees it: the pseudonym differs between
-    /// channels, so that they cannot be joined on it.
+    /// Returns the ledger identity of the account's holder when acting as `role`. The pseudonym
+    /// differs between channels, so it cannot link a person's actions across channels.
     pub fn on_behalf(&self, role: Role, channel: &Hash) -> OnBehalf {
         OnBehalf { pseudonym: self.pseudonym(channel), role }
     }
@@ -161,32 +164,28 @@ impl Account {
         tagged("precinto/keyed-call", &parts)
     }
 
-    /// What it may do.
     pub(crate) fn roles(&self) -> &BTreeSet<Role> {
         &self.roles
     }
 
-    /// Whether it cannot be used.
     pub(crate) fn is_disabled(&self) -> bool {
         self.disabled
     }
 
-    /// Whether it can log in.
     pub(crate) fn has_password(&self) -> bool {
         self.password.is_some()
     }
 
-    /// Its tokens.
     pub(crate) fn tokens(&self) -> &[ApiToken] {
         &self.tokens
     }
 
-    /// Returns the scope of its token with this digest.
+    /// Returns the scope of the account's token that has this digest.
     pub(crate) fn scope_of(&self, digest: &Hash) -> Option<Scope> {
         self.tokens.iter().find(|it| it.sha256 == *digest)?.scope()
     }
 
-    /// Whether it can use the role `admin` now, also while the identity provider is down.
+    /// Whether the account can use the role `admin` now, even if the identity provider is down.
     pub(super) fn administers(&self) -> bool {
         !self.disabled && !self.uses_sso() && self.roles.contains(&Role::Admin)
     }
@@ -219,7 +218,8 @@ impl Account {
 }
 
 impl ApiToken {
-    /// A new token and what is kept of it. `lives_ms` is how long it is good, for ever if absent.
+    /// Generates a token. Returns the secret text, and the entry that the node stores. Without
+    /// `lifetime_ms`, the token never expires.
     pub fn new(
         name: &str,
         roles: BTreeSet<Role>,
@@ -251,7 +251,8 @@ impl fmt::Debug for Account {
     }
 }
 
-/// Names stand in paths, logs and tables: letters, digits and `._-`.
+/// Checks that a name has only letters, digits and `._-`, because names appear in paths, logs and
+/// tables.
 fn check_name(name: &str) -> Result<(), AccountError> {
     let good = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
     let only_dots = name.bytes().all(|byte| byte == b'.');
@@ -274,7 +275,7 @@ fn check_roles(roles: &BTreeSet<Role>) -> Result<(), &'static str> {
     Ok(())
 }
 
-/// A hash as 64 hexadecimal characters.
+/// Serializes a hash as 64 hexadecimal characters.
 mod hash_text {
     use precinto_protocol::hash::Hash;
     use serde::{Deserialize, Deserializer, Serializer, de::Error};
@@ -288,7 +289,7 @@ mod hash_text {
     }
 }
 
-/// Roles by name.
+/// Serializes roles as a list of their names.
 pub(crate) mod role_names {
     use std::collections::BTreeSet;
 

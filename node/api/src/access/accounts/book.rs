@@ -10,13 +10,13 @@ use serde::{Deserialize, Serialize};
 
 use super::{Account, AccountError, ApiToken, SsoIdentity};
 
-/// Accounts of one node: more than any customs administration has people at one.
+/// Maximum number of accounts of a node: more than any customs administration needs.
 const MAX_ACCOUNTS: usize = 10_000;
 
 /// Version of the file's format.
 const VERSION: u32 = 1;
 
-/// The accounts file as it is written.
+/// The JSON structure of the accounts file.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Form {
@@ -24,21 +24,21 @@ struct Form {
     accounts: Vec<Account>,
 }
 
-/// The accounts by name, and their tokens by digest. A changed copy takes the place of the old one
-/// once it is on disk.
+/// The accounts by name, and their tokens by digest. A change is applied to a copy, which replaces
+/// the original once the copy is on disk.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Book {
     accounts: BTreeMap<String, Arc<Account>>,
-    /// Whose token it is. Looked up by digest: an attacker cannot choose digests, so the time it
-    /// takes tells nothing.
+    /// The account name for each token digest. An attacker cannot choose a digest, so the timing of
+    /// a lookup reveals nothing.
     tokens: BTreeMap<Hash, String>,
 }
 
 impl Book {
-    /// Of checked accounts.
+    /// Validates the accounts and indexes them.
     ///
     /// # Errors
-    /// Everything that is wrong with them, in words.
+    /// A message for each validation error.
     pub(super) fn new(accounts: Vec<Account>) -> Result<Book, Vec<String>> {
         let mut problems = Vec::new();
         let mut book = Book::default();
@@ -78,7 +78,7 @@ impl Book {
         Book::new(form.accounts)
     }
 
-    /// The text of an accounts file.
+    /// Returns the text of the accounts file.
     pub(super) fn to_json(&self) -> String {
         let accounts = self.accounts.values().map(|account| Account::clone(account)).collect();
         let form = Form { version: VERSION, accounts };
@@ -87,7 +87,6 @@ impl Book {
         text
     }
 
-    /// An account by name.
     pub(super) fn get(&self, name: &str) -> Option<&Arc<Account>> {
         self.accounts.get(name)
     }
@@ -97,7 +96,7 @@ impl Book {
         self.iter().find(|account| account.sso.as_ref() == Some(identity))
     }
 
-    /// All accounts by name.
+    /// Returns all accounts, sorted by name.
     pub(super) fn iter(&self) -> impl Iterator<Item = &Arc<Account>> {
         self.accounts.values()
     }
@@ -109,7 +108,7 @@ impl Book {
         Some((account, token))
     }
 
-    /// With a further account.
+    /// Adds an account, unless its name is taken or the set is full.
     pub(super) fn add(&mut self, account: Account) -> Result<(), AccountError> {
         if self.accounts.contains_key(&account.name) {
             return Err(AccountError::Exists(account.name));
@@ -123,7 +122,7 @@ impl Book {
         Ok(())
     }
 
-    /// With a change to one account. The last account that administers stays one.
+    /// Applies a change to one account. Fails if the change leaves no enabled local admin.
     pub(super) fn change<T>(
         &mut self,
         name: &str,

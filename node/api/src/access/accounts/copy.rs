@@ -18,7 +18,8 @@ impl Accounts {
         Ok(copy)
     }
 
-    /// Adds a copy, or gives an earlier copy of the same account its roles, tokens and status.
+    /// Adds a copy of an account. If the node has an earlier copy, updates that copy's roles,
+    /// tokens and status instead.
     pub(crate) async fn import(&self, copy: Account) -> Result<(), AccountError> {
         let name = copy.name.clone();
         let invalid = |detail: String| Err(AccountError::Invalid(detail));

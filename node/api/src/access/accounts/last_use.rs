@@ -5,10 +5,11 @@ use std::{collections::BTreeMap, path::PathBuf};
 use super::{Accounts, lock};
 use crate::{clock::now_ms, json_file};
 
-/// Name of the file beside the accounts, which change far less often.
+/// Name of the file. It is separate from the accounts file, which changes far less often.
 pub(super) const FILE: &str = "last-use.json";
 
-/// The file is written at an account's first use in each hour, so a restart forgets less than that.
+/// The file is written at an account's first use in each hour. After a restart, a stored time is
+/// therefore less than an hour too early.
 const STORED_EVERY_MS: u64 = 3_600_000;
 
 pub(super) struct LastUse {
@@ -26,7 +27,7 @@ impl LastUse {
 
     fn note(&mut self, account: &str, now_ms: u64) {
         let before_ms = self.times_ms.insert(account.to_owned(), now_ms);
-        // A node with a full disk still serves reads.
+        // A failed write is only logged, because a node with a full disk still serves reads.
         if before_ms.is_none_or(|it| it / STORED_EVERY_MS != now_ms / STORED_EVERY_MS)
             && let Err(error) = json_file::write(&self.file, &self.times_ms)
         {
@@ -36,7 +37,7 @@ impl LastUse {
 }
 
 impl Accounts {
-    /// Notes a login or a request of an account.
+    /// Records the time of an account's login or request.
     pub(crate) fn note_use(&self, account: &str) {
         lock(&self.0.last_use).note(account, now_ms());
     }

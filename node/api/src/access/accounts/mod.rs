@@ -43,7 +43,7 @@ use throttle::Throttle;
 
 use crate::clock::now_ms;
 
-/// Why an account could not be used or changed.
+/// The reason why an account could not be used or changed.
 #[derive(Debug, thiserror::Error)]
 pub enum AccountError {
     /// There is no such account.
@@ -55,10 +55,10 @@ pub enum AccountError {
     /// The account has no such token.
     #[error("the account has no token {0:?}")]
     UnknownToken(String),
-    /// Nobody could manage accounts any more.
+    /// The change would leave no admin who can manage accounts.
     #[error("{0:?} is the last enabled local account with the role `admin`")]
     LastAdmin(String),
-    /// A name or the roles are not as they must be.
+    /// A name or the roles are invalid.
     #[error("{0}")]
     Invalid(String),
     /// The identity provider manages the account's credentials and roles.
@@ -75,7 +75,7 @@ pub enum AccountError {
     /// Too many attempts failed: the next one is accepted after this time.
     #[error("too many failed login attempts; wait {} s", .0.as_secs() + 1)]
     Throttled(Duration),
-    /// Too many logins at once.
+    /// Too many logins are in progress.
     #[error("too many concurrent logins")]
     Busy,
     /// The accounts file could not be written: nothing changed.
@@ -86,38 +86,38 @@ pub enum AccountError {
 /// The accounts file cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
-    /// It cannot be read.
+    /// The file cannot be read.
     #[error("cannot read {}: {error}", .file.display())]
     Unreadable {
         /// The file.
         file: PathBuf,
-        /// Why.
+        /// The cause.
         error: io::Error,
     },
-    /// Its content is not as it must be.
+    /// The file's content is invalid.
     #[error("{}:\n  - {}", .file.display(), .problems.join("\n  - "))]
     Malformed {
         /// The file.
         file: PathBuf,
-        /// Everything that is wrong with it.
+        /// All validation errors.
         problems: Vec<String>,
     },
 }
 
-/// How a request showed whose it is.
+/// The credential with which a request authenticated.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Credential {
-    /// With the session of this digest, which ends after this time at the latest.
+    /// A session: the digest of its token, and its maximum remaining lifetime.
     Session(Hash, Duration),
-    /// With the account's token of this digest.
+    /// An API token, identified by its digest.
     Token(Hash),
 }
 
-/// An account in use.
+/// An authenticated use of an account.
 #[derive(Clone, Debug)]
 pub(crate) struct Login {
     pub(crate) account: Arc<Account>,
-    /// What this login may do: of the account's roles.
+    /// The roles of this login: a subset of the account's roles.
     pub(crate) roles: BTreeSet<Role>,
     pub(crate) by: Credential,
 }
@@ -143,7 +143,7 @@ pub struct Accounts(Arc<Shared>);
 struct Shared {
     file: PathBuf,
     book: RwLock<Arc<Book>>,
-    /// Held while the book is changed, so that changes follow each other.
+    /// Held during a change of the accounts, so that changes run one at a time.
     changing: Mutex<()>,
     sessions: Mutex<Sessions>,
     throttle: Mutex<Throttle>,
@@ -152,7 +152,7 @@ struct Shared {
     limits: SessionLimits,
 }
 
-/// The sessions of an account that a change ends, but for one.
+/// Selects the sessions that a change ends: all sessions of `account`, apart from `except`.
 struct End<'a> {
     account: &'a str,
     kept: Option<Hash>,
@@ -162,17 +162,17 @@ impl Accounts {
     /// Writes a new accounts file (mode 0600), for a node that is being set up.
     ///
     /// # Errors
-    /// If an account is not as it must be, or the file cannot be written.
+    /// If an account is invalid, or the file cannot be written.
     pub fn create(file: &Path, accounts: Vec<Account>) -> Result<(), AccountError> {
         let invalid = |problems: Vec<String>| AccountError::Invalid(problems.join("; "));
         let book = Book::new(accounts).map_err(invalid)?;
         file::replace(file, &book.to_json()).map_err(AccountError::File)
     }
 
-    /// The accounts of `file`, which this process owns from now on.
+    /// Loads the accounts from `file`, which this process owns from now on.
     ///
     /// # Errors
-    /// If the file cannot be read; with everything that is wrong with it.
+    /// If the file cannot be read or is invalid. The error lists all validation errors.
     pub fn open(file: &Path, limits: SessionLimits) -> Result<Accounts, OpenError> {
         let text = std::fs::read_to_string(file).map(Zeroizing::new);
         let text = text.map_err(|error| OpenError::Unreadable { file: file.into(), error })?;
@@ -190,7 +190,8 @@ impl Accounts {
         })))
     }
 
-    /// Whose bearer token this is, if it is in force. `is_activity` extends a session's idle time.
+    /// Returns the login for a bearer token, if the token is valid. If `is_activity` is set, a
+    /// session's idle timer restarts.
     pub(crate) fn authenticate(&self, token: &str, is_activity: bool) -> Option<Login> {
         let digest = token_digest(token);
         let now = Instant::now();
@@ -201,7 +202,7 @@ impl Accounts {
         self.login(digest, session).inspect(|it| self.note_use(it.account.name()))
     }
 
-    /// Whether this would still let a request pass. Does not count as use of a session.
+    /// Whether a credential is still valid. The check does not restart a session's idle timer.
     pub(crate) fn is_in_force(&self, by: &Credential) -> bool {
         let (Credential::Session(digest, _) | Credential::Token(digest)) = by;
         let session = lock(&self.0.sessions).get(digest, Instant::now());
@@ -233,7 +234,7 @@ impl Accounts {
     ///
     /// # Errors
     /// `WrongPassword`, `Throttled` or `Busy`. Unknown names, disabled accounts and accounts
-    /// without a password are answered like wrong passwords, after as long.
+    /// without a password get the same error as a wrong password, after the same time.
     pub(crate) async fn log_in(
         &self,
         name: &str,
@@ -242,8 +243,8 @@ impl Accounts {
     ) -> Result<NewSession, AccountError> {
         let stored = self.0.prove(name, password, source).await?;
         let mut sessions = lock(&self.0.sessions);
-        // A new password takes its place in the book before it ends sessions, so either it is seen
-        // here or it ends this one.
+        // A password change stores the new hash before it ends sessions. A concurrent change is
+        // therefore either visible here, or it ends this session afterwards.
         let book = self.0.book();
         let account = book.get(name).filter(|a| a.password.as_deref() == Some(stored.as_str()));
         let account = account.ok_or(AccountError::WrongPassword)?.clone();
@@ -255,7 +256,7 @@ impl Accounts {
         lock(&self.0.sessions).end(session);
     }
 
-    /// How long a session may be idle.
+    /// Returns the maximum idle time of a session.
     pub(crate) fn idle_limit(&self) -> Duration {
         self.0.limits.idle
     }
@@ -265,18 +266,16 @@ impl Accounts {
         self.0.book().get(name).is_some()
     }
 
-    /// All accounts by name.
+    /// Returns all accounts, sorted by name.
     pub(crate) fn list(&self) -> Vec<Arc<Account>> {
         self.0.book().iter().cloned().collect()
     }
 
-    /// An account.
     pub(crate) fn get(&self, name: &str) -> Result<Arc<Account>, AccountError> {
         let account = self.0.book().get(name).cloned();
         account.ok_or_else(|| AccountError::Unknown(name.to_owned()))
     }
 
-    /// Adds an account.
     pub(crate) async fn add(
         &self,
         name: &str,
@@ -290,7 +289,7 @@ impl Accounts {
         self.change(None, move |book| book.add(account)).await
     }
 
-    /// Gives an account other roles.
+    /// Replaces the roles of a local account.
     pub(crate) async fn set_roles(
         &self,
         name: &str,
@@ -318,7 +317,7 @@ impl Accounts {
         .await
     }
 
-    /// Gives an account another password, which ends its sessions.
+    /// Replaces an account's password, and ends the account's sessions.
     pub(crate) async fn reset_password(
         &self,
         name: &str,
@@ -361,8 +360,8 @@ impl Accounts {
         .await
     }
 
-    /// Gives an account a token; its text is told this once. `lives` is how long it is good, for
-    /// ever if absent.
+    /// Adds a token to an account. Returns the token's secret text, which cannot be retrieved
+    /// later. Without a `lifetime`, the token never expires.
     pub(crate) async fn add_token(
         &self,
         account: &str,
@@ -386,7 +385,6 @@ impl Accounts {
         .await
     }
 
-    /// Revokes a token.
     pub(crate) async fn revoke_token(&self, account: &str, name: &str) -> Result<(), AccountError> {
         let name = name.to_owned();
         self.change_one(account, None, move |account| {
@@ -410,8 +408,8 @@ impl Accounts {
         self.change(end, move |book| book.change(&name, change)).await
     }
 
-    /// Changes the book: on disk, then in force, then sessions end. Runs to its end even if the
-    /// request is given up.
+    /// Applies a change in three steps: writes the file, updates the accounts in memory, then ends
+    /// the selected sessions. All steps run even if the client disconnects.
     async fn change<T: Send + 'static>(
         &self,
         end: Option<End<'_>>,
@@ -448,14 +446,14 @@ impl Shared {
         Ok(self.hasher.place()?.hash(password).await)
     }
 
-    /// Checks that `password` is the account's, throttled; gives its stored hash.
+    /// Checks an account's password, subject to throttling, and returns the stored hash.
     async fn prove(
         &self,
         name: &str,
         password: Zeroizing<String>,
         source: IpAddr,
     ) -> Result<String, AccountError> {
-        // First the place: an attempt that is not made must not count as failed.
+        // Reserve a slot first: an attempt that is refused as `Busy` must not count as failed.
         let place = self.hasher.place()?;
         let begun = lock(&self.throttle).begin(name, source, Instant::now());
         begun.map_err(AccountError::Throttled)?;
@@ -471,7 +469,6 @@ impl Shared {
     }
 }
 
-/// What these locks guard is whole at every moment, so a panic elsewhere does not spoil it.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock()
 }

@@ -1,4 +1,4 @@
-//! Passwords: what is accepted, and how it is stored.
+//! The rules for passwords, and their hashing.
 
 use std::sync::Arc;
 
@@ -16,22 +16,22 @@ use super::{AccountError, account::random_bytes};
 const MEMORY_KIB: u32 = 19 * 1024;
 /// Passes over that memory.
 const PASSES: u32 = 2;
-/// Lanes.
+/// Argon2's degree of parallelism.
 const LANES: u32 = 1;
 const SALT_BYTES: usize = 16;
 
-/// Hashes computed at once: 38 MiB and two cores at most, so that logins exhaust neither.
+/// Maximum concurrent hashes. Logins can therefore use at most 38 MiB and two cores.
 const HASHES_AT_ONCE: usize = 2;
 
-/// Hashes computed or waited for; further logins are refused with `overloaded`. At some 30 ms each
-/// the last one waits for less than a second.
+/// Maximum hashes that are running or queued; further logins are refused with `overloaded`. A hash
+/// takes about 30 ms, so the last login in the queue waits less than a second.
 const HASHES_WAITING: usize = 32;
 
 /// Shortest password, in characters (NIST SP 800-63B asks for 8, and for 15 without a second
 /// factor; attempts are throttled here).
 pub(super) const MIN_PASSWORD_CHARS: usize = 12;
 
-/// Longest password, in bytes: any sentence, but no megabytes to hash.
+/// Longest password, in bytes. The limit allows a passphrase, and bounds the work of hashing.
 pub(super) const MAX_PASSWORD_BYTES: usize = 128;
 
 /// The commonest passwords that are long enough (from published lists), in lower case.
@@ -49,10 +49,10 @@ const COMMONEST: &[&str] = &[
     "aduana123456", "aduanas12345", "trustno1trustno1", "q1w2e3r4t5y6", "1234qwerasdf",
 ];
 
-/// Whether `password` may be the one of the account `name`.
+/// Checks that `password` is acceptable for the account `name`.
 ///
 /// # Errors
-/// The rule it breaks.
+/// `WeakPassword`, with the rule that the password breaks.
 pub(super) fn check(name: &str, password: &str) -> Result<(), AccountError> {
     let weak = |rule: String| Err(AccountError::WeakPassword(rule));
     let characters = password.chars().count();
@@ -74,7 +74,7 @@ pub(super) fn check(name: &str, password: &str) -> Result<(), AccountError> {
     Ok(())
 }
 
-/// Hashes and checks passwords, a bounded number at once, on threads that may block.
+/// Hashes and checks passwords on threads that may block, with limited concurrency.
 pub(super) struct Hasher {
     at_once: Arc<Semaphore>,
     waiting: Arc<Semaphore>,
@@ -88,17 +88,17 @@ impl Hasher {
         }
     }
 
-    /// A place in the queue.
+    /// Reserves a slot in the queue.
     ///
     /// # Errors
-    /// `Busy` if there is none.
+    /// `Busy` if the queue is full.
     pub(super) fn place(&self) -> Result<Place<'_>, AccountError> {
         let waiting = self.waiting.clone().try_acquire_owned().map_err(|_| AccountError::Busy)?;
         Ok(Place { hasher: self, waiting })
     }
 }
 
-/// A place in the queue for one hash.
+/// A slot in the queue for one hash.
 pub(super) struct Place<'a> {
     hasher: &'a Hasher,
     waiting: OwnedSemaphorePermit,
@@ -110,7 +110,8 @@ impl Place<'_> {
         self.run(move || hash(&password)).await
     }
 
-    /// Whether `password` is the one that was hashed. Takes as long if there is none.
+    /// Whether `password` matches the stored hash. Without a stored hash, the check takes the same
+    /// time and fails.
     pub(super) async fn matches(self, password: Zeroizing<String>, stored: Option<String>) -> bool {
         let exists = stored.is_some();
         let stored = stored.unwrap_or_else(decoy);
@@ -120,7 +121,8 @@ impl Place<'_> {
     async fn run<T: Send + 'static>(self, work: impl FnOnce() -> T + Send + 'static) -> T {
         let turn = self.hasher.at_once.clone().acquire_owned().await;
         let turn = turn.expect("the semaphore is never closed");
-        // The permits go along: a request that is given up does not make room for another hash.
+        // The blocking task owns the permits, so a cancelled request does not free them while its
+        // hash is still running.
         let work = move || (work(), drop((turn, self.waiting))).0;
         tokio::task::spawn_blocking(work).await.expect("hashing does not panic")
     }
@@ -146,9 +148,9 @@ fn decoy() -> String {
     format!("$argon2id$v=19$m={MEMORY_KIB},t={PASSES},p={LANES}${salt}${output}")
 }
 
-/// With the parameters that the stored hash names.
+/// Checks a password, with the Argon2 parameters of the stored hash.
 fn verify(password: &str, stored: &str) -> bool {
-    // No password has more; what is longer is not worth hashing.
+    // A longer password cannot match, so it is not hashed.
     if password.len() > MAX_PASSWORD_BYTES {
         return false;
     }

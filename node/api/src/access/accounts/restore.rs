@@ -18,9 +18,11 @@ pub struct RestoredAccounts {
     pub warnings: Vec<String>,
 }
 
-/// Disables accounts, and adds a token named `token_name` beside each valid token of `reissue`
-/// (digests by account name), with the same roles and expiry. The file is rewritten only if an
-/// account changes.
+/// Disables the accounts in `disable`, and issues replacement tokens.
+///
+/// `reissue` maps account names to token digests. For each of these tokens that is valid, the
+/// account gets an additional token named `token_name`, with the same roles and expiry. The file is
+/// rewritten only if an account changes.
 ///
 /// # Errors
 /// If the file cannot be read or written, or an account to disable is unknown or the last admin.
@@ -49,7 +51,7 @@ pub fn restore_accounts(
         let lives_ms = old.expires_ms.map(|end_ms| end_ms - now_ms);
         let (text, token) = ApiToken::new(token_name, old.roles.clone(), now_ms, lives_ms);
         let token = ApiToken { monitoring: old.monitoring, ..token };
-        // A refused change may leave the book half changed.
+        // Work on a copy, because a refused change may be partly applied.
         let mut changed = book.clone();
         match changed.change(name, |account| account.add_token(token)) {
             Ok(()) => {

@@ -9,25 +9,25 @@ use precinto_protocol::hash::Hash;
 
 use super::account::{new_token, token_digest};
 
-/// Sessions of one account: a few machines of one person. A further login ends the one that was
-/// used least recently.
+/// Maximum sessions of one account: enough for a person with several machines. A further login ends
+/// the account's least recently used session.
 const MAX_PER_ACCOUNT: usize = 8;
 
-/// Sessions in all, some hundred bytes each. A further login ends the one that was used least
-/// recently.
+/// Maximum sessions of the node, a few hundred bytes each. A further login ends the least recently
+/// used session.
 const MAX_SESSIONS: usize = 10_000;
 
-/// How long sessions live.
+/// The time limits of a session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SessionLimits {
-    /// Without a request.
+    /// Maximum time without a request.
     pub idle: Duration,
-    /// In all.
+    /// Maximum time since the login.
     pub absolute: Duration,
 }
 
 impl Default for SessionLimits {
-    /// Half an hour and a working day with its overtime.
+    /// Allows 30 idle minutes, and 12 hours in total, which covers a working day with overtime.
     fn default() -> SessionLimits {
         SessionLimits {
             idle: Duration::from_secs(30 * 60),
@@ -42,7 +42,7 @@ struct Session {
     used: Instant,
 }
 
-/// See the module. Keyed by the tokens' digests: the tokens are not kept.
+/// The sessions of a node, by token digest. The tokens themselves are not stored.
 pub(super) struct Sessions {
     limits: SessionLimits,
     sessions: BTreeMap<Hash, Session>,
@@ -53,7 +53,7 @@ impl Sessions {
         Sessions { limits, sessions: BTreeMap::new() }
     }
 
-    /// Begins a session; its token, and how long it lives at most.
+    /// Begins a session. Returns its token and its maximum lifetime.
     pub(super) fn begin(&mut self, account: &str, now: Instant) -> (String, Duration) {
         let limits = self.limits;
         self.sessions.retain(|_, session| session.rest(limits, now).is_some());
@@ -77,13 +77,13 @@ impl Sessions {
         }
     }
 
-    /// The account of a session that is in force, and how long it lives at most from now on.
+    /// Returns the account name and the maximum remaining lifetime of a valid session.
     pub(super) fn get(&self, digest: &Hash, now: Instant) -> Option<(String, Duration)> {
         let session = self.sessions.get(digest)?;
         Some((session.account.clone(), session.rest(self.limits, now)?))
     }
 
-    /// The same. Counts as use.
+    /// Like [`Sessions::get`], and also restarts the session's idle timer.
     pub(super) fn touch(&mut self, digest: &Hash, now: Instant) -> Option<(String, Duration)> {
         let session = self.sessions.get_mut(digest)?;
         let Some(rest) = session.rest(self.limits, now) else {
@@ -99,14 +99,14 @@ impl Sessions {
         self.sessions.remove(digest);
     }
 
-    /// Ends the sessions of an account but `kept`.
+    /// Ends all sessions of an account, apart from `except`.
     pub(super) fn end_others(&mut self, account: &str, kept: Option<&Hash>) {
         self.sessions.retain(|digest, session| session.account != account || Some(digest) == kept);
     }
 }
 
 impl Session {
-    /// How long it lives at most; `None` if it is over.
+    /// Returns the maximum remaining lifetime; `None` if the session has expired.
     fn rest(&self, limits: SessionLimits, now: Instant) -> Option<Duration> {
         let idle = now.saturating_duration_since(self.used);
         let rest = limits.absolute.checked_sub(now.saturating_duration_since(self.began))?;

@@ -24,7 +24,7 @@ impl Accounts {
         throttle.begin_sso(source, now).map(|()| now).map_err(AccountError::Throttled)
     }
 
-    /// Takes back an attempt that the provider has confirmed.
+    /// Stops counting an attempt as failed, after the provider has confirmed the login.
     pub(crate) fn forgive_sso(&self, source: IpAddr, began: Instant) {
         lock(&self.0.throttle).forgive_sso(source, began);
     }
@@ -61,8 +61,8 @@ impl Accounts {
 
     /// Begins a session, if the identity has an enabled account with a role.
     pub(crate) fn log_in_sso(&self, identity: &SsoIdentity) -> Option<NewSession> {
-        // A change is in the book before it ends sessions, so either it is seen here or it ends
-        // this session.
+        // A change of the account is stored before it ends sessions. A concurrent change is
+        // therefore either visible here, or it ends this session afterwards.
         let mut sessions = lock(&self.0.sessions);
         let account =
             self.of_identity(identity).filter(|it| !it.disabled && !it.roles.is_empty())?;

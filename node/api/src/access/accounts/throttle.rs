@@ -11,21 +11,22 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Failed attempts that cost an account no delay: a person who mistypes.
+/// The rule for each account. The first failures cause no delay, because people mistype.
 const ACCOUNT: Rule = Rule { free: 5, longest: Duration::from_secs(60) };
 
-/// The same per source: several people behind one address. The delay may grow longer than an
-/// account's, because locking a source out does not lock its account's owner out elsewhere.
+/// The rule for each source address, which several people may share. The delay may grow longer than
+/// an account's, because a person can still log in from another address.
 const SOURCE: Rule = Rule { free: 20, longest: Duration::from_secs(15 * 60) };
 
 /// First delay; it doubles with every further failure.
 const FIRST: Duration = Duration::from_secs(1);
 
-/// How long a failure counts. With the delays, this limits a key to about 70 failures.
+/// Time after which a failure no longer counts. Together with the delays, this limits the stored
+/// failures of an account or address to about 70.
 const FORGET: Duration = Duration::from_secs(60 * 60);
 
-/// Accounts and sources remembered, each a few kilobytes at most. Beyond it, whoever failed longest
-/// ago is forgotten.
+/// Maximum number of tracked accounts and addresses, each a few kilobytes at most. At the limit,
+/// the entry whose last failure is the oldest is dropped.
 const MAX_REMEMBERED: usize = 4_096;
 
 struct Rule {
@@ -34,10 +35,10 @@ struct Rule {
 }
 
 impl Rule {
-    /// How long to wait after the last of `failures`.
+    /// Returns the delay that follows this number of failures.
     fn delay(&self, failures: usize) -> Duration {
         let Some(beyond) = failures.checked_sub(self.free) else { return Duration::ZERO };
-        // 2^10 seconds are beyond the longest of both rules.
+        // 2^10 seconds already exceed the maximum delay of both rules.
         FIRST.saturating_mul(1 << beyond.min(10)).min(self.longest)
     }
 }
@@ -70,10 +71,10 @@ struct Failure {
 pub(super) struct Throttle(BTreeMap<Key, Vec<Failure>>);
 
 impl Throttle {
-    /// Begins an attempt.
+    /// Begins a login attempt.
     ///
     /// # Errors
-    /// How long to wait, if it comes too early; then it does not count.
+    /// The remaining delay, if the attempt comes too early. Such an attempt does not count.
     pub(super) fn begin(
         &mut self,
         account: &str,
@@ -162,7 +163,7 @@ impl Throttle {
 }
 
 fn network(source: IpAddr) -> IpAddr {
-    // One line of IPv6 is a network of 2^64 addresses.
+    // One IPv6 subscriber has a whole /64 network, so that network counts as one source.
     match source.to_canonical() {
         IpAddr::V6(address) => {
             IpAddr::V6(Ipv6Addr::from_bits(address.to_bits() & (u128::MAX << 64)))

@@ -16,12 +16,13 @@ use utoipa::ToSchema;
 use super::Gap;
 use crate::access::accounts::role_names;
 
-/// Longest line, in bytes: what is asked is clipped far below it.
+/// Longest line, in bytes. Request parameters are truncated, so real lines are far shorter.
 pub(super) const MAX_LINE_BYTES: usize = 16 * 1024;
 
-/// What begins the last member of every line, which holds the hash of all before it.
+/// The start of the last JSON field of every line. That field holds the hash of the line's
+/// preceding bytes.
 const HASH_MEMBER: &str = ",\"hash\":\"";
-/// Bytes of that member with a hash and what ends the line.
+/// Length of the hash field, including the hash and the closing brace of the line.
 const HASH_MEMBER_BYTES: usize = HASH_MEMBER.len() + 64 + "\"}".len();
 
 /// Kind of action that an audit trail entry records.
@@ -80,20 +81,20 @@ pub struct Entry {
     pub hash: String,
 }
 
-/// The end of the chain: where the next line goes on.
+/// The end of the hash chain, to which the next line links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Head {
     /// Number of the last line; 0 if there is none.
     pub seq: u64,
-    /// Its hash; zeros if there is none.
+    /// Hash of the last line; zeros if there is none.
     pub hash: Hash,
 }
 
 impl Head {
-    /// Before the first line.
+    /// The head of a trail that has no lines.
     pub const EMPTY: Head = Head { seq: 0, hash: Hash::ZERO };
 
-    /// The next line, with its line feed; this becomes the head after it.
+    /// Encodes `act` as the next line, with its line feed, and advances the head to that line.
     pub(super) fn append(&mut self, act: &Act) -> Vec<u8> {
         #[derive(Serialize)]
         struct Unhashed<'a> {
@@ -114,10 +115,10 @@ impl Head {
         line.into_bytes()
     }
 
-    /// Checks the line that follows this head (without its line feed) and goes on to it.
+    /// Checks the next line (without its line feed), and advances the head to that line.
     ///
     /// # Errors
-    /// What is wrong with the line.
+    /// The reason why the line is invalid.
     pub(super) fn follow(&mut self, line: &[u8]) -> Result<Entry, &'static str> {
         let entry: Entry =
             serde_json::from_slice(line).map_err(|_| "not a valid audit trail entry")?;
@@ -134,7 +135,8 @@ impl Head {
         Ok(entry)
     }
 
-    /// The head after a line that is taken as it is.
+    /// Returns the head after a line. Checks the line's own hash, but trusts its link to the
+    /// previous line.
     pub(super) fn after(line: &[u8]) -> Result<Head, &'static str> {
         let mut head = Head::before(line)?;
         head.follow(line)?;
@@ -155,15 +157,15 @@ fn line_hash(bytes: &[u8]) -> Hash {
     tagged("precinto/audit-line", &[bytes])
 }
 
-/// A trail is not whole.
+/// The reason why a trail failed verification.
 #[derive(Debug, thiserror::Error)]
 pub enum BrokenTrail {
-    /// A line is not what it must be.
+    /// A line is invalid.
     #[error("line {line}: {reason}")]
     Line {
         /// Number of the line in the file, from 1.
         line: u64,
-        /// What is wrong with it.
+        /// The reason why the line is invalid.
         reason: &'static str,
     },
     /// The file cannot be read.
@@ -171,12 +173,14 @@ pub enum BrokenTrail {
     Unreadable(#[from] std::io::Error),
 }
 
-/// Checks the lines of one file after `head`, which stands after them if they are whole. A file
-/// whose first line is not number 1 may be checked alone: then what it says of the line before is
-/// taken as it is. Adds the gaps that the file records to `gaps`.
+/// Verifies that the lines of one file continue `head`, and returns their number.
+///
+/// Advances `head` over the valid lines, and adds the gaps that the file records to `gaps`. If
+/// `head` is `None`, the first line's link to its predecessor is trusted, so a later file can be
+/// verified alone.
 ///
 /// # Errors
-/// The first line that is not what it must be.
+/// The first invalid line, or a read error.
 pub fn verify(
     mut file: impl BufRead,
     head: &mut Option<Head>,
@@ -261,7 +265,7 @@ pub(super) mod tests {
         let mut torn = whole.clone();
         torn[4].pop();
         refused(&torn, 5);
-        // A forger who makes hashes anew must do so to the end.
+        // A forger who recomputes one hash must also recompute all later hashes.
         let mut forged = whole;
         forged[1] = trail(1)[0].clone();
         refused(&forged, 2);

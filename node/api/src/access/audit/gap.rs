@@ -1,8 +1,8 @@
-//! The gap that a restore leaves in the trail: the old node's lines after the backup are not at its
-//! successor.
+//! The gap that a restore leaves in the trail: the new node lacks the lines that the old node wrote
+//! after the backup.
 //!
-//! The restore leaves a note beside the directory. The successor turns the note into its first
-//! line, in a new file.
+//! The restore writes a marker file beside the trail's directory. The new node turns the marker
+//! into its first line, in a new file.
 
 use std::{
     fs::File,
@@ -16,7 +16,8 @@ use utoipa::ToSchema;
 use super::{Act, Entry, Kind, entry::MAX_LINE_BYTES, file_name, files};
 use crate::json_file;
 
-/// The `route` of the line. No request has it, because it names no method.
+/// The `route` of the line that records a gap. A request's route always starts with an HTTP method,
+/// so the two cannot be confused.
 const ROUTE: &str = "restore";
 
 /// A period whose entries are missing, because a node was replaced.
@@ -25,7 +26,7 @@ const ROUTE: &str = "restore";
 pub struct Gap {
     /// The node whose entries are missing.
     pub old_node: u64,
-    /// Its successor.
+    /// The node that replaced `old_node`.
     pub node: u64,
     /// Time of the backup, Unix time in milliseconds; 0 if the successor got no trail.
     pub from_ms: u64,
@@ -36,24 +37,26 @@ pub struct Gap {
     pub seq: u64,
 }
 
-/// What is known before the successor starts.
+/// The content of the marker file: the facts about a node's replacement that are known before the
+/// new node starts.
 #[derive(Serialize, Deserialize)]
 pub struct Succession {
     /// The old node.
     pub old_node: u64,
-    /// Its successor.
+    /// The node that replaces `old_node`.
     pub node: u64,
     /// Time of the backup that had the trail; `None` if the operator is to copy the trail.
     pub backup_ms: Option<u64>,
 }
 
 impl Succession {
-    /// Leaves the note for the trail in `directory`.
+    /// Writes the marker file for the trail in `directory`.
     ///
     /// # Errors
-    /// If the note cannot be written.
+    /// If the file cannot be written.
     pub fn note(self, directory: &Path) -> io::Result<()> {
-        // A backup of a successor that never started has a note, whose gap begins earlier.
+        // If the backup is of a restored node that never started, a marker already exists. Keep its
+        // gap, which begins earlier.
         let pending = Succession::pending(directory)?;
         let succession = Succession { node: self.node, ..pending.unwrap_or(self) };
         json_file::write(&note_file(directory), &succession)
@@ -63,7 +66,8 @@ impl Succession {
         json_file::read(&note_file(directory))
     }
 
-    /// Returns the act of the line `seq`; `None` if the operator has copied the trail.
+    /// Returns the action that records the gap as line `seq`; `None` if the operator has copied the
+    /// trail, so that there is no gap.
     pub(super) fn act(&self, seq: u64, time_ms: u64) -> Option<Act> {
         let from_ms = if seq == 1 && self.backup_ms.is_none() { 0 } else { self.backup_ms? };
         let gap = Gap { old_node: self.old_node, node: self.node, from_ms, to_ms: time_ms, seq };

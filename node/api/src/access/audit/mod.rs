@@ -30,21 +30,21 @@ pub use gap::{Gap, Succession};
 pub(crate) use search::Search;
 pub use writer::TrailWriter;
 
-/// Acts that wait for the writer: what arrives during the sync of a slow disk, some hundred bytes
-/// each.
+/// Maximum number of actions that wait for the writer, a few hundred bytes each. The queue must
+/// hold all actions that arrive while a slow disk syncs.
 const QUEUE: usize = 8_192;
 
-/// Texts of what is asked are clipped to this many characters, so that no line grows beyond what is
-/// read back.
+/// Texts in request parameters are truncated to this many characters, so that every line stays
+/// short enough to be read back.
 const MAX_ASKED_CHARS: usize = 256;
 
 /// Lists are clipped to this many bytes of JSON, which hold the ids of a page of 100 records.
 const MAX_LIST_BYTES: usize = 3_500;
 
-/// How long a new chain counts as a problem.
+/// Time for which the node reports a restarted chain as a problem, in milliseconds.
 const RESTART_LASTS_MS: u64 = 86_400_000;
 
-/// The trail cannot take an act: what it tells of must not happen.
+/// The trail cannot record an action, so the action must be refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("the audit trail is temporarily not writable")]
 pub struct Unavailable;
@@ -52,12 +52,12 @@ pub struct Unavailable;
 /// The trail cannot be opened.
 #[derive(Debug, thiserror::Error)]
 pub enum TrailError {
-    /// Its directory or newest file cannot be used.
+    /// The trail's directory or newest file cannot be used.
     #[error("failed to open the audit trail in {}: {error}", .directory.display())]
     Io {
         /// The directory.
         directory: PathBuf,
-        /// Why.
+        /// The cause.
         error: io::Error,
     },
     /// The end of the newest file is not what the node wrote.
@@ -66,12 +66,12 @@ pub enum TrailError {
     Broken {
         /// The file.
         file: PathBuf,
-        /// What is wrong with its last line.
+        /// The reason why the file's last line is invalid.
         reason: &'static str,
     },
 }
 
-/// Takes acts. Clones share everything.
+/// The handle through which requests record their actions. Clones share one queue.
 #[derive(Clone)]
 pub struct Trail {
     acts: mpsc::SyncSender<Act>,
@@ -82,16 +82,18 @@ pub struct Trail {
 struct Shared {
     directory: PathBuf,
     head: Mutex<Head>,
-    /// The last write failed.
+    /// Whether the last write failed.
     failing: AtomicBool,
-    /// When a node that had run before began a new chain, Unix time in milliseconds; 0 if never.
+    /// Time at which the node found its trail missing and began a new chain, Unix time in
+    /// milliseconds; 0 if that never happened.
     restarted_ms: AtomicU64,
 }
 
 impl Trail {
-    /// Opens the trail in `directory`, which is made if it is not there. The writer must be run on
-    /// a thread of its own; it ends when every clone of the trail is gone. If the node `has_run`,
-    /// it must have a trail.
+    /// Opens the trail in `directory`, which is created if necessary.
+    ///
+    /// The caller must run the writer on its own thread. The writer stops when all clones of the
+    /// trail are dropped. If the node `has_run` before, a missing trail is reported as a problem.
     ///
     /// # Errors
     /// See [`TrailError`].
@@ -114,10 +116,10 @@ impl Trail {
         &self.gaps
     }
 
-    /// Takes an act, or says that it must not happen. Never waits.
+    /// Queues an action for the writer. Never blocks.
     ///
     /// # Errors
-    /// If the queue is full or lines cannot be written.
+    /// If the queue is full or lines cannot be written. The caller must then refuse the action.
     pub(crate) fn record(&self, act: Act) -> Result<(), Unavailable> {
         if self.shared.failing.load(Ordering::Relaxed) {
             return Err(Unavailable);
@@ -154,7 +156,6 @@ impl Trail {
         *self.shared.head()
     }
 
-    /// Where its files are.
     pub(crate) fn directory(&self) -> &Path {
         &self.shared.directory
     }
@@ -186,12 +187,13 @@ fn clipped(asked: Value) -> Value {
     }
 }
 
-/// Name of the file that begins with line `seq`; names sort as numbers do.
+/// Returns the name of the file that begins with line `seq`. The padding makes names sort in
+/// numeric order.
 fn file_name(seq: u64) -> String {
     format!("trail-{seq:020}.jsonl")
 }
 
-/// The trail's files by the number of their first line.
+/// Returns the number of the first line of each trail file, in ascending order.
 fn files(directory: &Path) -> io::Result<Vec<u64>> {
     let mut found = Vec::new();
     if !directory.try_exists()? {

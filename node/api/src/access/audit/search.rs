@@ -14,19 +14,19 @@ use serde_json::Value;
 
 use super::{Entry, Kind, entry::MAX_LINE_BYTES, file_name, files};
 
-/// Lines looked at for one answer: some hundred milliseconds of one core.
+/// Maximum lines examined for one page, which takes one core a few hundred milliseconds.
 const MAX_LOOKED_AT: usize = 50_000;
 
 /// Bytes of one read when searching backwards. Any whole line fits.
 const WINDOW_BYTES: u64 = 4 * MAX_LINE_BYTES as u64;
 
-/// Which lines.
+/// The conditions of a search in the audit trail.
 pub(crate) struct Search {
     pub(crate) kind: Kind,
     pub(crate) account: Option<String>,
-    /// Not before this time, milliseconds since 1970.
+    /// Earliest time, inclusive, Unix time in milliseconds.
     pub(crate) from_ms: u64,
-    /// Before this time.
+    /// Latest time, exclusive.
     pub(crate) to_ms: u64,
     pub(crate) limit: usize,
     /// If not empty, only lines that name one of these ids, lookup tags or authorizations
@@ -34,7 +34,7 @@ pub(crate) struct Search {
     pub(crate) subjects: Vec<String>,
 }
 
-/// A place in the trail: a file, by its first line, and a byte in it.
+/// A position in the trail: a file, identified by the number of its first line, and a byte offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub(crate) struct Position {
     file: u64,
@@ -59,10 +59,10 @@ impl FromStr for Position {
     }
 }
 
-/// A page.
+/// A page of matching entries.
 pub(crate) struct Found {
     pub(crate) entries: Vec<Entry>,
-    /// Where to go on; absent at the end of the trail.
+    /// The position at which the next page starts; `None` at the end of the trail.
     pub(crate) next: Option<Position>,
 }
 
@@ -85,7 +85,7 @@ impl Search {
             loop {
                 line.clear();
                 file.by_ref().take(MAX_LINE_BYTES as u64).read_until(b'\n', &mut line)?;
-                // Without an end it is being written: the rest of this file is for later.
+                // A line without a line feed is still being written, so stop reading this file.
                 if line.last() != Some(&b'\n') {
                     break;
                 }
@@ -94,7 +94,7 @@ impl Search {
                 }
                 looked_at += 1;
                 at.byte += line.len() as u64;
-                // A line that somebody broke is verification's to find.
+                // A damaged line is skipped. Verification reports it.
                 let entry = serde_json::from_slice::<Entry>(&line).ok();
                 entries.extend(entry.filter(|entry| self.matches(entry)));
             }

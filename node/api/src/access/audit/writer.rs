@@ -19,25 +19,25 @@ use super::{
 };
 use crate::clock::now_ms;
 
-/// A file that has grown to this is followed by a new one: small enough to look at and to copy.
+/// Size at which the writer starts a new file, so that each file is easy to inspect and to copy.
 const MAX_FILE_BYTES: u64 = 64 * 1024 * 1024;
 
-/// How often an idle writer checks whether its file is due to be closed, or is gone.
+/// Interval at which an idle writer checks whether its file is due to be closed, or is gone.
 const LOOK_EVERY: Duration = Duration::from_secs(10);
 
 const DAY_MS: u64 = 86_400_000;
 
-/// Acts written at once.
+/// Maximum number of actions in one write.
 const MAX_BATCH: usize = 512;
 
-/// Written lines are synced at least this often: what a power failure can cost.
+/// Written lines are synced at least this often, which bounds the loss in a power failure.
 const SYNC_EVERY: Duration = Duration::from_millis(500);
 
-/// How long written lines let others gather: whoever reads records then wakes nobody, which costs
-/// more than the line.
+/// Pause after a write, during which further actions accumulate. Requests then need not wake the
+/// writer thread, which costs more than writing a line.
 const GATHER: Duration = Duration::from_millis(2);
 
-/// Pause before a failed write is tried again: a full disk needs a person.
+/// Pause before a failed write is retried. A full disk lasts until the operator frees space.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
 /// Appends acts to the trail's files.
@@ -50,7 +50,7 @@ pub struct TrailWriter {
     bytes: u64,
     /// The UTC day of the last write, in days since 1970.
     day: u64,
-    /// Since when lines are written and not synced.
+    /// Time of the oldest write that is not synced yet.
     unsynced: Option<Instant>,
 }
 
@@ -82,8 +82,8 @@ impl TrailWriter {
             ),
             (None, Some(saved)) => Some(saved).filter(|it| it.seq + 1 == first),
             (None, None) if first == 1 => Some(Head::EMPTY),
-            // Made at a rotation, and nothing written since: the chain goes on from the file
-            // before.
+            // The newest file is still empty after a rotation, so the chain continues from the
+            // previous file.
             (None, None) => Some(before(&directory, first)?),
         };
         file.set_len(bytes).and_then(|()| sync_directory(&directory)).map_err(unusable)?;
@@ -126,7 +126,7 @@ impl TrailWriter {
                     self.write(act);
                     thread::sleep(GATHER);
                 }
-                // The next write repeats a failure, and reports it.
+                // An error can be ignored here: the next write meets the same error and reports it.
                 Err(RecvTimeoutError::Timeout) => drop(self.close_if_due()),
                 Err(RecvTimeoutError::Disconnected) => break,
             }
@@ -144,7 +144,8 @@ impl TrailWriter {
             lines.extend(head.append(&act));
         }
         while let Err(error) = self.append(&lines) {
-            // Reads are refused until it works again; these were promised and are kept.
+            // Refuse new reads until writing works again. The actions in `lines` were already
+            // accepted, so keep retrying them.
             if !self.shared.failing.swap(true, Ordering::Relaxed) {
                 tracing::error!(%error, "failed to write the audit trail; refusing reads");
             }
@@ -189,7 +190,7 @@ impl TrailWriter {
         sync_directory(directory)
     }
 
-    /// All of `lines`, or nothing.
+    /// Appends all of `lines`. If the write fails, removes the part that was written.
     fn append(&mut self, lines: &[u8]) -> io::Result<()> {
         self.close_if_due()?;
         self.day = now_ms() / DAY_MS;
@@ -202,7 +203,8 @@ impl TrailWriter {
         Ok(())
     }
 
-    /// After a failed sync nobody knows what is on disk: as everywhere in a node, the process ends.
+    /// Syncs the file, and stores the end of the chain. After a failed sync the disk's content is
+    /// unknown, so the process ends, as it does after any failed sync in a node.
     fn sync(&mut self) {
         self.file.sync_data().expect("the audit trail can be synced");
         self.unsynced = None;
@@ -256,8 +258,8 @@ fn sync_directory(directory: &Path) -> io::Result<()> {
     File::open(directory)?.sync_all()
 }
 
-/// Bytes up to the end of the last whole line, and that line. A line without an end was being
-/// written when the power failed.
+/// Returns the offset after the last complete line, and that line. A power failure can leave an
+/// incomplete line at the end of the file.
 fn last_line(file: &mut File) -> io::Result<(u64, Option<Vec<u8>>)> {
     let length = file.metadata()?.len();
     let start = length.saturating_sub(2 * MAX_LINE_BYTES as u64);
@@ -271,7 +273,8 @@ fn last_line(file: &mut File) -> io::Result<(u64, Option<Vec<u8>>)> {
     Ok((start + end as u64 + 1, Some(tail[begin..end].to_vec())))
 }
 
-/// The head at the end of the file before the one that begins with line `first`.
+/// Returns the head at the end of the previous file. `first` is the first line number of the
+/// current file.
 fn before(directory: &Path, first: u64) -> Result<Head, TrailError> {
     let unusable = |error| TrailError::Io { directory: directory.into(), error };
     let earlier = files(directory).map_err(unusable)?.into_iter().rfind(|file| *file < first);
@@ -425,7 +428,7 @@ mod tests {
         assert_eq!(verified(&directory).seq, QUEUE as u64, "what was taken is written");
     }
 
-    /// A disk without room: what was promised is kept, everything else is refused until there is.
+    /// On a full disk, accepted actions are retained, and new ones are refused until space is free.
     #[test]
     fn a_trail_that_cannot_be_written_refuses_and_recovers() {
         let root = tempfile::tempdir().unwrap();

@@ -11,7 +11,8 @@ use crate::{
     http::limits::SSO_ATTEMPT,
 };
 
-/// How long a repeated authentication may precede the start of its login, because clocks differ.
+/// Tolerance for clock skew: the provider's authentication time may precede the start of the login
+/// by this much.
 pub(super) const MAX_AUTHENTICATION_AGE: Duration = Duration::from_secs(60);
 
 pub(super) struct Attempt {
@@ -53,8 +54,8 @@ impl Attempt {
         Ok(attempt)
     }
 
-    /// Checks that the provider authenticated the person for this login. A user can remove that
-    /// request from the URL.
+    /// Checks that the provider authenticated the person again for this login. The authorization
+    /// URL requests that, but a user can edit the URL.
     pub(super) fn check_fresh(&self, auth_time: Option<&Value>) -> Result<(), &'static str> {
         let time = auth_time.and_then(|it| it.as_f64().or_else(|| it.as_str()?.parse().ok()));
         let time =

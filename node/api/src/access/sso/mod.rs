@@ -85,7 +85,7 @@ pub struct SsoError {
     reason: String,
 }
 
-/// Why a login did not yield a person. The texts contain no token, code or secret.
+/// The reason why a login failed. The texts contain no token, code or secret.
 #[derive(Debug, Clone)]
 pub(crate) enum Failure {
     /// The provider is unreachable or misconfigured.
@@ -102,7 +102,7 @@ struct Shared {
     settings: SsoSettings,
     provider: Provider,
     pseudonym_key: Zeroizing<[u8; 32]>,
-    /// Drawn at start, so a restart invalidates the logins in progress.
+    /// Generated at each start, so a restart invalidates the logins in progress.
     attempt_key: Zeroizing<[u8; 32]>,
     logins: Semaphore,
     /// The last failure of the provider, unless a login has succeeded since.

@@ -1,4 +1,4 @@
-//! From verified claims to an account name, roles and a pseudonym seed.
+//! Derives an account name, roles and a pseudonym seed from verified claims.
 
 use std::collections::BTreeSet;
 

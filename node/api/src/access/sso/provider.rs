@@ -26,10 +26,10 @@ use super::{
 };
 use crate::http::outbound::Outbound;
 
-/// The beginning of a refusal whose cause is the provider's own response.
+/// The message prefix of a refusal that is caused by the provider's response, not by the user.
 pub(super) const INVALID_TOKEN: &str = "the ID token is invalid";
 
-/// How long metadata and keys are cached.
+/// Time for which metadata and keys are cached.
 const CACHED: Duration = Duration::from_secs(10 * 60);
 
 /// Shortest interval between fetches after a failure, or because of an unknown key.

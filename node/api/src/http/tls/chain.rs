@@ -18,7 +18,7 @@ use rustls::{
 pub(crate) const UNSUPPORTED_SIGNATURE: &str = "is signed with an unsupported algorithm; ask the CA \
     for SHA-256 or SHA-384 with RSA, P-256 or P-384";
 
-/// A kind of defect in a pair that can be served nevertheless.
+/// A kind of defect that does not prevent serving a certificate and its key.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Defect {
     Dates,

@@ -1,7 +1,8 @@
 //! The HTTP server's certificate and key, which are reloaded while the node runs.
 //!
-//! A node starts with any pair that it can serve, because consensus does not depend on the
-//! certificate. A renewal must not make matters worse for clients ([`Identity::check_renewal`]).
+//! A node starts with any certificate and key that it can serve, even if they have defects, because
+//! consensus does not depend on them. A renewal must not add a defect
+//! ([`Identity::check_renewal`]).
 
 mod chain;
 
@@ -40,7 +41,7 @@ use crate::{FileKey, clock::now_ms};
 /// Time between two reads of the certificate and key files.
 const RELOAD_EVERY: Duration = Duration::from_secs(2);
 
-/// Time before its expiry from which a certificate is a problem.
+/// The node reports a problem when its certificate expires within this many seconds.
 const WARNING_SECONDS: i64 = 14 * 86_400;
 
 /// Size limit of each file.
@@ -168,7 +169,8 @@ impl Tls {
         }
     }
 
-    /// Compares contents, because modification times do not reveal a replaced symbolic link.
+    /// Reloads the files if their contents have changed. Modification times would not reveal a
+    /// replaced symbolic link.
     fn reload(&self) -> Result<(), TlsError> {
         let contents = Contents::read(&self.files, self.file_key.as_ref())?;
         if contents.digest() != self.current().digest {
@@ -184,7 +186,6 @@ impl Tls {
     }
 
     fn current(&self) -> MutexGuard<'_, Identity> {
-        // The value is replaced in one step, so a panic cannot leave it incomplete.
         self.current.lock()
     }
 }
@@ -202,10 +203,11 @@ struct Identity {
 }
 
 impl Identity {
-    /// Refuses a pair that is not valid now, or that adds a defect to a pair that has not expired.
+    /// Checks that `new` may replace this identity. The new certificate must be valid now. Unless
+    /// the current certificate has expired, the new one must not add a defect.
     ///
-    /// A defect of both pairs is tolerated: behind a proxy, for example, no certificate may ever
-    /// have the public name.
+    /// A defect that both have is tolerated: behind a proxy, for example, the certificates may
+    /// never have the public name.
     fn check_renewal(&self, new: &Identity, files: &TlsFiles) -> Result<(), TlsError> {
         let is_valid = self.expiry_s.unsigned_abs() >= now_ms() / 1000;
         for (defect, error) in &new.defects {

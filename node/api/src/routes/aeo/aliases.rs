@@ -119,7 +119,7 @@ pub(crate) async fn retire(
     run(&*node, officer, &wait, call("retire-alias", &RetireAlias { alias, operator })).await
 }
 
-/// As of when, and how fresh.
+/// The recorded time and the read consistency of a list of aliases.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

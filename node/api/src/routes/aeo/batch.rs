@@ -1,4 +1,4 @@
-//! Granting and changing many authorizations at once, each with its own result.
+//! Granting and changing many authorizations in one request, each with its own result.
 
 use std::sync::Arc;
 
@@ -89,7 +89,8 @@ pub(crate) async fn run(
     for row in form.rows {
         rows.push(read_row(&*node, row).await);
     }
-    // A row that is already applied may no longer pass the checks.
+    // A repeated request continues despite invalid rows, because a row that its first attempt
+    // applied may no longer pass the checks.
     let any_bad = rows.iter().any(Result::is_err) && !is_repetition();
     let results = if form.mode == BatchMode::Check || (form.mode == BatchMode::Strict && any_bad) {
         rows.into_iter().map(|row| not_submitted(row, form.mode)).collect()

@@ -44,7 +44,7 @@ use crate::{
     state::AppState,
 };
 
-/// Which benefit.
+/// The arrangement, parties, operator and times of an eligibility check.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -92,7 +92,7 @@ pub(crate) struct BenefitAnswer {
     /// Whether the operator is eligible for the benefit.
     due: bool,
     /// Reason code: `due` if the operator is eligible, otherwise the reason for ineligibility.
-    /// `withheld` means that only the member's withholding stands in the way.
+    /// `withheld` means that the member's withholding is the only obstacle.
     #[schema(example = "suspended")]
     reason: String,
     /// The reason as a human-readable sentence.
@@ -108,8 +108,8 @@ pub(crate) struct BenefitAnswer {
     /// Time at which the granting party was removed from the network, if it was, Unix time in
     /// milliseconds.
     party_left_ms: Option<u64>,
-    /// For the identifier of a branch that its company's authorizations cover: the identifier of
-    /// the head office, about which the decision and a proof are.
+    /// The identifier of the head office, if the request names a branch that its company's
+    /// authorizations cover. The decision and a proof then refer to the head office.
     head_office: Option<String>,
     #[serde(flatten)]
     as_of: AsKnown,
@@ -152,10 +152,12 @@ pub(crate) async fn benefit(
         }
         filters::check_member(&*node, field, Some(id)).await?;
     }
-    // The contract checks the arrangement's id, and its query provides the consistency.
+    // The result is unused. The query makes the contract validate the arrangement's id, and
+    // enforces the requested read consistency.
     let id = MraQuery { id: query.mra.clone() };
     let _: (Option<Mra>, _) = ask(&*node, "mra", &id, params.consistency).await?;
-    // The node decides, so that it agrees with the verifiers whichever module the network runs.
+    // The node computes the decision itself, so that it agrees with the verifiers whichever
+    // contract module the network runs.
     let written = (&*params.identifier, &operator);
     let identified = Identified::read(&state, &caller, written, &query.member, query.as_of).await?;
     let Identified { found, removals, as_of, .. } = &identified;
@@ -173,8 +175,8 @@ pub(crate) async fn benefit(
         "operator": query.tag.to_hex(), "partner": query.partner,
         "mra": mra.is_some().then_some(&query.mra),
     });
-    // An arrangement can refuse before any authorization is examined, and the proof still names the
-    // operator.
+    // Use all of the issuer's authorizations, not only the deciding one. The arrangement alone can
+    // rule out the benefit, and the proof must still name the operator.
     let of_issuer = reached.iter().filter(|it| it.authorization.member == query.partner);
     let keys: Vec<_> = of_issuer.clone().map(|it| key(&it.authorization)).collect();
     let has_names = params.names && params.proof.is_some_and(|it| it != ProofParam::Bare);
@@ -234,7 +236,8 @@ fn decide(
     answer.after_removals(query, removals.former())
 }
 
-/// Returns the identifier from whose listings a verifier derives the node's answer.
+/// Chooses the identifier to prove: one whose listings lead a verifier to the same decision as the
+/// node.
 fn subject<'a>(
     identified: &'a Identified,
     query: &BenefitQuery,

@@ -1,5 +1,5 @@
-//! The cancellation of a scheduled change: a change of the same time that repeats the status or
-//! terms before it.
+//! Cancels a scheduled change, by recording a second change with the same effective time that
+//! restores the earlier status or terms.
 
 use std::sync::Arc;
 

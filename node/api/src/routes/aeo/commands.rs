@@ -57,7 +57,8 @@ pub(crate) async fn amend(
     run(&*node, officer, &wait, form.read(&*node).await?).await
 }
 
-/// A route that changes an authorization's status: five that differ in name and meaning alone.
+/// Defines a route that changes an authorization's status. The five routes differ only in name,
+/// path, description and action.
 macro_rules! change {
     ($(#[$doc:meta])* $name:ident, $path:tt, $action:expr) => {
         $(#[$doc])*

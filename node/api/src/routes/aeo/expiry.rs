@@ -1,4 +1,5 @@
-//! The start of an expiry whose last day was recorded late, and the days that keep their status.
+//! The effects of a last day of validity that was recorded late: the true start of the expiry, and
+//! the periods that keep their earlier status.
 
 use precinto_protocol::aeo::{AsOf, Standing, StandingAuthorization, kept::KeptStatus, standing};
 use serde::Serialize;
@@ -7,9 +8,11 @@ use utoipa::ToSchema;
 use super::versions::History;
 use crate::{error::ApiError, ports::port::NodePort};
 
-/// Corrects `since_ms` in the results of the contract's queries. Every module dates an expiry from
-/// the end of the last day, also if that day took effect later. Modules before 0.6 can date
-/// `not-yet-valid` from after the time that was `asked`.
+/// Corrects `since_ms` in the results of the contract's queries, which can be wrong in two ways:
+///
+/// * Every contract module dates an expiry from the end of the last day of validity, even if the
+///   change of that day took effect later.
+/// * Modules before release 0.6 can date `not-yet-valid` from a time after the `requested` one.
 pub(in crate::routes) async fn date_statuses(
     node: &dyn NodePort,
     found: Vec<&mut StandingAuthorization>,
@@ -32,8 +35,8 @@ pub(in crate::routes) async fn date_statuses(
     Ok(())
 }
 
-/// A span of time whose status contradicts the last day of its period, because that day took effect
-/// only later. A change reaches back at most 366 days.
+/// A span of time whose status does not match the authorization's last day of validity, because the
+/// change of that day took effect only later. A change reaches back at most 366 days.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct KeptStatusAnswer {
     /// The status during the span: `valid` or `suspended` after the last day, or `expired` before

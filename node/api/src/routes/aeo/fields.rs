@@ -14,17 +14,17 @@ use crate::{
     routes::common::fields::{Wrong, bounded, named, set},
 };
 
-/// An identifier as a person writes it, with its lookup tag.
+/// An operator's validated identifier, with its lookup tag.
 #[derive(Debug)]
 pub(in crate::routes) struct Operator {
     pub(in crate::routes) scheme: Scheme,
-    /// Normalized.
+    /// The normalized identifier.
     pub(in crate::routes) identifier: String,
     pub(in crate::routes) tag: Hash,
 }
 
 impl Operator {
-    /// Checks and normalizes.
+    /// Validates and normalizes an identifier, and computes its lookup tag.
     pub(super) fn read(
         node: &dyn NodePort,
         scheme: &str,
@@ -45,7 +45,8 @@ impl Operator {
         Ok(Operator { scheme, identifier, tag })
     }
 
-    /// Refuses an RFC whose check digit does not fit: most such RFCs are typing errors.
+    /// Refuses a Mexican tax number (RFC) with a wrong check digit: most such numbers are typing
+    /// errors.
     pub(super) fn check_regular(&self) -> Result<(), Wrong> {
         self.scheme.normalize(&self.identifier).map(drop).map_err(|error| {
             let option = "`accept_irregular_rfc` (in the CLI: --accept-irregular-rfc)";
@@ -54,14 +55,14 @@ impl Operator {
         })
     }
 
-    /// The identifier in clear, if it is to be published.
+    /// Returns the identifier in plaintext, if it is to be published.
     pub(super) fn published(self, publish: bool) -> Option<PublicIdentifier> {
         let public = PublicIdentifier { scheme: self.scheme.name().into(), value: self.identifier };
         publish.then_some(public)
     }
 }
 
-/// One or more types, sorted. `AEOF` stands for both.
+/// Parses one or more AEO types, and sorts them. `AEOF` means both `AEOC` and `AEOS`.
 pub(super) fn types(names: &[String]) -> Result<Vec<AeoType>, Wrong> {
     let expand = |name: &String| match parse_types(name) {
         Some(types) => types.iter().map(ToString::to_string).collect(),
@@ -70,12 +71,12 @@ pub(super) fn types(names: &[String]) -> Result<Vec<AeoType>, Wrong> {
     set("types", &names.iter().flat_map(expand).collect::<Vec<String>>())
 }
 
-/// One or more roles, sorted.
+/// Parses one or more supply chain roles, and sorts them.
 pub(super) fn roles(names: &[String]) -> Result<Vec<SupplyChainRole>, Wrong> {
     set("roles", names)
 }
 
-/// An authorization number, normalized.
+/// Validates and normalizes an authorization number.
 pub(in crate::routes) fn number(text: &str) -> Result<String, Wrong> {
     normalize_number(bounded("number", text)?).ok_or_else(|| {
         let rule = format!(

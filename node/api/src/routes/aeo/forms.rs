@@ -27,7 +27,7 @@ use crate::{
     },
 };
 
-/// A reference of the member's own, in bytes.
+/// Maximum length of a member's reference for its decision, in bytes.
 const MAX_REFERENCE_BYTES: usize = 64;
 
 /// An authorization to grant.
@@ -72,7 +72,7 @@ pub(crate) struct CertifyForm {
 }
 
 impl CertifyForm {
-    /// The call of `certify`.
+    /// Validates the request body, and builds the contract call `certify`.
     pub(super) fn read(self, node: &dyn NodePort) -> Result<OfficerCall, ApiError> {
         let operator = Operator::read(node, &self.scheme, &self.identifier)?;
         if !self.accept_irregular_rfc {
@@ -144,14 +144,14 @@ pub(crate) struct AmendForm {
     /// authorization has another version, the request fails with `not-newest`.
     follows: Option<u32>,
     /// The terms in which this amendment may overwrite amendments that take effect later: `types`,
-    /// `roles`, `valid_until`, `consent`, `publish` or `record`. The loss of any other fails with
-    /// `later-amendment`.
+    /// `roles`, `valid_until`, `consent`, `publish` or `record`. If it would overwrite any other
+    /// term, the request fails with `later-amendment`.
     #[serde(default)]
     overwrite: Vec<String>,
 }
 
 impl AmendForm {
-    /// The call of `amend`.
+    /// Validates the request body, and builds the contract call `amend`.
     pub(super) async fn read(self, node: &dyn NodePort) -> Result<OfficerCall, ApiError> {
         let operator = specified_operator(node, self.scheme, self.identifier)?;
         let number = fields::number(&self.number)?;
@@ -232,7 +232,7 @@ pub(super) async fn own_authorization(
     Ok(by_number(node, query, consistency).await?.0.authorization)
 }
 
-/// [`Terms`] as they were written.
+/// The fields of [`Terms`] as the client sent them, before validation.
 struct Written {
     types: Vec<String>,
     roles: Vec<String>,
@@ -292,7 +292,7 @@ pub(crate) struct ChangeForm {
 }
 
 impl ChangeForm {
-    /// The call of `action`'s method.
+    /// Validates the request body, and builds the contract call for `action`.
     pub(super) async fn read(
         self,
         node: &dyn NodePort,
@@ -345,7 +345,8 @@ pub(crate) enum BatchRow {
     Annul(ChangeForm),
 }
 
-/// The call of a row. Each row is read by itself, so that a malformed one is that row's error.
+/// Builds the contract call for a row of a batch. Each row is parsed separately, so a malformed row
+/// does not fail the whole request.
 pub(in crate::routes) async fn read_row(
     node: &dyn NodePort,
     row: Value,
@@ -371,7 +372,7 @@ fn form<T: DeserializeOwned>(row: Map<String, Value>) -> Result<T, Wrong> {
     serde_json::from_value(Value::Object(row)).map_err(|error| Wrong::new("row", error.to_string()))
 }
 
-/// A call of the contract.
+/// Builds a call of the `aeo` contract.
 pub(super) fn call<T: Encode<()>>(method: &str, args: &T) -> OfficerCall {
     OfficerCall { contract: CONTRACT.into(), method: method.into(), args: cbor::encode(args) }
 }

@@ -1,8 +1,9 @@
-//! The calls of changes with their [`Guard`].
+//! Builds the calls that change an authorization, each with its [`Guard`]: the preconditions of the
+//! change.
 //!
-//! The contract checks the guard when it executes the change. A channel with an earlier module gets
-//! the same checks from this node's state, before the node signs; a change that commits between the
-//! two steps then goes unnoticed.
+//! The contract checks the guard when it executes the change. An earlier contract module has no
+//! guards, so the node makes the same checks against its own state before it signs. Those checks
+//! miss a change that commits between the check and the execution.
 
 use minicbor::Encode;
 use precinto_protocol::{
@@ -103,7 +104,8 @@ pub(super) async fn status_change(
 }
 
 fn guarded<T: Encode<()>>(action: Action, args: T, guard: Guard) -> OfficerCall {
-    // The node adds the version to a keyed change.
+    // A request with an idempotency key always needs the guard, because the node adds the version
+    // to it.
     if guard == Guard::default() && !is_keyed() {
         call(action.name(), &args)
     } else {
@@ -119,8 +121,8 @@ pub(crate) async fn revision(node: &dyn NodePort) -> Result<u32, ApiError> {
     }
 }
 
-/// Refuses an amendment that needs [`RENEWING_REVISION`]. An earlier module would say that the
-/// change is impossible.
+/// Refuses an amendment that needs [`RENEWING_REVISION`], with an error that asks for an upgrade.
+/// An earlier module would only report that the change is impossible.
 async fn check_renewing(node: &dyn NodePort, args: &Amend, guard: &Guard) -> Result<(), ApiError> {
     if guard.renews_from.or(guard.corrected_from).is_some() {
         return Err(outdated(

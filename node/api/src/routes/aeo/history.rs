@@ -29,7 +29,7 @@ use crate::{
     routes::common::{calls::ask, times},
 };
 
-/// Which authorization's history, and from where on.
+/// Selects one of an operator's authorizations, and a page of its history.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -51,7 +51,7 @@ pub(crate) struct OperatorHistoryParams {
     consistency: ConsistencyParam,
 }
 
-/// Which part of a history.
+/// Selects a page of an authorization's history.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -185,7 +185,7 @@ async fn history(
 }
 
 impl HistoryAnswer {
-    /// The answer, once the trail has its line.
+    /// Records the read in the audit trail, and returns the response.
     fn recorded(self, reading: Reading, operator: &Hash) -> Result<Json<HistoryAnswer>, ApiError> {
         let asked = json!({ "operator": operator.to_hex(), "history": true });
         reading.record(asked, self.as_of.height, self.entries.len())?;

@@ -47,14 +47,14 @@ use crate::{
     state::AppState,
 };
 
-/// Days that `ends_within_days` looks ahead at most: longer than any validity.
+/// Maximum value of `ends_within_days`: 100 years, which is longer than any validity.
 const MAX_DAYS: u32 = 36_525;
 
-/// How long a page waits for this node to reach the height that its cursor is of: nodes are some
-/// milliseconds apart.
+/// Maximum time that a request waits for this node to reach the cursor's height. Nodes are normally
+/// a few milliseconds apart.
 const CATCH_UP_WITHIN: Duration = Duration::from_secs(1);
 
-/// Which authorizations, and which page of them.
+/// The filters and the pagination of a list of authorizations.
 #[derive(Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -179,21 +179,22 @@ pub(in crate::routes) async fn next_change(
     Ok(times.into_iter().min())
 }
 
-/// Where a list stands: what a cursor carries.
+/// The state of a paginated list. Clients receive it as an opaque cursor.
 #[derive(Encode, Decode)]
 struct Place {
-    /// Digest of the parameters that the first page was asked with.
+    /// Digest of the parameters of the first page's request.
     #[n(0)]
     asked: u64,
-    /// Height that the first page was read at; 0 before.
+    /// Height at which the first page was read; 0 until then.
     #[n(1)]
     height: u64,
-    /// The two times; absent before the first page was read as of the present.
+    /// The effective and recorded times. For a list of the present, `None` until the first page is
+    /// read.
     #[n(2)]
     as_of: Option<aeo::AsOf>,
     #[n(3)]
     filter: ListFilter,
-    /// First last day of validity that is wanted.
+    /// Only authorizations whose last day of validity is on or after this date.
     #[n(4)]
     ends_from: Option<Date>,
     /// The contract's cursor.
@@ -205,7 +206,7 @@ struct Place {
 }
 
 impl Place {
-    /// The beginning, or where the cursor says.
+    /// Decodes the request's cursor, or creates the cursor of the first page.
     async fn read(node: &dyn NodePort, params: &ListParams) -> Result<Place, ApiError> {
         let Some(cursor) = &params.cursor else { return Place::first(node, params).await };
         let bad = || ApiError::parameter("cursor", "must be the `next` value of the previous page");
@@ -251,7 +252,7 @@ impl Place {
         Ok(Place { issuer_left, asked, height: 0, as_of, filter, ends_from, after: Vec::new() })
     }
 
-    /// Asks the contract for what comes next, and moves on.
+    /// Queries the contract for the next authorizations, and advances the cursor.
     async fn ask(
         &mut self,
         node: &dyn NodePort,
@@ -275,7 +276,7 @@ impl Place {
         Ok((page.items, at))
     }
 
-    /// For the audit trail: whose, and of which kind.
+    /// Returns the filters and the position, for the audit trail.
     fn asked(&self) -> serde_json::Value {
         let ListFilter { member, mra, .. } = &self.filter;
         json!({
@@ -313,7 +314,8 @@ impl ListParams {
         })
     }
 
-    /// Of the parameters that every page has in common; `None` if there are none of them.
+    /// Returns a digest of the parameters that all pages share; `None` if the request has none of
+    /// them.
     fn digest(&self) -> Option<u64> {
         let days = self.ends_within_days.map(|days| days.to_string());
         let common = [

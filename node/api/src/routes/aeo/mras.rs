@@ -177,7 +177,8 @@ pub(crate) async fn accept(
     let id = id(&mra).map_err(Wrong::parameter)?;
     let stored = node.state_value(aeo::CONTRACT, &[aeo::MRA, id.as_bytes()]);
     if let Some(found) = stored.and_then(|it| cbor::decode::<Mra>(&it.value).ok()) {
-        // The acceptance could have no other effect than to change the results for past days.
+        // With fewer than two remaining parties, an acceptance could only change the results for
+        // past days.
         let members = node.members().await?;
         if members.iter().filter(|it| found.terms.parties.contains(&it.id)).count() < 2 {
             return Err(ApiError::parameter(
@@ -222,7 +223,7 @@ pub(crate) async fn leave(
     run(&*node, supervisor, &wait, call("leave-mra", &args)).await
 }
 
-/// Which page of the arrangements.
+/// The pagination and the read consistency of the list of arrangements.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -295,7 +296,7 @@ fn with_removals(mut mra: Mra, former: &[FormerMember]) -> MraAnswer {
     answer
 }
 
-/// How fresh the answer must be.
+/// The read consistency and the proof format of a query for one arrangement.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

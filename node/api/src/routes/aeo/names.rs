@@ -73,12 +73,14 @@ impl Names {
         asked
     }
 
-    /// Counts the reads for the owners' access reports. If that fails, no name may be returned.
+    /// Records the reads for the owners' access reports. If that fails, drops all names, because an
+    /// unreported name must not be returned.
     pub(in crate::routes) async fn reported(self, state: &AppState, caller: &Caller) -> Names {
         self.report(state, caller).await.unwrap_or_default()
     }
 
-    /// The same for a result that depends on the names, and so fails with their report.
+    /// Records the reads for the owners' access reports, and fails if that is impossible. Use this
+    /// for a result that depends on the names.
     pub(in crate::routes) async fn report(
         self,
         state: &AppState,

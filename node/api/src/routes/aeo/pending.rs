@@ -85,14 +85,14 @@ pub(crate) async fn decline(
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<DecideForm>,
 ) -> Answer {
-    // Who proposed it may take it back, who could approve it may refuse it.
+    // An officer may withdraw a proposal, and a supervisor may reject one.
     let person = caller
         .acting_as(Role::Supervisor, &node.channel())
         .or_else(|_| caller.acting_as(Role::Officer, &node.channel()))?;
     run(&*node, person, &wait, form.read("decline")?).await
 }
 
-/// Which page of what is pending.
+/// The pagination and the options of the list of pending proposals.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

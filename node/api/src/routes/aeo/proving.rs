@@ -22,8 +22,9 @@ pub(super) fn named(operator: &Operator) -> Named {
 }
 
 impl Names {
-    /// Discloses the holders of some authorizations, each given by its issuer and number with the
-    /// text that named it. The reads must have been reported.
+    /// Discloses the names and identifiers of the holders of some authorizations. Each item has an
+    /// authorization's issuer and number, and the client's text that matched it. The caller must
+    /// already have reported the reads.
     pub(in crate::routes) async fn disclose<'a>(
         &self,
         state: &AppState,

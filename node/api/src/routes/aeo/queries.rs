@@ -42,7 +42,7 @@ use crate::{
     state::AppState,
 };
 
-/// As of when, and how fresh.
+/// The times, the read consistency and the response format of a lookup.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -75,7 +75,7 @@ impl AsOfParams {
         self.names && self.proof != Some(ProofParam::Bare)
     }
 
-    /// The times that are asked about.
+    /// Parses the requested effective and recorded times.
     fn as_of(&self) -> Result<Option<precinto_protocol::aeo::AsOf>, ApiError> {
         times::as_of(self.effective.as_deref(), self.known.as_deref())
     }
@@ -94,8 +94,9 @@ pub(crate) struct FoundOperatorsAnswer {
     /// the head office. The operators and a proof are then those of that identifier.
     #[serde(skip_serializing_if = "Option::is_none")]
     head_office: Option<String>,
-    /// How the identifier names an operator, as in a list check: `identifier`, `number`,
-    /// `other-identifier`, `ambiguous` or `none`. An ambiguous identifier has no `operators`.
+    /// Kind of match between the identifier and an operator, as in a list check: `identifier`,
+    /// `number`, `other-identifier`, `ambiguous` or `none`. An ambiguous identifier has no
+    /// `operators`.
     #[serde(rename = "match")]
     #[schema(required = false, example = "identifier")]
     matched: &'static str,
@@ -351,7 +352,7 @@ async fn prove_number(
     proof::answer(node, format, &name, Asked { subject, as_of, what, details }).await
 }
 
-/// The authorization of a number, or the problem that there is none.
+/// Looks up an authorization by its number. Fails with `unknown-authorization` if there is none.
 pub(super) async fn by_number(
     node: &dyn NodePort,
     mut query: NumberQuery,
@@ -365,7 +366,7 @@ pub(super) async fn by_number(
     Ok((found, at))
 }
 
-/// A member has not granted this number.
+/// Returns the error for a number that the member has not granted.
 pub(super) fn unknown_authorization(member: &str, number: &str, at: AsOf) -> ApiError {
     let detail = format!(
         "member {member:?} has no matching authorization {number:?} as of height {}",
@@ -374,7 +375,7 @@ pub(super) fn unknown_authorization(member: &str, number: &str, at: AsOf) -> Api
     ApiError::new(codes::UNKNOWN_AUTHORIZATION, detail)
 }
 
-/// An identifier in a path or query string.
+/// Parses an operator's identifier from a path or query string.
 pub(super) fn read_operator(
     node: &dyn NodePort,
     scheme: &str,

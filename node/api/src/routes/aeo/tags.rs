@@ -37,7 +37,7 @@ pub(crate) struct TagsAnswer {
 struct TagLookup {
     /// The tags of the identifier, and of the same number as a TIN or as a national tax number.
     own: Vec<String>,
-    /// For a branch, those of its head office. They count unless `own` finds a valid or suspended
+    /// For a branch, the tags of its head office. Use them unless `own` finds a valid or suspended
     /// authorization.
     head_office: Vec<String>,
 }

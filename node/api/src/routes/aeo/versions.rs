@@ -92,7 +92,8 @@ pub(crate) struct AuthorizationVersions {
     version: u32,
     /// One version for each entry of the history, oldest first.
     versions: Vec<AuthorizationVersion>,
-    /// The spans that a changed last day does not reach, in order. Show them after an amendment.
+    /// The spans of time that keep their earlier status, because a change of the last day of
+    /// validity does not reach back to them. They are in order. Show them after an amendment.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     kept: Vec<KeptStatusAnswer>,

@@ -41,10 +41,11 @@ pub(crate) struct EvaluationParams {
 /// The response has `from`, `until`, `cases`, `findings`, `warnings`, and for two models their
 /// `difference`. Each entry of `models` has a `verdict`, the `evaluation` and `threats` of a card,
 /// and the `months` and `calibration` of the `random` and of the `selected` controls. `holdout` is
-/// true if the model was trained on the cases, so that the model of its card's test stood in.
+/// true if the model was trained on the cases; the node then tests the holdout model that produced
+/// the card's evaluation instead.
 ///
-/// A test that takes longer than 15 seconds continues after the retryable error
-/// `evaluation-running`.
+/// If a test takes longer than 15 seconds, the request fails with the retryable error
+/// `evaluation-running`, and the test continues.
 #[utoipa::path(
     get, path = "/v1/analytics/evaluation", operation_id = "evaluate_models", tag = "analytics",
     params(EvaluationParams),

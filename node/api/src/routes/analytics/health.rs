@@ -13,7 +13,7 @@ use crate::{
     state::AppState,
 };
 
-/// Tells whether a risk model still works, and whether its training data may still be used.
+/// Reports whether a risk model still works, and whether its training data may still be used.
 ///
 /// After a start, the node first reads all usable results; until then it responds with
 /// `rates-loading`.

@@ -1,4 +1,4 @@
-//! The purpose-bound read of control results.
+//! Lists the control results that may be used to train risk models.
 
 use axum::{Json, extract::State};
 use precinto_protocol::agreements::{RecordRef, reading::Content};
@@ -20,10 +20,10 @@ use crate::{
     state::AppState,
 };
 
-/// Most results on a page.
+/// Maximum number of results on a page.
 const MAX_RESULTS: usize = 1000;
 
-/// A page of training data.
+/// Selects a page of training data.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

@@ -13,7 +13,7 @@ use crate::{
 
 pub(in crate::routes) type Answer = Result<TransactionAnswer, ApiError>;
 
-/// Runs a query of the contract `aeo`: its result, and the state it was read from.
+/// Runs a query of the contract `aeo`. Returns the result, and the state from which it was read.
 pub(in crate::routes) async fn ask<Q, T>(
     node: &dyn NodePort,
     method: &str,
@@ -27,7 +27,7 @@ where
     ask_contract(node, (CONTRACT, method), query, consistency).await
 }
 
-/// The same of any contract: its name, and that of the query.
+/// Like [`ask`], for any contract.
 pub(in crate::routes) async fn ask_contract<Q, T>(
     node: &dyn NodePort,
     (contract, method): (&str, &str),
@@ -46,8 +46,10 @@ where
     Ok((result, AsOf::new(node, answer.height, answer.time_ms)))
 }
 
-/// Has the node sign and submit a call for the officer. The handlers check the role before the
-/// form, so that nobody learns more than that it is missing.
+/// Makes the node sign and submit a call for the officer, and waits as requested.
+///
+/// Handlers check the role before they validate the fields, so that a caller without the role
+/// learns only that the role is missing.
 pub(in crate::routes) async fn run(
     node: &dyn NodePort,
     officer: OnBehalf,

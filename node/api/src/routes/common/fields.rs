@@ -1,5 +1,5 @@
-//! Readers of the fields in bodies, paths and query strings. A contract checks everything again;
-//! these readers report a mistake immediately, with the name of the field.
+//! Parsers for the fields in bodies, paths and query strings. The contract checks everything again,
+//! but these parsers report a mistake immediately, with the name of the field.
 
 use std::{collections::BTreeSet, str::FromStr};
 
@@ -15,11 +15,11 @@ use crate::{
     http::limits::{DEFAULT_PAGE, MAX_PAGE},
 };
 
-/// Text of a field, in bytes: more than anything that is meant, so that nothing larger is searched
-/// or repeated to the client.
+/// Maximum length of a field's text, in bytes. It exceeds every valid value, and bounds the text
+/// that the node searches or repeats in an error.
 const MAX_TEXT_BYTES: usize = 128;
 
-/// A field that is not what it must be.
+/// A validation error of one field or parameter.
 #[derive(Debug)]
 pub(in crate::routes) struct Wrong {
     name: &'static str,
@@ -46,25 +46,25 @@ impl Wrong {
         Wrong::new("identifier", error.to_string()).because(cause)
     }
 
-    /// What it must be, for people.
+    /// Returns the human-readable rule that the value breaks.
     pub(in crate::routes) fn into_rule(self) -> String {
         self.rule
     }
 
-    /// The same, as a parameter of path or query.
+    /// Converts to the API error for a path or query parameter.
     pub(in crate::routes) fn parameter(self) -> ApiError {
         ApiError::parameter(self.name, self.rule).because(self.cause)
     }
 }
 
-/// As a field of the body.
+/// Converts to the API error for a field of the request body.
 impl From<Wrong> for ApiError {
     fn from(wrong: Wrong) -> ApiError {
         ApiError::field(wrong.name, wrong.rule).because(wrong.cause)
     }
 }
 
-/// A value that has a name.
+/// Parses an enum value from its name. The error suggests similar names.
 pub(in crate::routes) fn named<T: FromStr<Err = UnknownName>>(
     name: &'static str,
     text: &str,
@@ -79,7 +79,7 @@ pub(in crate::routes) fn named<T: FromStr<Err = UnknownName>>(
     })
 }
 
-/// The same of what may be absent.
+/// Like [`named`], for an optional field.
 pub(in crate::routes) fn optional<T: FromStr<Err = UnknownName>>(
     name: &'static str,
     text: Option<&str>,
@@ -87,7 +87,8 @@ pub(in crate::routes) fn optional<T: FromStr<Err = UnknownName>>(
     text.map(|text| named(name, text)).transpose()
 }
 
-/// At least one name, each once, in the order of the protocol.
+/// Parses a non-empty list of names. Returns the values without duplicates, in the protocol's
+/// order.
 pub(in crate::routes) fn set<T: FromStr<Err = UnknownName> + Ord>(
     name: &'static str,
     names: &[String],
@@ -99,7 +100,7 @@ pub(in crate::routes) fn set<T: FromStr<Err = UnknownName> + Ord>(
     Ok(set.into_iter().collect())
 }
 
-/// A calendar date.
+/// Parses a date in the format `YYYY-MM-DD`.
 pub(in crate::routes) fn date(name: &'static str, text: &str) -> Result<Date, Wrong> {
     let text = bounded(name, text)?;
     Date::parse(text).ok_or_else(|| {
@@ -111,12 +112,12 @@ pub(in crate::routes) fn date(name: &'static str, text: &str) -> Result<Date, Wr
     })
 }
 
-/// A hash in hexadecimal.
+/// Parses a hash in hexadecimal.
 pub(in crate::routes) fn hash(name: &'static str, text: &str) -> Result<Hash, Wrong> {
     text.parse().map_err(|error| Wrong::new(name, format!("{error}")))
 }
 
-/// Text that is not larger than anything that is meant.
+/// Checks that a text has at most [`MAX_TEXT_BYTES`] bytes.
 pub(in crate::routes) fn bounded<'a>(name: &'static str, text: &'a str) -> Result<&'a str, Wrong> {
     if text.len() <= MAX_TEXT_BYTES {
         Ok(text)
@@ -129,7 +130,7 @@ pub(in crate::routes) fn bounded<'a>(name: &'static str, text: &'a str) -> Resul
     }
 }
 
-/// Size of a page.
+/// Validates the requested page size, or returns the default.
 pub(in crate::routes) fn read_limit(limit: Option<u32>) -> Result<u32, ApiError> {
     match limit.unwrap_or(DEFAULT_PAGE) {
         limit @ 1..=MAX_PAGE => Ok(limit),

@@ -27,7 +27,8 @@ pub(crate) enum TimeForm {
     Text(String),
 }
 
-/// When a change takes effect; left open, the ledger's clock says, not this node's.
+/// Parses the effective time of a change. Returns `None` if the client omitted it, so that the
+/// ledger's time applies and not this node's clock.
 pub(in crate::routes) fn takes_effect(form: Option<&TimeForm>) -> Result<Option<u64>, Wrong> {
     let name = "effective";
     let effective_ms = match form {
@@ -41,9 +42,10 @@ pub(in crate::routes) fn takes_effect(form: Option<&TimeForm>) -> Result<Option<
     Ok(Some(effective_ms))
 }
 
-/// The two times of a question; `None` for the present. What was effective is asked as of the time
-/// that `known` names unless `effective` says otherwise; what is known is all that is recorded
-/// unless `known` says otherwise.
+/// Parses the effective time and the recorded time of a query; `None` if both are absent, which
+/// means the present.
+///
+/// `effective` defaults to the value of `known`. Without `known`, the query uses all recorded data.
 pub(in crate::routes) fn as_of(
     effective: Option<&str>,
     known: Option<&str>,
@@ -51,7 +53,7 @@ pub(in crate::routes) fn as_of(
     both(("effective", effective), known).map_err(Wrong::parameter)
 }
 
-/// The same for the fields `date` and `known` of a request body.
+/// Like [`as_of`], for the fields `date` and `known` of a request body.
 pub(in crate::routes) fn in_body(
     date: Option<&str>,
     known: Option<&str>,
@@ -70,20 +72,20 @@ fn both(
     let known_ms = asked(("known", known))?;
     Ok(effective_ms.or(known_ms).map(|effective_ms| aeo::AsOf {
         effective_ms,
-        // Nothing is recorded later than the state that is read.
+        // `u64::MAX` selects everything in the state that is read.
         recorded_ms: known_ms.unwrap_or(u64::MAX),
     }))
 }
 
-/// The last millisecond that counts for what was known; everything if absent.
+/// Parses the parameter `known` as the latest recorded time to include; `u64::MAX` if it is absent.
 pub(in crate::routes) fn known(text: Option<&str>) -> Result<u64, ApiError> {
     Ok(as_of(None, text)?.map_or(u64::MAX, |as_of| as_of.recorded_ms))
 }
 
-/// The last millisecond that a time of a question stands for.
+/// Parses the time of a query as Unix time in milliseconds. A date means its last millisecond.
 ///
 /// # Errors
-/// What is wrong with it, for people.
+/// A human-readable description of the mistake.
 pub fn read_time(text: &str) -> Result<u64, String> {
     read("time", text).map(Time::last_ms).map_err(Wrong::into_rule)
 }
@@ -115,7 +117,7 @@ fn read(name: &'static str, text: &str) -> Result<Time, Wrong> {
     }
 }
 
-/// Up to the end of the year 9999: later times have no text form.
+/// Refuses a time after the year 9999, which could not be formatted as text.
 fn in_range(name: &'static str, time_ms: u64) -> Result<u64, Wrong> {
     if time_ms < Date::LAST.end_ms() {
         Ok(time_ms)

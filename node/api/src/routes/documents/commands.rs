@@ -291,7 +291,7 @@ fn call(method: &str, args: &impl minicbor::Encode<()>) -> OfficerCall {
     OfficerCall { contract, method, args: cbor::encode(args) }
 }
 
-/// A document as paths name it.
+/// Parses a document's SHA-256 from a path.
 pub(super) fn read_document(text: &str) -> Result<Hash, ApiError> {
     hash("document", text).map_err(Wrong::parameter)
 }

@@ -45,7 +45,7 @@ use crate::{
     },
 };
 
-/// Which documents, and which page of them. All that is given must fit.
+/// The filters and the pagination of a list of documents. All specified filters must match.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -150,7 +150,7 @@ pub(crate) async fn list(
     Ok(Json(DocumentsAnswer { documents, next, as_of }))
 }
 
-/// What must fit.
+/// The parsed conditions that a document must meet.
 struct Filter {
     issuer: Option<String>,
     holder: Option<[u8; 32]>,
@@ -187,7 +187,8 @@ impl Filter {
     }
 }
 
-/// Where documents are looked for: what has the fewest that do not fit.
+/// The index from which candidates are read. The handler picks the most selective index that the
+/// filters allow.
 enum Source<'a> {
     Issued(String),
     Held([u8; 32]),
@@ -195,7 +196,8 @@ enum Source<'a> {
 }
 
 impl Source<'_> {
-    /// Before the first document that was issued at a time or later.
+    /// Returns the initial cursor. In the index by issuer, it skips the documents that were issued
+    /// before `from_ms`.
     fn start(&self, from_ms: u64) -> String {
         let Source::Issued(issuer) = self else { return String::new() };
         let key = StateKey::new(1).component(ISSUED);
@@ -204,12 +206,13 @@ impl Source<'_> {
         key.map_or_else(|_| String::new(), |key| hex::encode(key.suffix()))
     }
 
-    /// Whether all that follows was issued after a time.
+    /// Whether all remaining documents were issued after `until_ms`.
     fn is_over(&self, last: Option<&Document>, until_ms: u64) -> bool {
         matches!(self, Source::Issued(_)) && last.is_some_and(|it| it.issued_ms > until_ms)
     }
 
-    /// At most `max` documents after a cursor, and the next one; empty after the last.
+    /// Returns up to `max` documents after a cursor, and the next cursor, which is empty after the
+    /// last page.
     async fn page(
         &self,
         node: &dyn NodePort,
@@ -257,7 +260,7 @@ fn question(text: &str, after: Option<String>, limit: usize) -> RecordQuestion {
     }
 }
 
-/// The documents whose records fit, as far as they were issued.
+/// Returns the issued documents whose private records match a query, and the next cursor.
 async fn described(
     node: &dyn NodePort,
     keeper: &dyn RecordsPort,

@@ -20,7 +20,7 @@ use crate::{
 
 /// Entries in a full page of the contract.
 const PAGE: usize = 100;
-/// Most entries that one request reads from a log.
+/// Maximum number of entries that one request reads from a log.
 const MAX_ENTRIES: usize = 100 * PAGE;
 
 /// A border crossing under an ATA carnet.

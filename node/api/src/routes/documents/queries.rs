@@ -37,7 +37,7 @@ use crate::{
     routes::{common::calls::ask_contract, read_time},
 };
 
-/// When, and in which form.
+/// The time, the response format and the read consistency of a document lookup.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -234,8 +234,8 @@ async fn ask(
     Ok((view, height))
 }
 
-/// Where the goods of a carnet are, and in which state. This node's state is as new as the answer
-/// about the carnet.
+/// Returns the locations of a carnet's goods, and the ledger state that was read. A local read is
+/// enough, because this node's state is at least as new as the earlier query of the carnet.
 async fn goods(node: &dyn NodePort, carnet: Hash) -> Result<(Vec<GoodsView>, AsOf), ApiError> {
     let query = CarnetQuery { carnet };
     let (answer, as_of): (CarnetAnswer, AsOf) =

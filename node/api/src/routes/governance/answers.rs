@@ -35,7 +35,8 @@ pub(crate) struct ProposalDetail {
     /// Ledger time at which the status became final, Unix time in milliseconds.
     #[schema(required = true)]
     closed_ms: Option<u64>,
-    /// Why an accepted proposal failed or expired, or which proposal cancelled this one.
+    /// The reason why an accepted proposal failed or expired, or the proposal that cancelled this
+    /// one.
     #[schema(required = true)]
     failure: Option<String>,
     /// The effect on which members vote.
@@ -61,10 +62,12 @@ pub(crate) struct ProposalDetail {
     /// The nodes' reports, if the proposal installs a module or activates a protocol version.
     #[schema(required = true)]
     installs: Option<ProposalInstalls>,
-    /// What an accepted proposal waits for: `installs`, `time`, `height` or `node-change`.
+    /// The condition for which an accepted proposal waits: `installs`, `time`, `height` or
+    /// `node-change`.
     #[schema(required = true)]
     waiting: Option<&'static str>,
-    /// What would go wrong if the pending proposal took effect now, as this node sees it.
+    /// The problems that the pending proposal would cause if it took effect now, as this node sees
+    /// them.
     warnings: Vec<ProposalWarning>,
     /// Consequences that do not block the change.
     cautions: Vec<ProposalWarning>,
@@ -153,7 +156,7 @@ struct ProposalNodeInstall {
     member: String,
     /// `installed`, `failed`, or `pending` if the node has not reported.
     status: &'static str,
-    /// Why the installation failed.
+    /// The reason why the installation failed.
     #[schema(required = true)]
     problem: Option<String>,
     /// Ledger time of the report, Unix time in milliseconds.
@@ -188,7 +191,7 @@ pub(crate) struct ProposalPreview {
     needed: u32,
     /// The members that would have to vote yes.
     required: Vec<String>,
-    /// What would go wrong if the proposal took effect now, as this node sees it.
+    /// The problems that the proposal would cause if it took effect now, as this node sees them.
     warnings: Vec<ProposalWarning>,
     /// Consequences that do not block the change.
     cautions: Vec<ProposalWarning>,
@@ -302,8 +305,8 @@ fn new_keys(action: &Action) -> Vec<ProposalKey> {
 fn installs(proposal: &Proposal, configuration: &Configuration) -> ProposalInstalls {
     let mut configuration = configuration.clone();
     if let Some(closed_ms) = proposal.closed_ms {
-        // A closed proposal shows the nodes of its time. The registry has no registration times,
-        // but later nodes have higher ids.
+        // A closed proposal lists the nodes that were active when it closed. The registry has no
+        // registration times, but later nodes have higher ids.
         let newest = proposal.installs.iter().map(|it| it.node).max().unwrap_or(u64::MAX);
         configuration.nodes.retain(|node| node.id <= newest);
         for node in &mut configuration.nodes {

@@ -20,7 +20,7 @@ const STOPS_CHANNEL: &str = "stops-channel";
 const RECORDS_STAY: &str = "records-stay";
 const STAYS_IN_CHANNEL: &str = "stays-in-channel";
 
-/// What this node knows beyond the channel's ledger.
+/// The facts outside the channel's ledger that this node uses to assess a change.
 pub(super) struct Surroundings {
     pub(super) nodes: Vec<NodeView>,
     /// In `main`, the node's additional channels: a node that `main` retires stops serving them
@@ -47,7 +47,8 @@ impl Surroundings {
         Ok(Surroundings { nodes: app.node.nodes().await?, channels, copies: BTreeMap::new() })
     }
 
-    /// Reads what the cautions about some proposals need.
+    /// Like [`Surroundings::read`], and also counts the records of each member that one of the
+    /// proposals removes.
     pub(super) async fn of(
         app: &AppState,
         proposals: &[Proposal],
@@ -182,7 +183,7 @@ fn voters(configuration: &Configuration) -> usize {
     configuration.active_nodes().filter(|it| it.role == NodeRole::Voter).count()
 }
 
-/// Returns whether enough members sign checkpoints without any one node.
+/// Returns whether enough members can still sign checkpoints if any single node is offline.
 fn spares_a_signer(configuration: &Configuration) -> bool {
     let attest_members = configuration.parameter(parameter::ATTEST_MEMBERS);
     let set = SignerSet::of(0, attest_members, &configuration.nodes);

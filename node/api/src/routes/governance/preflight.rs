@@ -28,7 +28,7 @@ use crate::{
 /// The pre-flight check of a node's replacement.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ReplacementAnswer {
-    /// What would go wrong if the node were replaced now, as the responding node sees it.
+    /// The problems that replacing the node now would cause, as the responding node sees them.
     warnings: Vec<ProposalWarning>,
     /// Consequences that do not block the change.
     cautions: Vec<ProposalWarning>,
@@ -114,7 +114,8 @@ fn of_retirement(
         .collect()
 }
 
-/// A retired node signs nothing more, so the other signers must seal its retirement.
+/// Warns if too few connected signers remain to seal a retirement. The retired node itself can no
+/// longer sign.
 fn lost_seal(
     before: &Configuration,
     after: &Configuration,
@@ -145,7 +146,8 @@ fn lost_seal(
     Some(Objection { code: code::WOULD_LOSE_QUORUM, message })
 }
 
-/// A node that is not connected does not count as a holder, because its disk may be lost too.
+/// Warns if no remaining node would hold the whole history. A node that is not connected does not
+/// count, because its disk may be lost too.
 fn lost_history(after: &Configuration, nodes: &[NodeView]) -> Option<Objection> {
     let stays = |it: &&NodeView| after.node(it.node.id).is_none_or(|it| it.is_active());
     let (staying, leaving): (Vec<_>, Vec<_>) =
@@ -161,6 +163,8 @@ fn lost_history(after: &Configuration, nodes: &[NodeView]) -> Option<Objection> 
     Some(Objection { code: codes::WOULD_LOSE_HISTORY, message })
 }
 
+/// Warns if the current or the remaining voters would lack a connected majority.
+///
 /// A retired voter stops immediately, whereas a demoted voter still helps the old group to commit
 /// the change. A promoted node does not count, because it may catch up only after the others have
 /// left.

@@ -223,7 +223,7 @@ pub(crate) async fn withdraw(
     answer(&app, id).await
 }
 
-/// Checks a form by the contract's rules, and returns the proposal that it would open.
+/// Checks a request body by the contract's rules, and returns the proposal that it would open.
 async fn draft(
     app: &AppState,
     form: GovernanceProposalForm,
@@ -234,7 +234,8 @@ async fn draft(
     let time_ms = state.time_ms.max(now_ms());
     let mut terms = form.into_terms(time_ms)?;
     for target in terms.cancels() {
-        // Cancellations came with the same version of the contract as this method.
+        // A contract supports cancellations if it has the method `START_SIGNING`: both were added
+        // in the same version.
         if state.configuration.contract(CONTRACT).and_then(|it| it.policy(START_SIGNING)).is_none()
         {
             let detail = "this channel's governance contract cannot cancel proposals";

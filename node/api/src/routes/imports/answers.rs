@@ -30,7 +30,7 @@ const ERROR_FRAME: usize = 64;
 #[serde_with::skip_serializing_none]
 #[derive(Serialize, ToSchema, Deserialize)]
 pub(crate) struct ImportPreviewAnswer {
-    /// Format of the file, for people.
+    /// Human-readable name of the file's format.
     #[schema(example = "CSV (semicolons)")]
     format: String,
     /// Character encoding of a text file.
@@ -85,13 +85,13 @@ pub(crate) struct ImportPreviewAnswer {
     /// For a reference table without errors: the `source` to publish, which has the file's layout
     /// if it needs one.
     pub(super) source: Option<String>,
-    /// For a reference table with errors: present if `table.skip_bad` settles them. Up to 20 lines
+    /// For a reference table with errors: present if `table.skip_bad` resolves them. Up to 20 lines
     /// are listed, as `accept_rows`.
     #[serde(default)]
     pub(super) remedy: Option<RemedyAnswer>,
 }
 
-/// Reads the empty list of a decoder process, which sends the rows separately.
+/// Ignores the field `rows` in a message of the decoder process, which sends the rows separately.
 fn no_rows<'de, D: Deserializer<'de>>(list: D) -> Result<Vec<ImportRowAnswer>, D::Error> {
     IgnoredAny::deserialize(list).map(|_| Vec::new())
 }
@@ -112,7 +112,7 @@ pub(crate) struct ImportNoticeAnswer {
     /// Kind of notice, such as `guessed-encoding`, `spelling`, `skipped-rows`, `equal-rows`,
     /// `other-sheets` or `notes`.
     code: String,
-    /// The fact, for people.
+    /// Human-readable description of the notice.
     detail: String,
     /// For `spelling`: how `value` is read (`day-first`, `month-first`, `decimal-point`,
     /// `decimal-comma`), or that the file has two conventions (`mixed-dates`, `mixed-decimals`).
@@ -173,8 +173,9 @@ pub(crate) struct ImportRowAnswer {
     pub(super) position: Option<u32>,
     /// For a declaration with errors: its reference, if the rows have one.
     pub(super) reference: Option<String>,
-    /// The errors. A row with errors has neither `request` nor `document`. It has a `status_change`
-    /// if it is in conflict and states a suspension or an end: send that request all the same.
+    /// The errors. A row with errors has neither `request` nor `document`. If the row is in
+    /// conflict and states a suspension or an end, it still has a `status_change`: send that
+    /// request despite the errors.
     pub(super) errors: Vec<ImportErrorAnswer>,
     /// For authorizations, compared with the ledger: `new`, `amend`, `unchanged` or `conflict`.
     /// With `statuses`, also `status`: the row has a `status_change` and no `request`.
@@ -193,7 +194,7 @@ pub(crate) struct ImportRowAnswer {
     /// With the cause `number-taken`: the authorization that the ledger has under another
     /// identifier.
     pub(super) recorded: Option<ImportRecordedAnswer>,
-    /// For authorizations: the differences from the ledger, for people.
+    /// For authorizations: a human-readable description of the differences from the ledger.
     pub(super) change: Option<String>,
     /// For authorizations: the fields that the import changes, as `change` describes them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -267,10 +268,10 @@ pub(crate) struct ImportStatusAnswer {
     /// With `request`: `suspend`, `grant-suspended`, `reinstate` or `revoke`. Without it:
     /// `proposal-pending`, `already-recorded`, `kept`, `expired` or `not-granted`.
     code: &'static str,
-    /// The same for people.
+    /// Human-readable explanation of `code`.
     detail: String,
-    /// The day (UTC) on which the suspension or reinstatement began that the change ends. Show it
-    /// prominently: an outdated list would undo a colleague's decision.
+    /// If the change ends a suspension or a reinstatement: the day (UTC) on which that began. Show
+    /// it prominently: an outdated list would undo a colleague's decision.
     undoes: Option<String>,
     /// The time from which the change counts, Unix time in milliseconds: the row's `status_since`,
     /// within the contract's limits. If absent, the change counts from its recording.
@@ -354,8 +355,9 @@ impl ImportPreviewAnswer {
         }
     }
 
-    /// Lists the `known` fields, then further list entries among the `bound` fields, each with its
-    /// column.
+    /// Sets the preview's fields, each with its column. `known` has the name of each standard
+    /// field, and whether it is required. `bound` maps field names to headings, and may add fields
+    /// for further list entries.
     pub(super) fn set_fields(&mut self, known: Vec<(String, bool)>, bound: Vec<(String, String)>) {
         let field = |(name, required)| ImportFieldAnswer { name, required, column: None };
         self.fields = known.into_iter().map(field).collect();
@@ -392,7 +394,7 @@ impl ImportRowAnswer {
         ImportRowAnswer { lines, position: place.position, errors, ..ImportRowAnswer::default() }
     }
 
-    /// Returns the place of the first row.
+    /// Returns the position of the first row in the file.
     pub(super) fn place(&self) -> Option<Place> {
         self.lines.first().map(|&line| Place { line, position: self.position })
     }
@@ -406,7 +408,7 @@ impl ImportRowAnswer {
         self.status_change = None;
     }
 
-    /// Refuses a row of a list that the ledger would not take.
+    /// Marks an authorization's row as being in conflict with the ledger.
     pub(super) fn conflict(&mut self, Refusal { error, cause, status }: Refusal) {
         self.verdict = Some("conflict");
         self.status_change = status.map(Into::into);
@@ -419,13 +421,13 @@ impl ImportRowAnswer {
         self.differences.push(ImportDifferenceAnswer { field, from, to });
     }
 
-    /// Notes that the row's name already awaits approval.
+    /// Records that the row's name already awaits approval.
     pub(super) fn name_is_proposed(&mut self) {
         self.describe("the name awaits a second person's approval".into());
         self.name_status = Some("proposed");
     }
 
-    /// Notes why the row's name cannot be filed.
+    /// Records why the row's name cannot be filed.
     pub(super) fn refuse_name(&mut self, NameRefusal { code, reason, hint }: NameRefusal) {
         self.describe(format!("the name is not stored: {reason} ({hint})"));
         self.name_status = Some("not-stored");

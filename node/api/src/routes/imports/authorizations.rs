@@ -1,4 +1,4 @@
-//! The reading of a list of authorizations for a preview.
+//! Reads an import file of authorizations for a preview.
 
 use std::io::Cursor;
 
@@ -16,7 +16,7 @@ use super::{
 };
 use crate::error::ApiError;
 
-/// Sends the rows of a list, and returns the preview without rows.
+/// Sends the file's rows to `output`, and returns the preview without rows.
 pub(super) fn read(
     file: &[u8],
     mapping: &Mapping,

@@ -38,25 +38,25 @@ pub struct ImportJob {
 /// A message of the decoder process.
 #[derive(Serialize, Deserialize)]
 pub(super) enum Message {
-    /// The place of the first row, and the lines with their errors.
+    /// An invalid row or record: the position of its first row, its line numbers and its errors.
     Refused(Place, Vec<u64>, Vec<RowError>),
     /// A line of a reference table, with its codes by column.
     Codes(Place, BTreeMap<String, String>),
     Authorization(aeo::Row),
     Record(Unchecked),
     Entry(Entry),
-    /// A valid declaration, with the place of its first row and its lines.
+    /// A valid declaration: the position of its first row, its line numbers and its JSON.
     Declaration(Place, Vec<u64>, Box<RawValue>),
-    /// An invalid declaration: its reference, and the rest as in `Refused`.
+    /// An invalid declaration: its reference, followed by the same fields as in `Refused`.
     Unfit(Option<String>, Place, Vec<u64>, Vec<RowError>),
-    /// Places of the records whose reference appears again further down.
+    /// The positions of the records whose reference appears again later in the file.
     Spoiled(BTreeSet<Place>),
     /// The last message: the preview without its rows.
     End(Box<Result<ImportPreviewAnswer, ApiError>>),
 }
 
 impl Job for ImportJob {
-    // Processor time, which the node's load does not use up.
+    // `seconds` limits processor time, not elapsed time, so a busy node does not cause a timeout.
     const LIMITS: Limits = Limits { memory_mib: 512, seconds: 120, message_mib: 16 };
 
     fn run(self, file: &[u8], output: &mut Output) {
@@ -97,7 +97,7 @@ impl Job for ImportJob {
     }
 }
 
-/// Sends one message for each row of errors that are sorted by place.
+/// Sends one message for each row that has errors. `errors` must be sorted by position.
 pub(super) fn send_errors(errors: &[RowError], output: &mut Output) {
     for errors in errors.chunk_by(|one, next| one.place() == next.place()) {
         output.message(&Message::Refused(errors[0].place(), vec![errors[0].line], errors.to_vec()));

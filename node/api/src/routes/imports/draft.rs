@@ -48,10 +48,11 @@ pub(crate) struct ImportDraftFieldAnswer {
     codes: Vec<ImportDraftCodeAnswer>,
     /// The other field whose values require this one.
     condition: Option<ImportDraftConditionAnswer>,
-    /// The `when` that a constant for this field needs, because it describes a column that some
-    /// rows leave empty.
+    /// The `when` condition to add if this field gets a constant. The field describes a column that
+    /// some rows leave empty, and the constant must not apply to those rows.
     when: Option<String>,
-    /// For an open field: the rules among which the user may choose, from the likeliest.
+    /// For a field without a source: the rules among which the user may choose, the most likely
+    /// first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(value_type = Vec<Object>)]
     offers: Vec<Rule>,

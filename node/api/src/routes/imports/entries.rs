@@ -1,4 +1,4 @@
-//! The entries of a list of operators, which the client then has checked.
+//! Reads the entries of a list of operators. The client then sends them to the list check.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,8 @@ use super::{
 };
 use crate::{codes, error::ApiError, routes::common::fields};
 
-/// The field of the column that the user chose, or else of the best one.
+/// The field name under which the preview reports the main column: the column that the user chose,
+/// or else the best match.
 const FIELD: &str = "entry";
 
 /// A party of a manifest, such as the shipper.

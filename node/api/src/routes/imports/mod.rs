@@ -173,7 +173,7 @@ impl Kind {
         }
     }
 
-    /// Returns the roles whose job this import is.
+    /// Returns the roles that are responsible for this kind of import.
     fn workers(self) -> &'static [Role] {
         match self {
             Kind::Authorizations => &[Role::Officer],
@@ -196,7 +196,8 @@ pub(super) fn check_importer(kind: &str, caller: &Caller) -> Result<(), ApiError
     Kind::read(kind)?.check_role(caller)
 }
 
-/// Refuses an unknown kind of import, and a caller whose job this import is not.
+/// Refuses an unknown kind of import, and a caller without a role that is responsible for this
+/// kind.
 pub(super) fn check_worker(kind: &str, caller: &Caller) -> Result<(), ApiError> {
     require_any(caller, Kind::read(kind)?.workers())
 }
@@ -272,7 +273,7 @@ pub(crate) async fn preview(
     ApiPath(name): ApiPath<String>,
     request: Request,
 ) -> Result<Response, ApiError> {
-    // The role and the slot come before the body, which is large.
+    // Check the role and take a slot before reading the body, which is large.
     let kind = Kind::read(&name)?;
     kind.check_role(&caller)?;
     let slot = Slot::take(&state).await?;

@@ -1,5 +1,5 @@
-//! Fetches the inputs of [`Plan::of`] and the contract's result, for previews and for the rows that
-//! a client has read.
+//! Plans the import of authorizations: fetches the inputs of [`Plan::of`], and simulates the
+//! resulting calls. It serves both previews and rows that a client has parsed itself.
 
 use std::collections::BTreeSet;
 
@@ -33,15 +33,15 @@ use crate::{
     state::AppState,
 };
 
-/// Rows whose requests are simulated together. A simulation holds one of the places that
-/// endorsements need.
+/// Number of rows whose requests are simulated together. The number is small, because a simulation
+/// occupies one of the slots that endorsements also need.
 const CHUNK: usize = 64;
 
-/// Times that a row is planned if a colleague changes its authorization between the plan and the
+/// Maximum attempts to plan a row, if its authorization keeps changing between the plan and the
 /// simulation.
 const ATTEMPTS: usize = 4;
 
-/// Successors that one row may pass.
+/// Maximum number of successor authorizations that the planner follows for one row.
 const MAX_SUCCESSORS: usize = 16;
 
 type Planned = Result<Plan, Refusal>;
@@ -195,7 +195,7 @@ impl Planner<'_> {
             let result = result
                 .map(|it| it.and_then(|()| Ok(simulated.next().ok_or_else(miscounted)??)));
             match result.and_then(Result::err) {
-                // Such an error says nothing about the row.
+                // An error of the node says nothing about the row, so it fails the whole request.
                 Some(error) if error.is_of_node() => Err(error),
                 rejection => Ok(rejection),
             }
@@ -253,7 +253,8 @@ impl Planner<'_> {
             let (found, _): (FindAnswer, _) =
                 ask(node, "find", &find, ConsistencyParam::Local).await?;
             facts.add_operators(&query.member, row, &found.operators);
-            // If a spreadsheet has altered the number, another operator may have the result.
+            // A spreadsheet may have altered the number, for example by dropping zeros. The altered
+            // number may belong to another operator.
             if let Some(twin) = facts.twin(row).filter(|_| !facts.is_merged()) {
                 let all = found.operators.into_iter().flat_map(|it| it.authorizations);
                 present = all

@@ -1,4 +1,4 @@
-//! The plan of rows that a client has read from a list of any size.
+//! Plans rows that a client has parsed itself, so that an import file can have any size.
 
 use axum::{Json, extract::State};
 use precinto_import::aeo::{FirstDay, PlanOptions, Row, wco};
@@ -115,7 +115,7 @@ pub(crate) struct PlanStatus {
     /// The day (UTC) on which the status began, if the list has no time.
     #[schema(format = Date)]
     since_day: Option<String>,
-    /// Whether the list has an unreadable date of the status, which refuses a change of status.
+    /// Whether the list has an unreadable date for the status. A change of status is then refused.
     since_unreadable: Option<bool>,
     /// Heading of the status column, which an error repeats.
     column: Option<String>,

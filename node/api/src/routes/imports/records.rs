@@ -33,13 +33,14 @@ use crate::{
     state::AppState,
 };
 
-/// Records that are validated together. Few, because their parsed form is large.
+/// Maximum records in one validation batch. The number is small, because parsed records take much
+/// memory.
 const BATCH: usize = 100;
 
-/// Size at which fewer records are validated together, in bytes.
+/// Size at which a batch is validated before it is full, in bytes.
 const BATCH_BYTES: usize = 1 << 20;
 
-/// Stands for the author's pseudonym during validation.
+/// A placeholder for the author's pseudonym during validation.
 const PSEUDONYM: &str = "00000000000000000000000000000000";
 
 /// A record that is not validated yet.
@@ -114,7 +115,7 @@ impl Checker {
         }
     }
 
-    /// Validates the last records, and refuses those that begin at a `spoiled` place.
+    /// Validates the last batch, and refuses the records whose positions are in `repeated`.
     pub(super) fn finish(
         mut self,
         spoiled: &BTreeSet<Place>,

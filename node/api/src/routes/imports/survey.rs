@@ -99,7 +99,7 @@ impl Survey {
         let head = self.head.clone();
         let mut answer = self.answer(&head);
         let mut bound = Vec::new();
-        // The columns that do match spare the user some of the mapping.
+        // Report the columns that do match, so that the user has to map only the others.
         if let Ok(binding) = mapping.bind_partly(&head, field) {
             bound.extend(binding.fields.into_iter().map(|it| (it.name, it.column)));
             answer

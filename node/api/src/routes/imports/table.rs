@@ -19,7 +19,8 @@ use crate::{
     routes::common::fields::{bounded, named},
 };
 
-/// Most bad rows whose lines the remedy lists, for clients that know only `accept_rows`.
+/// Maximum number of bad rows whose lines the remedy lists, for clients that know only
+/// `accept_rows`.
 const MAX_LISTED: usize = 20;
 
 /// The table version as which a file would be published.
@@ -42,7 +43,8 @@ pub(crate) struct ImportTableForm {
     /// first. Default: detected.
     #[serde(default)]
     columns: Vec<String>,
-    /// Whether the publisher accepts all bad rows. They admit no code, and the layout records that.
+    /// Whether the publisher accepts all bad rows. Such rows add no code to the table, and the
+    /// layout records that.
     #[serde(default)]
     skip_bad: bool,
     /// Deprecated: use `skip_bad`. Lines of the bad rows that the publisher accepts.

@@ -32,9 +32,9 @@ use crate::{
 pub(crate) struct AnnotationsForm {
     /// Number of the version that the caller worked on.
     version: u32,
-    /// The table of labels; required for shapes if the record names none. Another table than the
-    /// record's moves the scan, if the labels of the other people's shapes have the same meanings
-    /// there.
+    /// The table of labels; required for shapes if the record names none. If it differs from the
+    /// record's table, the scan moves to this table, provided that the labels of the other
+    /// annotators have the same meanings there.
     taxonomy: Option<LabelTableName>,
     /// The caller's shapes. An empty list states that the caller sees nothing.
     annotations: Vec<Drawn>,
@@ -78,12 +78,12 @@ pub(crate) struct AdjudicationForm {
     annotations: Option<Vec<Drawn>>,
     /// The table of labels, as for annotations.
     taxonomy: Option<LabelTableName>,
-    /// Without `annotations`: ids of the annotations that hold, at most one for each object that is
-    /// not unanimous.
+    /// Without `annotations`: ids of the annotations that are correct, at most one for each object
+    /// that is not unanimous.
     #[serde(default)]
     accept: Vec<String>,
-    /// Without `annotations`: ids of annotations at whose place there is nothing; one id for each
-    /// such object is enough.
+    /// Without `annotations`: ids of annotations that mark an object that does not exist. One id
+    /// for each such object is enough.
     #[serde(default)]
     reject: Vec<String>,
     /// Reason for the decision, at most 500 characters.
@@ -126,7 +126,7 @@ pub(crate) async fn adjudicate(
     .await
 }
 
-/// Files the result of `edit` on a version as the version that follows.
+/// Applies `edit` to a version of a scan, and files the result as the next version.
 async fn change(
     state: &AppState,
     caller: &Caller,
@@ -147,7 +147,8 @@ async fn change(
         let edited = edit(&source, person).map_err(|error| invalid(error.to_string()))?;
         let before = Labelling::of(&kept.version.member, &source, kept.filed_ms);
         let after = Labelling::of(&kept.version.member, &edited, u64::MAX);
-        // The caller states the own labels again, under the new table.
+        // Check only the other annotators' labels. The caller's labels already refer to the new
+        // table.
         let author = hex::encode(person.pseudonym);
         let annotations = edited["annotations"].as_array().into_iter().flatten();
         let labels =

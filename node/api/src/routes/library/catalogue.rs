@@ -156,7 +156,7 @@ async fn check_label(
     if known.is_empty() || used.indexing || used.total > 0 { Ok(()) } else { Err(unknown) }
 }
 
-/// The threshold of a gap.
+/// The threshold below which the report lists a label as a gap.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

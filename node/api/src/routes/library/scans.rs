@@ -91,7 +91,7 @@ pub(crate) async fn show(
     compute(move || reviewed(found, &tables)).await.map(Json)
 }
 
-/// A page of training data.
+/// Selects a page of training data.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

@@ -78,8 +78,9 @@ pub(crate) struct RecordAnswer {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     withheld: Vec<String>,
-    /// Without a document: the number of the last version that this node holds of a partner's
-    /// corrected record. That version no longer holds, and `reference` is taken from it.
+    /// Present if this node lacks the corrected document of a partner's record: the number of the
+    /// last version that the node has. That version is no longer valid, and `reference` is taken
+    /// from it.
     replaces_held: Option<u32>,
     /// Present and true if the owner has lost the document, and no partner could return it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -196,7 +197,7 @@ impl FactsAnswer {
 
 impl RecordAnswer {
     /// Returns the outline of a control result with its operators and goods. For a partner's
-    /// result, that is a read.
+    /// result, the caller must report this as a read.
     pub(super) fn with_subject(kept: KeptRecord) -> Result<RecordAnswer, ApiError> {
         let document = kept.document.as_ref().and_then(|it| serde_json::from_str(it).ok());
         let subject = document.as_ref().map(ControlSubject::of);

@@ -27,7 +27,7 @@ use crate::{
     routes::{common::fields::read_limit, transactions::check_count},
 };
 
-/// Which page of what waits.
+/// The pagination of the list of pending proposals.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -89,7 +89,7 @@ impl From<Pending> for WaitingProposal {
             proposed_by: hex::encode(by.pseudonym),
             role: by.role.to_string(),
             proposed_ms,
-            // The vault has nothing but documents that were checked.
+            // The vault holds only validated documents, so parsing does not fail.
             record: document.and_then(|it| RawValue::from_string(it).ok()),
         }
     }
@@ -203,20 +203,20 @@ pub(crate) async fn decline(
     }
     let id = proposed.id.to_string();
     let proposal = proposed.commitment.to_hex();
-    // Before it is gone: nobody else may have the document.
+    // Write the audit entry first, because declining may erase the only copy of the document.
     let asked = json!({ "type": record_type.name(), "id": id, "proposal": proposal });
     reading.record(asked, None, 1)?;
     keeper.decline(record_type, proposed).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Who has proposed something, if it still waits.
+/// Returns the author of a proposal, if the proposal is still pending.
 async fn proposer(
     keeper: &dyn RecordsPort,
     record_type: RecordType,
     proposed: Proposed,
 ) -> Result<Option<OnBehalf>, ApiError> {
-    // The page that begins with this record.
+    // Request the page that begins with this record.
     let before = u128::from_be_bytes(proposed.id.0).checked_sub(1);
     let before = before.map(|id| RecordId(id.to_be_bytes()));
     let waiting = keeper.pending(record_type, before, 1).await?.pending;

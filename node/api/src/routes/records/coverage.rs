@@ -1,4 +1,4 @@
-//! How complete a node's copy of the shared records is.
+//! The completeness of a node's copy of the shared records.
 
 use std::sync::Arc;
 

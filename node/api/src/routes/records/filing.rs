@@ -39,7 +39,8 @@ use crate::{
     },
 };
 
-/// A version that no record has. A document that follows it is either unchanged or refused.
+/// A version number that no record has. With this value as `follows`, a document is reported as
+/// unchanged or is refused, but is never filed.
 const NO_VERSION: u32 = u32::MAX;
 
 /// Options of a filing request.
@@ -139,8 +140,8 @@ impl FilingAnswer {
             .is_some_and(|it| ["record-exists", "not-newest"].contains(&it.code.as_str()))
     }
 
-    /// Reports a record that had to be new as `not-newest`, also if only the contract noticed the
-    /// conflict.
+    /// Replaces the contract's error `record-exists` with `not-newest`, which the node itself
+    /// reports for the same conflict.
     fn report_conflict(&mut self) {
         if let Some(problem) = self.error.as_mut().filter(|it| it.code == "record-exists") {
             let conflict = ApiError::new("not-newest", problem.detail.clone()).problem();
@@ -261,11 +262,11 @@ pub(crate) async fn file(
     Ok(Json(FiledAnswer::new(results)))
 }
 
-/// Waits for the transactions of changes, also if the client has not asked for that.
+/// Waits for the transactions of changes, even if the client did not ask to wait.
 ///
 /// # Errors
-/// `request-timeout` while one is not final: a successful response must not pass for a filing that
-/// the ledger may never get.
+/// `request-timeout` if a transaction is not final. A successful response would suggest that the
+/// record is filed, although the ledger may never get it.
 async fn await_final(
     node: &dyn NodePort,
     ids: Vec<TransactionId>,

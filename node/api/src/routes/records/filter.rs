@@ -18,7 +18,7 @@ use crate::{
     },
 };
 
-/// Records of a page without documents.
+/// Maximum page size of a list of outlines, which have no documents.
 pub(super) const MAX_OUTLINES: u32 = 1000;
 
 /// The code lists whose names a search understands, with their fields.
@@ -28,14 +28,14 @@ const NAMED: [(&str, CodedField); 3] = [
     ("concealment-methods", CodedField::Concealment),
 ];
 
-/// Words of the longest name of a code.
+/// Maximum number of words in the name of a code.
 const MAX_NAME_WORDS: usize = 8;
 
-/// Letters of the shortest name. Shorter ones are prepositions, such as `on` in "On or in the
-/// body".
+/// Minimum length of a code's name, in characters. Shorter words are prepositions, such as `on` in
+/// "On or in the body".
 const MIN_NAME_CHARS: usize = 3;
 
-/// Which records, and which page of them. All that is given must fit.
+/// The filters and the pagination of a search for records. All specified filters must match.
 #[derive(Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -167,8 +167,7 @@ impl FindParams {
         }
     }
 
-    /// Returns the name of a given filter on the route or another code that only control results
-    /// have.
+    /// Returns the name of the first specified filter that applies only to control results.
     pub(super) fn result_filter(&self) -> Option<&'static str> {
         let filters = [
             ("country", &self.country),
@@ -184,7 +183,7 @@ impl FindParams {
         filters.into_iter().find(|it| it.1.is_some()).map(|it| it.0)
     }
 
-    /// Whether the search is for findings that hold, and so omits withdrawn records by default.
+    /// Whether the search is for valid findings, and so omits withdrawn records by default.
     pub(super) fn is_for_findings(&self) -> bool {
         let filters = [
             &self.finding,
@@ -197,7 +196,7 @@ impl FindParams {
         filters.iter().any(|it| it.is_some())
     }
 
-    /// Returns the code of the country that the route must have anywhere.
+    /// Returns the code of the country that must appear somewhere on the consignment's route.
     pub(super) fn country(&self) -> Result<Option<&'static str>, ApiError> {
         read_country("country", &self.country)
     }
@@ -294,7 +293,8 @@ fn read_country(name: &str, text: &Option<String>) -> Result<Option<&'static str
     text.as_deref().map(|it| country(it.trim()).ok_or_else(unknown)).transpose()
 }
 
-/// Reads a code of a list, its text in that list, or one of its names.
+/// Parses an entry of a code list. Accepts the code, its text in the list, or one of its common
+/// names.
 fn read_code(name: &str, list: &str, text: &str) -> Result<String, ApiError> {
     let codes = CodeList::named(list).codes;
     let listed = codes.iter().find(|it| it.code == text || it.text.eq_ignore_ascii_case(text));
@@ -302,7 +302,7 @@ fn read_code(name: &str, list: &str, text: &str) -> Result<String, ApiError> {
         (Some(listed), _) => Ok(listed.code.clone()),
         (None, [only]) => Ok((*only).into()),
         _ => {
-            // A number would not tell the user which mode of transport it is.
+            // For numeric codes, such as modes of transport, suggest the texts instead.
             let is_number = |code: &str| code.bytes().all(|it| it.is_ascii_digit());
             let offered =
                 codes.iter().map(|it| if is_number(&it.code) { &it.text } else { &it.code });

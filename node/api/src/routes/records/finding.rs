@@ -46,10 +46,10 @@ use crate::{
     state::AppState,
 };
 
-/// Pages of [`MAX_OUTLINES`] records that a count reads.
+/// Maximum number of pages, of [`MAX_OUTLINES`] records each, that are read to compute `total`.
 const MAX_COUNTED_PAGES: usize = 10;
 
-/// Operators of one search: more than the identifiers of an `aeo` record.
+/// Maximum operator identifiers in one search: more than an `aeo` record can have.
 const MAX_OPERATORS: usize = 64;
 
 /// A page of records.
@@ -76,8 +76,8 @@ pub(crate) struct FoundAnswer {
     total: Option<RecordTotal>,
 }
 
-/// The number of records that a search lists. Counting reports reads only in a search for an
-/// operator or for words.
+/// The number of records that match a search. The counted records are reported to their owners as
+/// reads only in a search for an operator or for words.
 #[derive(Debug, PartialEq, Serialize, ToSchema)]
 struct RecordTotal {
     /// Number of records.
@@ -175,7 +175,8 @@ pub(crate) async fn find(
     }
     check_range(("from", question.from_ms), ("until", question.until_ms))?;
     let reader = Reader { purpose: question.purpose, ..Reader::of(&caller) };
-    // Clients of earlier releases take every card without `classifier` for a built-in risk model.
+    // Hide external models by default. Clients of earlier releases treat every card without
+    // `classifier` as a built-in risk model.
     let hides = record_type == RecordType::Model && !params.external && params.reference.is_none();
     let find = |question| {
         keeper.find(record_type, question).map_ok(move |mut found| {
@@ -196,8 +197,8 @@ pub(crate) async fn find(
         read.lock().extend(held.map(of));
     };
     if params.total {
-        // The index alone cannot count: it also has replaced versions, and matches in withheld
-        // fields.
+        // Counting must read the records. The index also has replaced versions, and matches in
+        // withheld fields.
         let page = |after: Option<String>| {
             let question =
                 RecordQuestion { after, limit: MAX_OUTLINES as usize, ..question.clone() };
@@ -256,7 +257,7 @@ fn read_changed_since(text: &str) -> Result<ChangedSince, ApiError> {
     Ok(ChangedSince { time_ms, arrival: None })
 }
 
-/// The first millisecond of a day, or a time as it stands.
+/// Parses the parameter `from` as Unix time in milliseconds. A date means its first millisecond.
 pub(in crate::routes) fn first_ms(text: &str) -> Result<u64, ApiError> {
     Date::parse(text).map_or_else(|| last_ms("from", text), |day| Ok(day.start_ms()))
 }
@@ -306,7 +307,7 @@ pub(in crate::routes) fn read<T: std::str::FromStr<Err: std::fmt::Display>>(
     text.parse().map_err(|error| ApiError::parameter(name, error))
 }
 
-/// In which form a record is shown.
+/// The owner, the version and the response format of a request for one record.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

@@ -25,13 +25,14 @@ use crate::{
     routes::analytics::reasons::ActivationReason,
 };
 
-/// Versions of one page: each may have a document of a megabyte to be compared.
+/// Number of versions on one page. It is small, because each version may have a megabyte of
+/// document to compare.
 const PAGE: u32 = 20;
 
-/// Changes that are told of one version: who has more of them looks at the documents.
+/// Maximum differences listed for one version. A client that needs more can compare the documents.
 const MAX_CHANGES: usize = 200;
 
-/// Whose record, and which page of its versions.
+/// Selects a record's owner, and a page of the record's versions.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -105,7 +106,8 @@ impl From<Change> for ChangeAnswer {
 }
 
 impl VersionAnswer {
-    /// Of a version with its document, and the document of the version before.
+    /// Describes a version, and compares its `document` with the previous version's document,
+    /// `before`.
     fn new(
         kept: KeptRecord,
         document: Option<&Value>,
@@ -157,21 +159,21 @@ pub(crate) async fn versions(
     let first = params.from.unwrap_or(1).max(1);
     let last = newest.version.number.min(first.saturating_add(PAGE - 1));
     let mut found = Vec::new();
-    // The one before the first shows what that one changed.
+    // Also read the version before the page, to compute the changes of the page's first version.
     for number in (first - 1).max(1)..=last {
         let shown = keeper.show(record.clone(), Some(number)).await?;
         found.push(shown.ok_or_else(|| unknown_record(id))?);
     }
     let asked = json!({ "type": record_type.name(), "id": id.to_string(), "from": first });
     reading.record(asked, None, found.len())?;
-    // One read, however many of the versions have their documents here.
+    // Report a single read, however many of the documents this node holds.
     let read = found.iter().find(|it| it.document.is_some());
     let read = read.map(std::slice::from_ref).unwrap_or_default();
     note_reads(&*keeper, Reader::of(&caller), record_type, read).await?;
     let mut versions = Vec::new();
     let mut before = None;
     for kept in found {
-        // The vault has nothing but documents that were checked.
+        // The vault holds only validated documents, so parsing does not fail.
         let document = kept.document.as_ref().and_then(|it| serde_json::from_str(it).ok());
         if kept.version.number >= first {
             let reason = ActivationReason::of(&*node, &*keeper, &kept.version).await?;

@@ -37,7 +37,7 @@ use crate::{
     },
 };
 
-/// A record type as paths name it: one whose records are filed here.
+/// Parses a record type from a path. Only types that a contract notarizes are accepted.
 pub(super) fn read_type(text: &str) -> Result<RecordType, ApiError> {
     let found = text.parse().ok().filter(|it| NOTARIZED.contains(it));
     found.ok_or_else(|| {
@@ -46,7 +46,7 @@ pub(super) fn read_type(text: &str) -> Result<RecordType, ApiError> {
     })
 }
 
-/// Tells owners that somebody has read what is here of their records.
+/// Records a read of each record whose document this node holds, for the owners' access reports.
 pub(super) async fn note_reads(
     keeper: &dyn RecordsPort,
     reader: Reader,
@@ -65,7 +65,7 @@ pub(super) fn read_id(text: &str) -> Result<RecordId, ApiError> {
     text.parse().map_err(|error| ApiError::parameter("id", error))
 }
 
-/// Who files records of a type: the first role is the usual one.
+/// Returns the roles that may file records of a type. The first role is the usual one.
 pub(super) fn authors(record_type: RecordType) -> &'static [Role] {
     match record_type {
         RecordType::ReferenceData => &[Role::Annotator, Role::Officer],
@@ -75,7 +75,7 @@ pub(super) fn authors(record_type: RecordType) -> &'static [Role] {
     }
 }
 
-/// Refuses whom records of this type do not concern.
+/// Checks that the caller has a role that may read records of this type.
 pub(crate) fn check_reader(caller: &Caller, record_type: RecordType) -> Result<(), ApiError> {
     const OTHERS: [Role; 3] = [Role::Analyst, Role::Supervisor, Role::Auditor];
     // Everyone who may ask for a score may read the card of the model behind it.

@@ -1,4 +1,4 @@
-//! How the fake node executes transactions and officers' calls.
+//! The execution of transactions and officers' calls in the fake node.
 
 use precinto_api::{NodeError, OfficerCall, TransactionView, keyed::Nonce};
 use precinto_protocol::{
