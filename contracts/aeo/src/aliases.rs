@@ -7,16 +7,18 @@ use precinto_protocol::aeo::{Alias, AliasMode, DeclareAlias, Period, RetireAlias
 
 use crate::{code, fields, keys, withholding};
 
-/// Aliases of one operator that one member may declare over time: more than an operator has
-/// identifiers. Bounds the answer to the query `aliases`.
+/// Maximum number of aliases that one member may ever declare for one operator; no operator has
+/// that many identifiers. Bounds the result of the query `aliases`.
 pub const MAX_ALIASES_PER_OPERATOR: u32 = 16;
 
-/// Operators that one identifier may mean by one member's declarations over time: an administration
-/// may translate one of its identifiers into those of several partners. The bound is each member's
-/// own, so that nobody can use up another's, nor make an identifier too costly to look up.
+/// Maximum number of operators to which one member may ever map one identifier. An administration
+/// may translate one of its identifiers into those of several partners.
+///
+/// The limit applies per member, so no member can use up another's allowance or make an identifier
+/// too costly to look up.
 pub const MAX_OPERATORS_PER_ALIAS: u32 = 4;
 
-/// How often one declaration may be made again.
+/// Maximum number of times that the same alias may be declared.
 pub const MAX_PERIODS: usize = 16;
 
 /// `declare-alias`: the author's member says that an identifier means an operator.
@@ -35,7 +37,7 @@ pub(crate) fn declare(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let key = keys::alias(&args.alias, &member, &args.operator);
     let present: Option<Alias> = host.read(&key)?;
     if present.is_none() {
-        check_room(host, &args, &member)?;
+        check_limits(host, &args, &member)?;
     }
     let mut periods = match present {
         Some(open) if open.is_open() => {
@@ -59,7 +61,7 @@ pub(crate) fn declare(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     Ok(result)
 }
 
-/// `retire-alias`: the author's member no longer says so.
+/// `retire-alias`: ends an alias declaration of the author's member.
 pub(crate) fn retire(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let RetireAlias { alias, operator } = decode_args(args)?;
     let context = host.context();
@@ -80,7 +82,8 @@ fn write(host: &mut dyn Host, key: &Key, topic: &str, alias: &Alias) -> Result<V
     encode_result(&())
 }
 
-/// Whether the member may speak for the operator: only who authorized it leads others to it.
+/// Checks that the member may use the alias mode. The modes other than `Receiver` affect other
+/// members' lookups, so the member must have authorized the operator.
 fn check_mode(host: &dyn Host, args: &DeclareAlias, member: &str) -> Result<()> {
     let granted = keys::of_operator(&args.operator).with(member);
     if args.mode == AliasMode::Receiver || !host.scan(&granted, None, 1).is_empty() {
@@ -92,7 +95,7 @@ fn check_mode(host: &dyn Host, args: &DeclareAlias, member: &str) -> Result<()> 
     ))
 }
 
-fn check_room(host: &dyn Host, args: &DeclareAlias, member: &str) -> Result<()> {
+fn check_limits(host: &dyn Host, args: &DeclareAlias, member: &str) -> Result<()> {
     let is_full = |prefix: &Key, max: u32| host.scan(prefix, None, max).len() >= max as usize;
     if is_full(&keys::aliases_of(&args.operator).with(member), MAX_ALIASES_PER_OPERATOR) {
         return Err(too_many(

@@ -15,7 +15,7 @@ use crate::{
     record::{self, Change},
 };
 
-/// Decodes the arguments of a change in either form.
+/// Decodes the arguments of a change, with or without a guard.
 pub(crate) fn arguments<T>(args: &[u8]) -> Result<Guarded<T>>
 where
     T: for<'b> Decode<'b, ()> + Encode<()>,
@@ -25,7 +25,7 @@ where
 
 /// Returns the time line of an authorization, if the authorization has the version that the guard
 /// names.
-pub(crate) fn followed(
+pub(crate) fn guarded_moments(
     host: &dyn Host,
     present: &Authorization,
     guard: &Guard,
@@ -35,9 +35,9 @@ pub(crate) fn followed(
     Ok(moments)
 }
 
-/// The same for a change of status. An amendment may record several versions, and such a change may
-/// name the first.
-pub(crate) fn followed_by_status(
+/// Like [`guarded_moments`], for a change of status. If the last amendment recorded several
+/// versions, the guard may also name the first of them.
+pub(crate) fn guarded_moments_for_status(
     host: &dyn Host,
     present: &Authorization,
     guard: &Guard,
@@ -55,7 +55,11 @@ pub(crate) fn followed_by_status(
                     && it.recorded_ms == rest[0].recorded_ms
             })
     };
-    if named.is_some_and(is_one_amendment) { Ok(moments) } else { followed(host, present, guard) }
+    if named.is_some_and(is_one_amendment) {
+        Ok(moments)
+    } else {
+        guarded_moments(host, present, guard)
+    }
 }
 
 /// `suspend`, `reinstate` and `withdraw`, for an authorization that the author's member granted.
@@ -73,8 +77,8 @@ pub(crate) fn apply(
 ) -> Result<Vec<u8>> {
     let ChangeStatus { operator, number, effective_ms, class, reference } = args;
     fields::check_reference(&reference)?;
-    let present = record::own(host, &operator, &number)?;
-    let moments = followed_by_status(host, &present, guard)?;
+    let present = record::load_own(host, &operator, &number)?;
+    let moments = guarded_moments_for_status(host, &present, guard)?;
     let now_ms = host.context().time_ms;
     let status = record::next_status(&present, action, now_ms, effective_ms)?;
     let effective_ms = fields::effective(now_ms, first_day(&moments), effective_ms)?;
@@ -86,7 +90,7 @@ pub(crate) fn apply(
     record::check_end(&present, effective_ms)?;
     let scheduled = statuses_after(&moments, effective_ms.max(now_ms));
     let before = moments[deciding_at(&moments, effective_ms.max(now_ms)).status];
-    let kept = kept(&moments, &scheduled, before, status, now_ms)?;
+    let surviving = surviving_changes(&moments, &scheduled, before, status, now_ms)?;
     let began = Date::of_ms(before.effective_ms);
     if action == Action::Reinstate
         && before.status != Some(status)
@@ -95,10 +99,10 @@ pub(crate) fn apply(
         let message = format!("the suspension began on {began}, so it cannot end before that day");
         return Err(Rejection::new(code::NOT_SUSPENDED, message));
     }
-    // An immediate suspension is always possible. Suspensions that each come a little earlier could
-    // go on without end.
+    // An immediate suspension is always allowed. Rescheduling counts against the history limit,
+    // because a suspension could otherwise be moved a little earlier endlessly.
     if action == Action::Reinstate || (effective_ms > now_ms && !scheduled.is_empty()) {
-        record::check_room(moments.len() + kept.len())?;
+        record::check_history_limit(moments.len() + surviving.len())?;
     }
     let continuing = moments[deciding_at(&moments, effective_ms.saturating_sub(1)).status];
     if guard.cancels && continuing.status == Some(status) {
@@ -107,7 +111,7 @@ pub(crate) fn apply(
     let mut last =
         record::change(host, &present, change, Authorization { status, ..present.clone() })?;
     // The new transition overrides all scheduled ones, so those that stay are recorded again.
-    for index in kept {
+    for index in surviving {
         let again = record::transition(host, &present, index)?;
         let changed = Authorization { status: again.authorization.status, ..last.clone() };
         last = record::change(host, &last, again.into(), changed)?;
@@ -120,7 +124,7 @@ pub(crate) fn apply(
 ///
 /// A scheduled end always stays. A suspension replaces all other scheduled changes, so that no
 /// earlier decision lifts it. A reinstatement replaces only the next one.
-fn kept(
+fn surviving_changes(
     moments: &[Moment],
     scheduled: &[usize],
     before: Moment,
@@ -132,17 +136,17 @@ fn kept(
     if before.status == Some(status) && last.status == Some(status) {
         return Err(unchanged(status, before.effective_ms, now_ms));
     }
-    let mut kept = Vec::new();
+    let mut surviving = Vec::new();
     let mut reached = Some(status);
     let changing = scheduled.iter().skip_while(|it| moments[**it].status == before.status);
     for (position, index) in changing.enumerate() {
         let stays = is_end(index) || (status == AeoStatus::Valid && position > 0);
         if stays && moments[*index].status != reached {
             reached = moments[*index].status;
-            kept.push(*index);
+            surviving.push(*index);
         }
     }
-    Ok(kept)
+    Ok(surviving)
 }
 
 /// Returns the refusal of a change to the status that the authorization has from `since_ms` on.

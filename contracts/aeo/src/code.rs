@@ -1,17 +1,17 @@
 //! Rejection codes, in addition to the SDK's (`bad-arguments`, `no-author`, `unknown-method`,
 //! `corrupt-state`). Clients depend on them, so a code never changes its meaning.
 
-/// The member used this authorization number before, for whichever operator.
+/// The member has already used this authorization number, for any operator.
 pub const NUMBER_TAKEN: &str = "number-taken";
 /// The member granted no authorization of this number to this operator.
 pub const UNKNOWN_AUTHORIZATION: &str = "unknown-authorization";
-/// The member granted as many authorizations to this operator as it may.
+/// The member has reached the limit of authorizations for this operator.
 pub const TOO_MANY_AUTHORIZATIONS: &str = "too-many-authorizations";
-/// The authorization was changed as often as it may be: what ends or suspends it is still possible.
-/// Also a withholding with as many extensions as it may have.
+/// The authorization has reached its limit of changes, and can only be suspended or ended. Also
+/// returned when a withholding has reached its limit of extensions.
 pub const HISTORY_FULL: &str = "history-full";
-/// The authorization is revoked, withdrawn or annulled, for ever; or will be when the change takes
-/// effect.
+/// The authorization is permanently revoked, withdrawn or annulled, or will be when the change
+/// takes effect.
 pub const TERMINAL_STATUS: &str = "terminal-status";
 /// The authorization has expired, and the change neither renews it nor takes effect before its end.
 pub const EXPIRED: &str = "authorization-expired";
@@ -19,39 +19,39 @@ pub const EXPIRED: &str = "authorization-expired";
 pub const ALREADY_SUSPENDED: &str = "already-suspended";
 /// Only a suspended authorization can be reinstated.
 pub const NOT_SUSPENDED: &str = "not-suspended";
-/// The new terms are those it has.
+/// The new terms equal the current terms.
 pub const NOTHING_TO_AMEND: &str = "nothing-to-amend";
 /// The amendment would overwrite one that takes effect later.
 pub const LATER_AMENDMENT: &str = "later-amendment";
-/// The change follows another version than the newest.
+/// The change is based on a version that is no longer the newest.
 pub const NOT_NEWEST: &str = "not-newest";
 /// A change would take effect before the authorization's first day.
 pub const EFFECTIVE_BEFORE_GRANT: &str = "effective-before-grant";
 /// A change would take effect too far from now.
 pub const EFFECTIVE_TIME_OUT_OF_RANGE: &str = "effective-time-out-of-range";
-/// A revocation or annulment of this authorization waits for a second person already.
+/// A revocation or annulment of this authorization already awaits four-eyes approval.
 pub const PENDING_EXISTS: &str = "pending-exists";
-/// No such proposal waits for a second person.
+/// No such proposal awaits four-eyes approval.
 pub const UNKNOWN_PROPOSAL: &str = "unknown-proposal";
-/// The proposal waited too long: propose it again.
+/// The proposal has expired; the change must be proposed again.
 pub const PENDING_EXPIRED: &str = "pending-expired";
-/// Who proposed it cannot approve it.
+/// The proposer cannot approve their own proposal.
 pub const SAME_PERSON: &str = "same-person";
-/// An alias cannot mean itself.
+/// The alias equals the operator's own identifier.
 pub const ALIAS_OF_ITSELF: &str = "alias-of-itself";
 /// The declaration is in force already.
 pub const ALIAS_EXISTS: &str = "alias-exists";
 /// The member has no such declaration in force.
 pub const UNKNOWN_ALIAS: &str = "unknown-alias";
-/// The member declared as much about this operator or this alias as it may.
+/// The member has reached the limit of declarations for this operator or this alias.
 pub const TOO_MANY_ALIASES: &str = "too-many-aliases";
-/// Only a member that authorized the operator may declare this.
+/// Only a member that authorized the operator may declare an alias in this mode.
 pub const NOT_YOUR_OPERATOR: &str = "not-your-operator";
-/// There is an arrangement of this id.
+/// An arrangement with this id already exists.
 pub const MRA_EXISTS: &str = "mra-exists";
-/// There is no arrangement of this id.
+/// No arrangement with this id exists.
 pub const UNKNOWN_MRA: &str = "unknown-mra";
-/// The author's member is no party of the arrangement.
+/// The author's member is not a party to the arrangement.
 pub const NOT_A_PARTY: &str = "not-a-party";
 /// The member accepted the arrangement already.
 pub const ALREADY_ACCEPTED: &str = "already-accepted";

@@ -8,10 +8,10 @@ use precinto_protocol::aeo::{Date, PublicIdentifier, Scheme, Terms};
 
 use crate::code;
 
-/// A member's reference of its decision, in bytes.
+/// Maximum length of the reference to a member's decision, in bytes.
 const MAX_REFERENCE_BYTES: usize = 64;
 
-/// Checks the terms of an authorization that is valid from a day on.
+/// Checks the terms of an authorization whose first day is `valid_from`.
 pub(crate) fn check_terms(valid_from: Date, terms: &Terms) -> Result<()> {
     check_set("types", 1, &terms.types)?;
     check_set("roles", 1, &terms.roles)?;
@@ -27,7 +27,7 @@ pub(crate) fn check_first_day(now_ms: u64, day: Date) -> Result<()> {
     Ok(())
 }
 
-/// An identifier in clear: of a known scheme, written as the scheme normalizes it.
+/// Checks that a plaintext identifier has a known scheme and is normalized.
 pub(crate) fn check_identifier(identifier: &PublicIdentifier) -> Result<()> {
     let scheme: Scheme = identifier
         .scheme
@@ -44,7 +44,7 @@ pub(crate) fn check_identifier(identifier: &PublicIdentifier) -> Result<()> {
     }
 }
 
-/// A reference of a decision: `[A-Za-z0-9./-]{0,64}`.
+/// Checks that the reference to a decision matches `[A-Za-z0-9./-]{0,64}`.
 pub(crate) fn check_reference(reference: &str) -> Result<()> {
     let allowed = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'/' | b'-');
     match reference.len() <= MAX_REFERENCE_BYTES && reference.bytes().all(allowed) {
@@ -56,8 +56,8 @@ pub(crate) fn check_reference(reference: &str) -> Result<()> {
     }
 }
 
-/// When a change of an authorization takes effect: when its author says, or as soon as it is
-/// recorded.
+/// Returns the validated effective time of a change. The default is now, or the start of
+/// `valid_from` if that is later.
 pub(crate) fn effective(now_ms: u64, valid_from: Date, stated_ms: Option<u64>) -> Result<u64> {
     let Some(effective_ms) = stated_ms else { return Ok(now_ms.max(valid_from.start_ms())) };
     if effective_ms < valid_from.start_ms() {
@@ -70,7 +70,7 @@ pub(crate) fn effective(now_ms: u64, valid_from: Date, stated_ms: Option<u64>) -
     Ok(effective_ms)
 }
 
-/// A time that is meant to be near the present.
+/// Checks that an effective time is within [`MAX_EFFECTIVE_DISTANCE_MS`] of ledger time.
 pub(crate) fn check_distance(now_ms: u64, effective_ms: u64) -> Result<()> {
     if now_ms.abs_diff(effective_ms) <= MAX_EFFECTIVE_DISTANCE_MS {
         return Ok(());

@@ -19,7 +19,6 @@ pub(crate) fn of_operator(operator: &Hash) -> Key {
     authorizations().with(operator.as_bytes())
 }
 
-/// One authorization.
 pub(crate) fn authorization(operator: &Hash, member: &str, number: &str) -> Key {
     of_operator(operator).with(member).with(number)
 }
@@ -28,11 +27,11 @@ pub(crate) fn authorization(operator: &Hash, member: &str, number: &str) -> Key 
 pub(crate) struct Keys {
     /// The authorization as last recorded.
     pub(crate) authorization: Key,
-    /// Its record log.
+    /// The record log of the transitions.
     pub(crate) history: Key,
-    /// Its time line.
+    /// The time line, with one `Moment` for each transition.
     pub(crate) time_line: Key,
-    /// The action that waits for a second person.
+    /// The action that awaits four-eyes approval.
     pub(crate) pending: Key,
 }
 
@@ -59,32 +58,32 @@ pub(crate) fn numbers(member: &str) -> Key {
     Key::new(NUMBER).with(member)
 }
 
-/// The number of an authorization.
+/// The index entry that maps an authorization number to its operator.
 pub(crate) fn number(member: &str, number: &str) -> Key {
     numbers(member).with(number)
 }
 
-/// Prefix of what waits for a second person of a member.
+/// Prefix of a member's actions that await four-eyes approval.
 pub(crate) fn pending_of(member: &str) -> Key {
     Key::new(PENDING).with(member)
 }
 
-/// What waits for a second person about one authorization.
+/// The action on one authorization that awaits four-eyes approval.
 pub(crate) fn pending(member: &str, operator: &Hash, number: &str) -> Key {
     pending_of(member).with(operator.as_bytes()).with(number)
 }
 
-/// Prefix of the meanings of one identifier.
+/// Prefix of the declarations that map the identifier `alias` to operators.
 pub(crate) fn meanings(alias: &Hash) -> Key {
     Key::new(ALIAS).with(alias.as_bytes())
 }
 
-/// A declaration.
+/// One member's declaration that `alias` refers to `operator`.
 pub(crate) fn alias(alias: &Hash, member: &str, operator: &Hash) -> Key {
     meanings(alias).with(member).with(operator.as_bytes())
 }
 
-/// Prefix of the index of what was declared about one operator.
+/// Prefix of one operator's entries in the index of aliases by operator.
 pub(crate) fn aliases_of(operator: &Hash) -> Key {
     Key::new(ALIAS_OF).with(operator.as_bytes())
 }
@@ -99,7 +98,6 @@ pub(crate) fn mras() -> Key {
     Key::new(MRA)
 }
 
-/// An arrangement.
 pub(crate) fn mra(id: &str) -> Key {
     mras().with(id)
 }
@@ -109,12 +107,12 @@ pub(crate) fn withheld(operator: &Hash, party: &str) -> Key {
     Key::new(HISTORY).with(operator.as_bytes()).with(party).with(WITHHELD)
 }
 
-/// The record log of all such decisions.
+/// The record log of all parties' decisions on withholdings.
 pub(crate) fn withholdings() -> Key {
     Key::new(WITHHOLDINGS)
 }
 
-/// The empty value which says that a party has ever withheld an operator's benefits.
+/// The marker (an empty value) that some party has withheld this operator's benefits at least once.
 pub(crate) fn ever_withheld(operator: &Hash) -> Key {
     withholdings().with(operator.as_bytes())
 }

@@ -7,9 +7,10 @@ use precinto_protocol::aeo::{AeoStatus, Authorization, Certify};
 
 use crate::{code, fields, keys, record};
 
-/// Authorizations that one member may grant to one operator over time: bounds what a look-up of the
-/// operator reads, so that no member can make its status too large to be asked for. Two types, each
-/// granted anew every three years, fill it in 24 years.
+/// Maximum number of authorizations that one member may ever grant to one operator.
+///
+/// The limit bounds the cost of a lookup, so no member can make an operator too costly to query.
+/// Two types, each granted again every three years, reach the limit in 24 years.
 pub const MAX_PER_OPERATOR: u32 = 16;
 
 /// `certify`: the author's member grants an authorization. It takes effect at the beginning (UTC)

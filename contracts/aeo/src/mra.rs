@@ -1,4 +1,5 @@
-//! Mutual recognition arrangements: proposed by a party, accepted by each, left by any.
+//! Mutual recognition arrangements. One party proposes an arrangement, each party accepts it, and
+//! any party may leave it.
 
 use alloc::{vec, vec::Vec};
 
@@ -16,13 +17,14 @@ use precinto_protocol::{
 
 use crate::{code, fields, keys};
 
-/// Parties of one arrangement: twice the largest network of the region.
+/// Maximum number of parties to one arrangement: twice the size of the region's largest network.
 pub const MAX_PARTIES: usize = 16;
 
-/// Pairs that start later than the whole: keeps the event below its limit.
+/// Maximum number of pairs of parties with their own, later start date. Keeps the arrangement's
+/// event below the size limit.
 pub const MAX_ACTIVATIONS: usize = 56;
 
-/// `propose-mra`: the author's member proposes, and by that accepts.
+/// `propose-mra`: proposes an arrangement, which also accepts it for the author's member.
 pub(crate) fn propose(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let ProposeMra { id, terms } = decode_args(args)?;
     let context = host.context();
@@ -40,10 +42,10 @@ pub(crate) fn propose(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     write(host, &key, "aeo.mra-proposed", &mra)
 }
 
-/// `accept-mra`: the author's member accepts.
+/// `accept-mra`: accepts an arrangement for the author's member.
 pub(crate) fn accept(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let AcceptMra { id } = decode_args(args)?;
-    let (key, mut mra, member, now_ms) = own(host, &id)?;
+    let PartyCall { key, mut mra, member, now_ms } = load_as_party(host, &id)?;
     if mra.acceptances.iter().any(|it| it.member == member) {
         return Err(Rejection::new(
             code::ALREADY_ACCEPTED,
@@ -54,10 +56,10 @@ pub(crate) fn accept(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     write(host, &key, "aeo.mra-accepted", &mra)
 }
 
-/// `leave-mra`: the author's member leaves, for ever.
+/// `leave-mra`: the author's member leaves an arrangement permanently.
 pub(crate) fn leave(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let LeaveMra { id, effective_ms } = decode_args(args)?;
-    let (key, mut mra, member, now_ms) = own(host, &id)?;
+    let PartyCall { key, mut mra, member, now_ms } = load_as_party(host, &id)?;
     if !mra.acceptances.iter().any(|it| it.member == member) {
         return Err(Rejection::new(
             code::NOT_ACCEPTED,
@@ -76,16 +78,24 @@ pub(crate) fn leave(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     write(host, &key, "aeo.mra-left", &mra)
 }
 
-/// The arrangement of this id, of which the author's member is a party; that member; ledger time.
-fn own(host: &dyn Host, id: &str) -> Result<(Key, Mra, MemberId, u64)> {
+/// An arrangement, with the calling party and the ledger time of the call.
+struct PartyCall {
+    key: Key,
+    mra: Mra,
+    member: MemberId,
+    now_ms: u64,
+}
+
+/// Loads an arrangement, and checks that the author's member is a party to it.
+fn load_as_party(host: &dyn Host, id: &str) -> Result<PartyCall> {
     let context = host.context();
     let member = author(&context)?.member.clone();
     let mra = existing(host, id)?;
     check_party(&mra.terms, &member)?;
-    Ok((keys::mra(id), mra, member, context.time_ms))
+    Ok(PartyCall { key: keys::mra(id), mra, member, now_ms: context.time_ms })
 }
 
-/// The arrangement of this id.
+/// Loads an arrangement, or rejects the call if the id is unknown.
 pub(crate) fn existing(host: &dyn Host, id: &str) -> Result<Mra> {
     check_id(id)?;
     let mra: Option<Mra> = host.read(&keys::mra(id))?;
@@ -98,7 +108,6 @@ fn write(host: &mut dyn Host, key: &Key, topic: &str, mra: &Mra) -> Result<Vec<u
     encode_result(&())
 }
 
-/// An arrangement's id.
 pub(crate) fn check_id(id: &str) -> Result<()> {
     check_name("id", id, MAX_MRA_ID_BYTES)
 }

@@ -14,18 +14,18 @@ use crate::{
     record::{self, Change},
 };
 
-/// `revoke` and `annul`: proposes it.
+/// `revoke` and `annul`: stores the action as a proposal that awaits approval.
 pub(crate) fn propose(host: &mut dyn Host, action: Action, args: &[u8]) -> Result<Vec<u8>> {
     let (mut args, guard) = changes::arguments::<ChangeStatus>(args)?;
     fields::check_reference(&args.reference)?;
-    let present = record::own(host, &args.operator, &args.number)?;
-    let first_day = first_day(&changes::followed_by_status(host, &present, &guard)?);
+    let present = record::load_own(host, &args.operator, &args.number)?;
+    let first_day = first_day(&changes::guarded_moments_for_status(host, &present, &guard)?);
     let context = host.context();
     let now_ms = context.time_ms;
     record::next_status(&present, action, now_ms, args.effective_ms)?;
     let effective_ms = match action {
         Action::Annul => *args.effective_ms.insert(first_day.start_ms()),
-        // What was not stated is decided when it is approved.
+        // If the proposal states no effective time, the approval sets the final one.
         _ => fields::effective(now_ms, first_day, args.effective_ms)?,
     };
     record::check_end(&present, effective_ms)?;
@@ -61,11 +61,11 @@ pub(crate) fn propose(host: &mut dyn Host, action: Action, args: &[u8]) -> Resul
     encode_result(&())
 }
 
-/// `approve`: another person of the member brings it about.
+/// `approve`: a second person of the member approves a proposal, which applies its action.
 pub(crate) fn approve(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let args: Decide = decode_args(args)?;
-    let present = record::own_by_number(host, &args.number)?;
-    let pending = waiting(host, &present, &args)?;
+    let present = record::load_own_by_number(host, &args.number)?;
+    let pending = load_proposal(host, &present, &args)?;
     let context = host.context();
     if has_expired(&pending, context.time_ms) {
         return Err(Rejection::new(
@@ -93,18 +93,18 @@ pub(crate) fn approve(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     record::end(host, &present, change, status)
 }
 
-/// `decline`: it will not be done. The proposer may, too, and also after it expired.
+/// `decline`: discards a proposal, even an expired one. The proposer may also decline.
 pub(crate) fn decline(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let args: Decide = decode_args(args)?;
-    let present = record::own_by_number(host, &args.number)?;
-    let pending = waiting(host, &present, &args)?;
+    let present = record::load_own_by_number(host, &args.number)?;
+    let pending = load_proposal(host, &present, &args)?;
     host.remove(&keys::pending(&present.member, &present.operator, &present.number));
     host.publish("aeo.declined", &pending);
     encode_result(&())
 }
 
-/// The proposal that was meant, if it waits.
-fn waiting(host: &dyn Host, present: &Authorization, args: &Decide) -> Result<PendingAction> {
+/// Loads the proposal that `args` names, or rejects the call if that proposal is not pending.
+fn load_proposal(host: &dyn Host, present: &Authorization, args: &Decide) -> Result<PendingAction> {
     let key = keys::pending(&present.member, &present.operator, &present.number);
     let waiting: Option<PendingAction> = host.read(&key)?;
     waiting.filter(|waiting| waiting.proposal == args.proposal).ok_or_else(|| {

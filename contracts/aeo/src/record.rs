@@ -18,20 +18,21 @@ use crate::{
     keys::{self, Keys},
 };
 
-/// Transitions of one authorization after which only what suspends or ends it is recorded. An
-/// authorization in use has a few a year. The bound keeps its time line below 3 KiB, so that no
-/// member can make the past of an operator too costly to be asked for.
+/// Number of transitions after which an authorization can only be suspended or ended.
+///
+/// A typical authorization has a few transitions a year. The limit keeps the time line below 3 KiB,
+/// so no member can make an operator's history too costly to query.
 pub const MAX_TRANSITIONS: usize = 128;
 
 /// A change of an authorization, before it is recorded.
 pub(crate) struct Change {
     pub(crate) action: Action,
-    /// When it takes effect, milliseconds since 1970.
+    /// The effective time, Unix time in milliseconds.
     pub(crate) effective_ms: u64,
     pub(crate) class: Option<ReasonClass>,
     pub(crate) reference: String,
     pub(crate) proposed_by: Option<Person>,
-    /// The person who made a change that is recorded again. Otherwise, the change is the author's.
+    /// The original author of a change that is recorded again; `None` for the author of this call.
     pub(crate) by: Option<Person>,
 }
 
@@ -43,7 +44,7 @@ impl From<Transition> for Change {
 }
 
 /// The authorization of this number that the author's member granted to this operator.
-pub(crate) fn own(host: &dyn Host, operator: &Hash, number: &str) -> Result<Authorization> {
+pub(crate) fn load_own(host: &dyn Host, operator: &Hash, number: &str) -> Result<Authorization> {
     let context = host.context();
     let member = &author(&context)?.member;
     check_number("number", number)?;
@@ -56,12 +57,12 @@ pub(crate) fn own(host: &dyn Host, operator: &Hash, number: &str) -> Result<Auth
 }
 
 /// The authorization of this number that the author's member granted to anyone.
-pub(crate) fn own_by_number(host: &dyn Host, number: &str) -> Result<Authorization> {
+pub(crate) fn load_own_by_number(host: &dyn Host, number: &str) -> Result<Authorization> {
     check_number("number", number)?;
     let member = author(&host.context())?.member.clone();
     let operator: Option<Hash> = host.read(&keys::number(&member, number))?;
-    // Without one, the answer is the same as for an operator without the number.
-    own(host, &operator.unwrap_or(Hash::ZERO), number)
+    // An unknown number gets the same rejection as an unknown authorization.
+    load_own(host, &operator.unwrap_or(Hash::ZERO), number)
 }
 
 /// Refuses any change once the authorization is revoked, withdrawn or annulled.
@@ -76,9 +77,10 @@ pub(crate) fn check_open(present: &Authorization, now_ms: u64) -> Result<()> {
     Ok(())
 }
 
-/// The status after `action` on an authorization as it stands recorded, at ledger time `now_ms`.
-/// After the last day, only an annulment is possible, or a change whose `stated_ms` is on or before
-/// that day.
+/// Returns the status that `action` gives the stored authorization at ledger time `now_ms`.
+///
+/// An expired authorization allows only an annulment, or a change whose `stated_ms` is on or before
+/// its last day.
 pub(crate) fn next_status(
     present: &Authorization,
     action: Action,
@@ -127,8 +129,8 @@ pub(crate) fn grant(host: &mut dyn Host, authorization: Authorization) -> Result
     write(host, &keys, change, authorization)
 }
 
-/// Refuses another transition after this many.
-pub(crate) fn check_room(transitions: usize) -> Result<()> {
+/// Refuses a new transition if a history with `transitions` entries is full.
+pub(crate) fn check_history_limit(transitions: usize) -> Result<()> {
     if transitions < MAX_TRANSITIONS {
         return Ok(());
     }
@@ -146,17 +148,17 @@ pub(crate) fn end(
     status: AeoStatus,
 ) -> Result<Vec<u8>> {
     check_end(present, end.effective_ms)?;
-    // Ends that each come a little earlier could go on for ever.
+    // Replacing a scheduled end counts against the history limit, because the end could otherwise
+    // be moved a little earlier endlessly.
     if present.status.is_terminal() {
-        check_room(moments(host, present)?.len())?;
+        check_history_limit(moments(host, present)?.len())?;
     }
     host.remove(&Keys::of(present).pending);
     change(host, present, end, Authorization { status, ..present.clone() })?;
     encode_result(&())
 }
 
-/// Records a change of `present`: `changed` is what the action made of it. Returns the stored
-/// authorization.
+/// Records the change from `present` to `changed`, and returns the stored authorization.
 pub(crate) fn change(
     host: &mut dyn Host,
     present: &Authorization,
@@ -175,7 +177,8 @@ pub(crate) fn change(
         None => changed.terms_ms = effective_ms,
     }
     if moments[1..].iter().all(|it| it.status.is_none()) {
-        // As in `Deciding::authorization`.
+        // The status still comes from the grant, so it starts no later than the (possibly
+        // corrected) first day. `Deciding::authorization` applies the same rule.
         changed.effective_ms = moments[0].effective_ms.min(changed.valid_from.start_ms());
     }
     changed.recorded_ms = recorded_ms;
@@ -212,8 +215,8 @@ fn topic(action: Action) -> &'static str {
     }
 }
 
-/// How an authorization stood; none if nothing was recorded by then.
-pub(crate) fn stood(
+/// Returns the authorization and its status at `as_of`, or `None` if it was not yet recorded.
+pub(crate) fn status_at(
     host: &dyn Host,
     present: Authorization,
     as_of: AsOf,
@@ -252,7 +255,8 @@ pub(crate) fn moments(host: &dyn Host, present: &Authorization) -> Result<Vec<Mo
     time_line(host, &Keys::of(present), present)
 }
 
-/// The time line of an authorization: while it was only granted, that is not kept.
+/// Loads the time line of an authorization. No time line is stored before the first change, so the
+/// grant's moment is then derived from `present`.
 fn time_line(host: &dyn Host, keys: &Keys, present: &Authorization) -> Result<Vec<Moment>> {
     let Some(line) = host.get(&keys.time_line) else {
         let Authorization { recorded_ms, effective_ms, status, .. } = *present;

@@ -1,7 +1,8 @@
-//! Amendments: other terms, renewals, and corrections of the first day.
+//! Amendments: changes of terms, renewals, and corrections of the first day.
 //!
-//! A *period* is the consecutive versions with one first day. A transition overrides all amendments
-//! that take effect after it, so an amendment that reaches across such versions records them again.
+//! A *period* is a run of consecutive versions with the same first day. A new transition overrides
+//! all amendments with a later effective time, so the versions that must survive are recorded again
+//! after it.
 
 use alloc::{format, string::String, vec::Vec};
 
@@ -17,7 +18,7 @@ use crate::{
     record::{self, Change},
 };
 
-/// The first day and the terms that apply from a time on.
+/// The first day and the terms that apply from `effective_ms` on.
 #[derive(Clone)]
 struct Version {
     effective_ms: u64,
@@ -25,21 +26,25 @@ struct Version {
     terms: Terms,
 }
 
-/// An authorization before its amendment.
-struct Amending<'a> {
+/// Computes the versions that an amendment records, from the authorization's state before it.
+struct AmendmentPlanner<'a> {
     host: &'a dyn Host,
     present: &'a Authorization,
     moments: &'a [Moment],
     now_ms: u64,
 }
 
-/// `amend`: other terms of an authorization that the author's member granted.
+/// `amend`: changes the terms of an authorization that the author's member granted.
 pub(crate) fn amend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let (Amend { operator, number, effective_ms, terms }, guard) = changes::arguments(args)?;
-    let mut present = record::own(host, &operator, &number)?;
-    let moments = changes::followed(host, &present, &guard)?;
-    let old =
-        Amending { host, present: &present, moments: &moments, now_ms: host.context().time_ms };
+    let mut present = record::load_own(host, &operator, &number)?;
+    let moments = changes::guarded_moments(host, &present, &guard)?;
+    let old = AmendmentPlanner {
+        host,
+        present: &present,
+        moments: &moments,
+        now_ms: host.context().time_ms,
+    };
     let versions = match (guard.renews_from, guard.corrected_from, effective_ms) {
         (None, None, _) => old.amended(terms, effective_ms, &guard)?,
         (Some(day), None, None) => old.renewed(day, &terms)?,
@@ -51,16 +56,17 @@ pub(crate) fn amend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
             ));
         }
     };
-    // A consent can be given again only while there is room, so its withdrawals are bounded too.
-    if !matches!(&versions[..], [only] if withdraws(&present.terms, &only.terms)) {
-        record::check_room(moments.len() + versions.len() - 1)?;
+    // Withdrawing the consent is exempt from the history limit. The history stays bounded, because
+    // giving the consent again is not exempt.
+    if !matches!(&versions[..], [only] if only_withdraws_consent(&present.terms, &only.terms)) {
+        record::check_history_limit(moments.len() + versions.len() - 1)?;
     }
     let resumed_ms = old.resumption(&versions)?;
     if resumed_ms.is_some() {
-        record::check_room(moments.len() + versions.len())?;
+        record::check_history_limit(moments.len() + versions.len())?;
     }
     for Version { effective_ms, valid_from, terms } in versions {
-        let change = unreferenced(
+        let change = change_without_reference(
             Action::Amend,
             effective_ms,
             guard.corrected_from.map(|_| ReasonClass::Correction),
@@ -69,18 +75,23 @@ pub(crate) fn amend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         present = record::change(host, &present, change, changed)?;
     }
     if let Some(effective_ms) = resumed_ms {
-        let change = unreferenced(Action::Reinstate, effective_ms, Some(ReasonClass::Criteria));
+        let change =
+            change_without_reference(Action::Reinstate, effective_ms, Some(ReasonClass::Criteria));
         record::change(host, &present, change, present.clone())?;
     }
     encode_result(&())
 }
 
-fn unreferenced(action: Action, effective_ms: u64, class: Option<ReasonClass>) -> Change {
+fn change_without_reference(
+    action: Action,
+    effective_ms: u64,
+    class: Option<ReasonClass>,
+) -> Change {
     Change { action, effective_ms, class, reference: String::new(), proposed_by: None, by: None }
 }
 
 /// Whether `terms` differ from `old` only by a withdrawn consent.
-fn withdraws(old: &Terms, terms: &Terms) -> bool {
+fn only_withdraws_consent(old: &Terms, terms: &Terms) -> bool {
     old.consent && *terms == Terms { consent: false, ..old.clone() }
 }
 
@@ -100,7 +111,7 @@ fn nothing_to_amend() -> Rejection {
     Rejection::new(code::NOTHING_TO_AMEND, "nothing to amend: the terms are unchanged")
 }
 
-impl Amending<'_> {
+impl AmendmentPlanner<'_> {
     fn version(&self, index: usize) -> Result<Version> {
         let Authorization { valid_from, terms, .. } =
             record::transition(self.host, self.present, index)?.authorization;
@@ -115,7 +126,8 @@ impl Amending<'_> {
         amendments_after(self.moments, time_ms).into_iter().map(|it| self.version(it)).collect()
     }
 
-    /// Returns the versions from a time on, each with the terms in which `terms` differ from `old`.
+    /// Returns the versions from `from_ms` on, with the differences between `old` and `terms`
+    /// applied to each.
     fn restated(&self, from_ms: u64, old: &Terms, terms: &Terms) -> Result<Vec<Version>> {
         let mut versions = self.after(from_ms)?;
         versions.insert(0, Version { effective_ms: from_ms, ..self.at(from_ms)? });
@@ -169,7 +181,7 @@ impl Amending<'_> {
             version.valid_from = day;
             version.terms.valid_until = terms.valid_until;
         }
-        // A withdrawn consent does not wait for the new period.
+        // A withdrawal of consent takes effect immediately, even if the new period starts later.
         let now_ms = self.now_ms.max(first_day(self.moments).start_ms());
         let old = self.at(now_ms)?.terms;
         if old.consent && !terms.consent {
@@ -256,7 +268,7 @@ impl Amending<'_> {
         let then = self.at(then_ms.max(first_day(self.moments).start_ms()))?;
         let open = record::next_status(present, Action::Amend, now_ms, None);
         if (open.is_err() || record::check_end(present, then_ms).is_err())
-            && withdraws(&then.terms, &terms)
+            && only_withdraws_consent(&then.terms, &terms)
         {
             return self.restated(effective()?, &then.terms, &terms);
         }
@@ -266,7 +278,8 @@ impl Amending<'_> {
             open?;
         }
         let mut effective_ms = effective()?;
-        // The days between an old and a new last day that have passed follow the new one.
+        // If the last day changes and the old or the new last day has passed, the change is
+        // backdated to cover the days between them.
         let passed_ms = end_ms(&terms).min(end_ms(&then.terms));
         let moves_passed_day = passed_ms <= now_ms && terms.valid_until != then.terms.valid_until;
         let is_backdated = moves_passed_day && stated_ms.is_none();
@@ -307,7 +320,7 @@ impl Amending<'_> {
         if cancels {
             effective_ms = effective_ms.min(continuing.effective_ms);
         }
-        // Scheduled amendments do not keep a passed last day from reaching back.
+        // The change of a past last day is backdated even if other amendments are scheduled.
         let mut versions = Vec::new();
         if is_backdated {
             versions = self.restated(reached_ms.max(valid_from.start_ms()), &then.terms, &terms)?;

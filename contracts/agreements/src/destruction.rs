@@ -9,8 +9,8 @@ use precinto_protocol::agreements::{Destroyed, Destruction, RecordRef};
 
 use crate::keys;
 
-/// `destroyed`: a node of the author's member has destroyed what it had of a record. Again, if it
-/// had come again.
+/// `destroyed`: declares that a node of the author's member has erased its copy of a record. A node
+/// that receives and erases the record again repeats the declaration.
 pub(crate) fn declare(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let Destroyed { record, node } = decode_args(args)?;
     check_member("owner", &record.owner)?;
@@ -23,7 +23,7 @@ pub(crate) fn declare(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&())
 }
 
-/// `destructions`: one of each node that has declared.
+/// `destructions`: each node's latest declaration that it erased a record.
 pub(crate) fn list(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let record: RecordRef = decode_args(args)?;
     check_member("owner", &record.owner)?;

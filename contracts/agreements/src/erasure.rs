@@ -10,8 +10,8 @@ use precinto_protocol::agreements::{EraseCopies, EraseReplaced, ReplacedDestroye
 
 use crate::{code, keys};
 
-/// `erase-replaced`: orders the erasure of an own record's replaced versions. A lower number than
-/// before changes nothing.
+/// `erase-replaced`: orders the erasure of the replaced versions of a record that the author's
+/// member owns. Has no effect unless `before` is higher than in the previous order.
 pub(crate) fn replaced(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let mut order: EraseReplaced = decode_args(args)?;
     let context = host.context();
@@ -32,7 +32,8 @@ pub(crate) fn replaced(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&())
 }
 
-/// `destroyed-replaced`: declares that a node of the author's member has followed such an order.
+/// `destroyed-replaced`: declares that a node of the author's member has carried out an
+/// `erase-replaced` order.
 pub(crate) fn declare(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let mut declared: ReplacedDestroyed = decode_args(args)?;
     let context = host.context();

@@ -12,20 +12,20 @@ use precinto_protocol::{
     identity::MemberId,
 };
 
-/// Parties of one agreement: twice the largest network of the region.
+/// Maximum number of parties to one agreement: twice the size of the region's largest network.
 pub const MAX_PARTIES: usize = 16;
 
-/// Fields that one agreement withholds of records of one type: more is another choice of records.
+/// Maximum number of withheld fields per record type. Parties that need more should select other
+/// records to share.
 pub const MAX_WITHHELD: usize = 64;
 
-/// Encoded terms, in bytes: with all parties and what they did, an agreement still fits into an
-/// event. Otherwise somebody could not suspend or leave it.
+/// Maximum size of the encoded terms, in bytes. The agreement with the status of all its parties
+/// must fit into an event; otherwise a party could not suspend or leave it.
 pub const MAX_TERMS_BYTES: usize = 3 * 1024;
 
 /// The longest time for which received records are kept, in days: a century.
 const MAX_KEEP_DAYS: u32 = 36_525;
 
-/// An agreement's id.
 pub(crate) fn check_id(field: &str, id: &str) -> Result<()> {
     check_name(field, id, MAX_ID_BYTES)
 }

@@ -14,7 +14,6 @@ pub(crate) fn agreements() -> Key {
     Key::new(AGREEMENT)
 }
 
-/// An agreement.
 pub(crate) fn agreement(id: &str) -> Key {
     agreements().with(id)
 }
@@ -24,24 +23,24 @@ pub(crate) fn history(id: &str) -> Key {
     Key::new(HISTORY).with(id)
 }
 
-/// Who has initialled an agreement for a member.
+/// The person who initialled an agreement for a member.
 pub(crate) fn initials(id: &str, member: &str) -> Key {
     Key::new(INITIALS).with(id).with(member)
 }
 
-/// Prefix of who has destroyed a record.
+/// Prefix of the nodes' declarations that they erased a record.
 pub(crate) fn destructions(record: &RecordRef) -> Key {
-    about(DESTROYED, record)
+    record_key(DESTROYED, record)
 }
 
 /// The order to erase a record's replaced versions.
 pub(crate) fn replaced(record: &RecordRef) -> Key {
-    about(REPLACED, record)
+    record_key(REPLACED, record)
 }
 
-/// Prefix of the declarations that follow that order.
+/// Prefix of the nodes' declarations that they erased a record's replaced versions.
 pub(crate) fn replaced_destructions(record: &RecordRef) -> Key {
-    about(REPLACED_DESTROYED, record)
+    record_key(REPLACED_DESTROYED, record)
 }
 
 /// A member's order to erase its copies.
@@ -49,11 +48,11 @@ pub(crate) fn copies(holder: &str, order: &EraseCopies) -> Key {
     Key::new(COPIES).with(holder).with(&order.owner).with(EraseCopies::component(order.record))
 }
 
-fn about(kind: &[u8], RecordRef { owner, record_type, id }: &RecordRef) -> Key {
+fn record_key(kind: &[u8], RecordRef { owner, record_type, id }: &RecordRef) -> Key {
     Key::new(kind).with(owner).with([*record_type as u8]).with(id.0)
 }
 
-/// The record log of what a member's node has notarized of its reading.
+/// The record log of the access reports that a member's node has notarized.
 pub(crate) fn reading(member: &str, node: NodeId) -> Key {
     Key::new(READING).with(member).with_u64(node)
 }

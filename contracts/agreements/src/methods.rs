@@ -12,7 +12,7 @@ use precinto_protocol::{
 
 use crate::{code, fields, keys};
 
-/// `propose`: the author's member proposes an agreement, and by that signs it.
+/// `propose`: proposes an agreement, and signs or initials it for the author's member.
 pub(crate) fn propose(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let Propose { id, parties, terms } = decode_args(args)?;
     let context = host.context();
@@ -43,28 +43,28 @@ pub(crate) fn propose(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 /// `sign`: the author's member is bound from now on, or once a second person has signed.
 pub(crate) fn sign(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let mut agreement = changeable(host, args)?;
-    let what = sign_or_initial(host, &mut agreement)?;
-    write(host, what, &agreement)
+    let event = sign_or_initial(host, &mut agreement)?;
+    write(host, event, &agreement)
 }
 
-/// Puts the author's name under an agreement, and tells what that came to: `signed` or
-/// `initialled`.
+/// Signs an agreement, or only initials it if a second person must still sign. Returns the name of
+/// the event: `signed` or `initialled`.
 fn sign_or_initial(host: &mut dyn Host, agreement: &mut Agreement) -> Result<&'static str> {
     let context = host.context();
     let author = author(&context)?;
     let now_ms = context.time_ms;
     let initials = keys::initials(&agreement.id, &author.member);
     let needs_two = agreement.terms.two_persons == Some(true);
-    let party = own(agreement, &author.member)?;
+    let party = party_mut(agreement, &author.member)?;
     check(
         party.signed_ms.is_none(),
         code::ALREADY_SIGNED,
         "your administration has already signed this agreement",
     )?;
     if needs_two {
-        let waits =
+        let is_pending =
             party.initialled_ms.is_some_and(|it| now_ms < it.saturating_add(PENDING_FOR_MS));
-        let Some(first) = host.read::<Person>(&initials)?.filter(|_| waits) else {
+        let Some(first) = host.read::<Person>(&initials)?.filter(|_| is_pending) else {
             host.write(&initials, &Person::of(author));
             party.initialled_ms = Some(now_ms);
             return Ok("initialled");
@@ -78,13 +78,13 @@ fn sign_or_initial(host: &mut dyn Host, agreement: &mut Agreement) -> Result<&'s
     Ok("signed")
 }
 
-/// `suspend`: nothing is given or received by the author's member under this agreement.
+/// `suspend`: the author's member stops sharing and receiving records under the agreement.
 pub(crate) fn suspend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     change(host, "suspended", args, |party, now_ms| {
         check_signed(party)?;
-        let free = party.suspended_ms.is_none();
+        let is_active = party.suspended_ms.is_none();
         check(
-            free,
+            is_active,
             code::ALREADY_SUSPENDED,
             "your administration has already suspended this agreement",
         )?;
@@ -93,7 +93,7 @@ pub(crate) fn suspend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     })
 }
 
-/// `resume`: the end of a suspension.
+/// `resume`: the author's member ends its suspension of the agreement.
 pub(crate) fn resume(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     change(host, "resumed", args, |party, _| {
         let suspended = party.suspended_ms.take().is_some();
@@ -114,27 +114,28 @@ pub(crate) fn leave(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     })
 }
 
-/// Changes how the author's member stands to an agreement that it has not left.
+/// Changes the status of the author's member in an agreement that the member has not left.
 fn change(
     host: &mut dyn Host,
-    what: &str,
+    event: &str,
     args: &[u8],
     change: impl FnOnce(&mut Party, u64) -> Result<()>,
 ) -> Result<Vec<u8>> {
     let mut agreement = changeable(host, args)?;
     let context = host.context();
-    change(own(&mut agreement, &author(&context)?.member)?, context.time_ms)?;
-    write(host, what, &agreement)
+    change(party_mut(&mut agreement, &author(&context)?.member)?, context.time_ms)?;
+    write(host, event, &agreement)
 }
 
-/// The agreement that is named, unless it is over for the author's member.
+/// Loads the agreement that `args` names. Rejects the call if the agreement has expired or the
+/// author's member has left it.
 fn changeable(host: &dyn Host, args: &[u8]) -> Result<Agreement> {
     let Change { id } = decode_args(args)?;
     let context = host.context();
     let mut agreement = existing(host, &id)?;
     let ended = agreement.terms.valid_until.is_some_and(|last| last.end_ms() <= context.time_ms);
     check(!ended, code::AGREEMENT_ENDED, "the agreement has expired")?;
-    let party = own(&mut agreement, &author(&context)?.member)?;
+    let party = party_mut(&mut agreement, &author(&context)?.member)?;
     check(
         party.left_ms.is_none(),
         code::ALREADY_LEFT,
@@ -143,8 +144,8 @@ fn changeable(host: &dyn Host, args: &[u8]) -> Result<Agreement> {
     Ok(agreement)
 }
 
-fn check(good: bool, code: &'static str, message: &str) -> Result<()> {
-    if good { Ok(()) } else { Err(Rejection::new(code, message)) }
+fn check(condition: bool, code: &'static str, message: &str) -> Result<()> {
+    if condition { Ok(()) } else { Err(Rejection::new(code, message)) }
 }
 
 fn check_signed(party: &Party) -> Result<()> {
@@ -155,7 +156,7 @@ fn check_signed(party: &Party) -> Result<()> {
     )
 }
 
-/// The agreement of this id.
+/// Loads an agreement, or rejects the call if the id is unknown.
 fn existing(host: &dyn Host, id: &str) -> Result<Agreement> {
     fields::check_id("id", id)?;
     let agreement: Option<Agreement> = host.read(&keys::agreement(id))?;
@@ -164,16 +165,16 @@ fn existing(host: &dyn Host, id: &str) -> Result<Agreement> {
     })
 }
 
-fn own<'a>(agreement: &'a mut Agreement, member: &str) -> Result<&'a mut Party> {
+fn party_mut<'a>(agreement: &'a mut Agreement, member: &str) -> Result<&'a mut Party> {
     let party = agreement.parties.iter_mut().find(|party| party.member == member);
     party.ok_or_else(|| {
         Rejection::new(code::NOT_A_PARTY, "your administration is not a party to this agreement")
     })
 }
 
-fn write(host: &mut dyn Host, what: &str, agreement: &Agreement) -> Result<Vec<u8>> {
+fn write(host: &mut dyn Host, event: &str, agreement: &Agreement) -> Result<Vec<u8>> {
     host.write(&keys::agreement(&agreement.id), agreement);
     host.append(&keys::history(&agreement.id), agreement);
-    host.publish(&format!("agreements.{what}"), agreement);
+    host.publish(&format!("agreements.{event}"), agreement);
     encode_result(&())
 }

@@ -1,4 +1,4 @@
-//! Queries about agreements: they only read.
+//! Read-only queries about agreements.
 
 use alloc::vec::Vec;
 
@@ -9,14 +9,14 @@ use precinto_protocol::agreements::{Agreement, AgreementPage, AgreementQuery, Li
 
 use crate::{fields, keys};
 
-/// `agreement`: one agreement as it stands, or null.
+/// `agreement`: the current state of one agreement, or null.
 pub(crate) fn agreement(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let AgreementQuery { id, .. } = decode_args(args)?;
     fields::check_id("id", &id)?;
     encode_result(&host.read::<Agreement>(&keys::agreement(&id))?)
 }
 
-/// `history`: what happened to one agreement, oldest first.
+/// `history`: a page of the states of one agreement, oldest first.
 pub(crate) fn history(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let AgreementQuery { id, from } = decode_args(args)?;
     fields::check_id("id", &id)?;

@@ -7,8 +7,8 @@ use precinto_protocol::agreements::Reading;
 
 use crate::{code, keys};
 
-/// `reading`: a node of the author's member has listed who read what there in a period. There are
-/// no events of it: owners look for it by themselves.
+/// `reading`: notarizes the access reports of a node of the author's member for one period. Emits
+/// no event, because the records' owners poll for reports.
 pub(crate) fn notarize(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let reading: Reading = decode_args(args)?;
     let context = host.context();

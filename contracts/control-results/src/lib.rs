@@ -44,7 +44,7 @@ impl Kind for ControlResults {
         if !(Month::FIRST..=last).contains(month) {
             return Err(bad_argument("facts.month", "must not be before 1990 or in the future"));
         }
-        if *chapter > LAST_CHAPTER || *chapter == FREE_CHAPTER {
+        if *chapter > LAST_CHAPTER || *chapter == RESERVED_CHAPTER {
             return Err(bad_argument(
                 "facts.chapter",
                 "must be 1 to 97 except 77, or 0 for none or several",
@@ -62,10 +62,10 @@ impl Kind for ControlResults {
     }
 }
 
-/// The last chapter of the Harmonized System; 98 and 99 mean something else in every country.
+/// The last chapter of the Harmonized System. Chapters 98 and 99 differ from country to country.
 const LAST_CHAPTER: u8 = 97;
 
-/// The chapter that the Harmonized System keeps free for later.
-const FREE_CHAPTER: u8 = 77;
+/// The chapter that the Harmonized System reserves for future use.
+const RESERVED_CHAPTER: u8 = 77;
 
 precinto_contract::export_contract!(ControlResults);

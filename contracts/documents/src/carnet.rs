@@ -1,4 +1,5 @@
-//! Goods under ATA carnets: each piece is in one place, and moves from there.
+//! Movements of goods under ATA carnets. Each piece is in exactly one place: a member's country, or
+//! en route.
 
 use alloc::{format, vec, vec::Vec};
 
@@ -17,11 +18,11 @@ use precinto_protocol::{
 
 use crate::{code, keys, record};
 
-/// Items of a general list: a movement of all of them fits an event. Longer lists are split into
-/// several carnets, or their items grouped.
+/// Maximum number of items in a carnet's general list, so that a movement of all items fits into an
+/// event. Split a longer list into several carnets, or group its items.
 pub const MAX_ITEMS: usize = 400;
 
-/// All goods of a new carnet are at home.
+/// Stores the goods of a new carnet, all located in the issuer's country.
 pub(crate) fn open(host: &mut dyn Host, issuer: &str, issue: &Issue) -> Result<()> {
     let Issue { digest, valid_from, items, .. } = issue;
     if !(1..=MAX_ITEMS).contains(&items.len()) || items.contains(&0) {
@@ -32,11 +33,11 @@ pub(crate) fn open(host: &mut dyn Host, issuer: &str, issue: &Issue) -> Result<(
     }
     let home = Stock { since: *valid_from, pieces: items.clone() };
     host.write(&keys::stock(digest, issuer), &home);
-    host.write(&keys::stock(digest, ON_ITS_WAY), &nothing(items.len()));
+    host.write(&keys::stock(digest, ON_ITS_WAY), &empty_stock(items.len()));
     Ok(())
 }
 
-/// The goods of a carnet go on, wherever they are, under the one that replaces it.
+/// Transfers the goods of a replaced carnet to its replacement. The goods keep their locations.
 pub(crate) fn carry_over(host: &mut dyn Host, replaced: &Hash, by: &Issue) -> Result<()> {
     if !by.items.is_empty() {
         return Err(bad_argument(
@@ -49,7 +50,8 @@ pub(crate) fn carry_over(host: &mut dyn Host, replaced: &Hash, by: &Issue) -> Re
         host.set(&keys::stocks(&by.digest).with(place), &stock);
         host.remove(&key);
     }
-    // Vouchers of earlier days may still come in, under the new one.
+    // Copy the daily changes too: vouchers for earlier days may still be recorded under the new
+    // carnet.
     for (key, change) in scan::all(host, &keys::changes(replaced)) {
         let place_and_day = key.components().skip(2);
         let carried = place_and_day.fold(keys::changes(&by.digest), |key, next| key.with(next));
@@ -75,7 +77,7 @@ pub(crate) fn movement(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let moved = Moved { member, movement: args };
     check_repetition(host, &carnet, &moved, voucher)?;
     let (from, to) = route(&moved);
-    take(host, from, to, &moved.movement, contradiction)?;
+    move_pieces(host, from, to, &moved.movement, shortage_rejection)?;
     let number = host.append(&keys::movements(&carnet.digest), &moved);
     if let Some(voucher) = voucher {
         host.append(&keys::notes(&carnet.digest), &MovementNote::Voucher(number, voucher));
@@ -92,7 +94,7 @@ pub(crate) fn movement(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 pub(crate) fn cancel(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let CancelMovement { carnet, number, .. } = decode_args(args)?;
     let mut newest = record::existing(host, &carnet)?;
-    let moved = recorded(host, &carnet, number)?;
+    let moved = load_movement(host, &carnet, number)?;
     if moved.member != author(&host.context())?.member {
         let message =
             format!("only {}, which recorded movement {number}, may cancel it", moved.member);
@@ -102,13 +104,13 @@ pub(crate) fn cancel(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         let message = format!("movement {number} is already cancelled");
         return Err(Rejection::new(code::MOVEMENT_NOT_CANCELLABLE, message));
     }
-    // Each replacement took the goods over.
+    // The goods are now stored under the last replacement of the carnet.
     while let Some(next) = newest.replaced_by {
         newest = record::existing(host, &next)?;
     }
     let (from, to) = route(&moved);
     let goods = Move { carnet: newest.digest, ..moved.movement.clone() };
-    take(host, to, from, &goods, |_, item, pieces, present| {
+    move_pieces(host, to, from, &goods, |_, item, pieces, present| {
         let gone = pieces - present;
         let message =
             format!("item {item}: later movements depend on {gone} of the {pieces} piece(s)");
@@ -127,7 +129,7 @@ fn route(moved: &Moved) -> (&str, &str) {
     }
 }
 
-fn recorded(host: &dyn Host, carnet: &Hash, number: u64) -> Result<Moved> {
+fn load_movement(host: &dyn Host, carnet: &Hash, number: u64) -> Result<Moved> {
     let entry =
         number.checked_sub(1).and_then(|index| host.log_read(&keys::movements(carnet), index));
     let entry = entry.ok_or_else(|| {
@@ -150,7 +152,7 @@ fn check_repetition(
     voucher: Option<u32>,
 ) -> Result<()> {
     let Move { movement, day, .. } = new.movement;
-    // A member's first crossing of a day equals no other, so it costs no pass over the logs.
+    // A member's first crossing of a day cannot be a duplicate, so skip the scan of the logs.
     if voucher.is_none() && host.get(&keys::change(&carnet.digest, &new.member, day)).is_none() {
         return Ok(());
     }
@@ -172,7 +174,7 @@ fn check_repetition(
         for number in candidates {
             // A replacement has its own voucher numbers.
             let repeats = if voucher.is_some() && digest == carnet.digest {
-                let old = recorded(host, &digest, number)?;
+                let old = load_movement(host, &digest, number)?;
                 old.member == new.member && old.movement.movement == movement
             } else {
                 host.log_read(&log, number - 1).is_some_and(|it| it.payload == payload)
@@ -189,7 +191,8 @@ fn check_repetition(
     Ok(())
 }
 
-/// Whether anything may move under the carnet on that day; `today` is that of ledger time.
+/// Validates a movement's day and goods, and checks that the carnet is in force. `today` is the
+/// date by ledger time.
 fn check(carnet: &Document, args: &Move, today: Date) -> Result<()> {
     if carnet.kind != DocumentKind::AtaCarnet {
         let message = format!("the document is of kind {}, not an ATA carnet", carnet.kind);
@@ -218,7 +221,7 @@ fn check(carnet: &Document, args: &Move, today: Date) -> Result<()> {
 
 /// Takes goods from one place to another. `shortage` builds the refusal from the item, the pieces
 /// to take and the pieces present.
-fn take(
+fn move_pieces(
     host: &mut dyn Host,
     from: &str,
     to: &str,
@@ -228,53 +231,53 @@ fn take(
     let key = |place: &str| keys::stock(&args.carnet, place);
     let source = host.read::<Stock>(&key(from))?;
     let target = host.read::<Stock>(&key(to))?;
-    // The way is one of the two, and is kept from the carnet's issue on.
+    // Every movement starts or ends en route, and that stock exists from the carnet's issue on.
     let items = source.as_ref().or(target.as_ref()).map_or(0, |stock| stock.pieces.len());
-    let mut source = source.unwrap_or_else(|| nothing(items));
-    let mut target = target.unwrap_or_else(|| nothing(items));
-    let free = free(host, from, &source, args)?;
+    let mut source = source.unwrap_or_else(|| empty_stock(items));
+    let mut target = target.unwrap_or_else(|| empty_stock(items));
+    let available = available_pieces(host, from, &source, args)?;
     for &ItemQuantity { item, pieces } in &args.goods {
         let index = (item as usize).wrapping_sub(1);
-        let (Some(there), Some(arrived)) =
+        let (Some(in_stock), Some(arrived)) =
             (source.pieces.get_mut(index), target.pieces.get_mut(index))
         else {
             let message = format!("item {item}: the general list has items 1 to {items}");
             return Err(Rejection::new(code::UNKNOWN_ITEM, message));
         };
-        if pieces > free[index] {
-            return Err(shortage(args, item, pieces, free[index]));
+        if pieces > available[index] {
+            return Err(shortage(args, item, pieces, available[index]));
         }
-        *there -= pieces;
+        *in_stock -= pieces;
         *arrived += pieces;
     }
     target.since = target.since.min(args.day);
     host.write(&key(from), &source);
     host.write(&key(to), &target);
-    note(host, from, items, args, u32::wrapping_sub)?;
-    note(host, to, items, args, u32::wrapping_add)
+    record_daily_change(host, from, items, args, u32::wrapping_sub)?;
+    record_daily_change(host, to, items, args, u32::wrapping_add)
 }
 
-/// Pieces of each item that can have left a place on the day of a movement: as many as were there
-/// at the end of that day and of each later one.
-fn free(host: &dyn Host, place: &str, stock: &Stock, args: &Move) -> Result<Vec<u32>> {
+/// Returns, for each item, the pieces that may leave `place` on the movement's day: the minimum
+/// stock at the end of that day and of every later day.
+fn available_pieces(host: &dyn Host, place: &str, stock: &Stock, args: &Move) -> Result<Vec<u32>> {
     let day = keys::change(&args.carnet, place, args.day);
     let changes = scan::all(host, &keys::changes(&args.carnet).with(place));
-    let mut there = stock.pieces.clone();
-    let mut free = stock.pieces.clone();
-    // Back from the present, day by day.
+    let mut in_stock = stock.pieces.clone();
+    let mut available = stock.pieces.clone();
+    // Undo the daily changes, newest first.
     for (_, change) in changes.iter().rev().take_while(|(later, _)| *later > day) {
         let change: Vec<u32> = decode_stored(change)?;
-        for ((there, free), change) in there.iter_mut().zip(&mut free).zip(change) {
-            *there = there.wrapping_sub(change);
-            *free = (*free).min(*there);
+        for ((in_stock, available), change) in in_stock.iter_mut().zip(&mut available).zip(change) {
+            *in_stock = in_stock.wrapping_sub(change);
+            *available = (*available).min(*in_stock);
         }
     }
-    Ok(free)
+    Ok(available)
 }
 
-/// Notes how a movement changed the goods in a place on its day. What a day took away is kept
-/// modulo 2^32: no place ever has as many pieces.
-fn note(
+/// Adds a movement to the net change of the stock in `place` on the movement's day. A negative
+/// change is stored modulo 2^32, which is unambiguous because no place holds that many pieces.
+fn record_daily_change(
     host: &mut dyn Host,
     place: &str,
     items: usize,
@@ -291,13 +294,13 @@ fn note(
     Ok(())
 }
 
-/// A place where no goods have been yet.
-fn nothing(items: usize) -> Stock {
+/// Returns the stock of a place that no goods have reached yet.
+fn empty_stock(items: usize) -> Stock {
     Stock { since: Date::LAST, pieces: vec![0; items] }
 }
 
-/// More pieces move than are `present` where they should come from.
-fn contradiction(args: &Move, item: u32, pieces: u32, present: u32) -> Rejection {
+/// Builds the rejection of a movement that takes more `pieces` than are `present` at its source.
+fn shortage_rejection(args: &Move, item: u32, pieces: u32, present: u32) -> Rejection {
     let (code, place) = match (args.movement, present) {
         (Movement::Export, _) => (code::EXPORT_EXCEEDS_LIST, "in the home country"),
         (Movement::Import, 0) => (code::IMPORT_BEFORE_EXPORT, "en route"),

@@ -1,54 +1,52 @@
 //! Rejection codes, in addition to the SDK's (`bad-arguments`, `unknown-method`, `corrupt-state`).
 //! Clients depend on them, so a code never changes its meaning.
 
-/// A document with this digest was issued before, by whichever member.
+/// A member has already issued a document with this digest.
 pub const DOCUMENT_EXISTS: &str = "document-exists";
 /// No document with this digest was issued.
 pub const UNKNOWN_DOCUMENT: &str = "unknown-document";
 /// Only the member that issued the document may do this.
 pub const NOT_THE_ISSUER: &str = "not-the-issuer";
-/// The document is revoked, for ever.
+/// The document is permanently revoked.
 pub const DOCUMENT_REVOKED: &str = "document-revoked";
-/// Another document took its place.
+/// The document was replaced by another one.
 pub const DOCUMENT_REPLACED: &str = "document-replaced";
-/// Its title was given up to the issuer: the document can only be replaced.
+/// The title was surrendered to the issuer, so the document can only be replaced.
 pub const DOCUMENT_SURRENDERED: &str = "document-surrendered";
 
-/// The document is no title: it has no holder.
+/// The document is not a document of title, so it has no holder.
 pub const NO_TITLE: &str = "no-title";
-/// The title was handed over since: the number of this hand-over is not the next one.
+/// The transfer's number is not the next one, because the title was transferred in the meantime.
 pub const STALE_TRANSFER: &str = "stale-transfer";
-/// Who signed the hand-over does not hold the title.
+/// The transfer is not signed by the title's current holder.
 pub const NOT_THE_HOLDER: &str = "not-the-holder";
-/// The next holder's signature is missing, or his key is none.
+/// The next holder has not signed the transfer, or their key is invalid.
 pub const NOT_ACCEPTED: &str = "hand-over-not-accepted";
-/// A title is out: only once its holder has surrendered it can another document take its place.
+/// The document cannot be replaced until its holder has surrendered the title.
 pub const TITLE_OUTSTANDING: &str = "title-outstanding";
 
-/// The document is no ATA carnet: no goods move under it.
+/// The document is not an ATA carnet, so no goods can move under it.
 pub const NOT_A_CARNET: &str = "not-a-carnet";
 /// The general list has no item of this number.
 pub const UNKNOWN_ITEM: &str = "unknown-item";
-/// The day of the movement is before the carnet's first, or that of an export or import is after
-/// its last.
+/// The movement is before the carnet's first day, or it is an export or import after the last day.
 pub const OUTSIDE_VALIDITY: &str = "outside-validity";
-/// Goods are exported and re-imported by the member that issued the carnet, imported and
-/// re-exported by the others.
+/// The wrong member recorded the movement. The issuer records exports and re-imports; other members
+/// record imports and re-exports.
 pub const WRONG_COUNTRY: &str = "wrong-country";
-/// More is exported than is at home.
+/// The export has more pieces than are in the home country.
 pub const EXPORT_EXCEEDS_LIST: &str = "export-exceeds-list";
-/// Nothing of the item had been exported and was on its way on that day.
+/// No piece of the item was exported and en route on the day of the import.
 pub const IMPORT_BEFORE_EXPORT: &str = "import-before-export";
-/// More is imported than is on its way.
+/// The import has more pieces than are en route.
 pub const IMPORT_EXCEEDS_EXPORT: &str = "import-exceeds-export";
-/// Nothing of the item had been imported into the member's country on that day, or all has left it.
+/// No piece of the item was in the member's country on that day, or all pieces have since left.
 pub const RE_EXPORT_BEFORE_IMPORT: &str = "re-export-before-import";
-/// More is re-exported than is in the member's country.
+/// The re-export has more pieces than are in the member's country.
 pub const RE_EXPORT_EXCEEDS_IMPORT: &str = "re-export-exceeds-import";
-/// Nothing of the item was on its way back on that day: it was not exported, or not re-exported
-/// from where it was imported.
+/// No piece of the item was en route home on that day: the export or the re-export is missing.
 pub const RE_IMPORT_BEFORE_EXPORT: &str = "re-import-before-export";
-/// More is re-imported than is on its way back.
+/// The re-import has more pieces than are en route home.
 pub const RE_IMPORT_EXCEEDS_EXPORT: &str = "re-import-exceeds-export";
 /// The member has already recorded this crossing or this voucher.
 pub const MOVEMENT_REPEATED: &str = "movement-repeated";

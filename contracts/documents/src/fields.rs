@@ -3,7 +3,7 @@
 use precinto_contract::{Result, bad_argument, check_validity};
 use precinto_protocol::documents::{DocumentKind, Issue};
 
-/// Checks what every kind of document has, and what only some have.
+/// Validates the common fields of a new document, and the fields that depend on its kind.
 pub(crate) fn check_issue(issue: &Issue) -> Result<()> {
     check_validity("", issue.valid_from, issue.valid_until)?;
     let carnet = issue.kind == DocumentKind::AtaCarnet;

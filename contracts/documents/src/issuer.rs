@@ -18,16 +18,16 @@ pub(crate) fn issue(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 /// `revoke`: ends a document of the author's member, whoever holds it.
 pub(crate) fn revoke(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let Revoke { document, reason } = decode_args(args)?;
-    let document = record::own(host, &document)?;
+    let document = record::load_own(host, &document)?;
     record::check_in_force(&document)?;
     let revoked = Document { status: DocumentStatus::Revoked, reason: Some(reason), ..document };
     record::record(host, DocumentAction::Revoke, revoked)
 }
 
-/// `replace`: another document takes the place of one of the author's member.
+/// `replace`: issues a new document in place of one that the author's member issued.
 pub(crate) fn replace(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let Replace { document, by } = decode_args(args)?;
-    let replaced = record::own(host, &document)?;
+    let replaced = record::load_own(host, &document)?;
     // The goods of a revoked carnet can return only under another one.
     let revoked_carnet = replaced.kind == DocumentKind::AtaCarnet
         && replaced.status == DocumentStatus::Revoked

@@ -7,10 +7,9 @@ use precinto_protocol::{
     hash::Hash,
 };
 
-/// First component of the keys of what changed in a place on a day.
+/// First component of the keys of daily stock changes.
 const CHANGES: &[u8] = b"c";
 
-/// A document.
 pub(crate) fn document(digest: &Hash) -> Key {
     Key::new(DOCUMENT).with(digest.as_bytes())
 }
@@ -50,12 +49,12 @@ pub(crate) fn stock(carnet: &Hash, place: &str) -> Key {
     stocks(carnet).with(place)
 }
 
-/// Prefix of how the goods of a carnet changed, by place and day.
+/// Prefix of a carnet's daily stock changes, ordered by place and day.
 pub(crate) fn changes(carnet: &Hash) -> Key {
     Key::new(CHANGES).with(carnet.as_bytes())
 }
 
-/// How the goods of a carnet in one place changed on a day.
+/// The net change of a carnet's stock in one place on one day.
 pub(crate) fn change(carnet: &Hash, place: &str, day: Date) -> Key {
     changes(carnet).with(place).with(day.0.to_be_bytes())
 }

@@ -1,4 +1,4 @@
-//! Queries: they only read.
+//! The contract's read-only queries.
 
 use alloc::{string::String, vec::Vec};
 
@@ -16,7 +16,7 @@ use precinto_protocol::{
 
 use crate::keys;
 
-/// `document`: what is known of a file.
+/// `document`: the document with this digest and its status, now or at an earlier time.
 pub(crate) fn document(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let DocumentQuery { digest, as_of_ms } = decode_args(args)?;
     let now_ms = host.context().time_ms;
@@ -33,12 +33,13 @@ pub(crate) fn document(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&answer)
 }
 
-/// A document as it was recorded at a time.
+/// Returns the last state of a document that was recorded at or before `time_ms`.
 fn recorded_by(host: &dyn Host, digest: &Hash, time_ms: u64) -> Result<Option<Document>> {
     let history = keys::history(digest);
     let mut known = 0;
     let mut end = host.log_len(&history);
-    // The entries before `known` were recorded by then, those from `end` on later.
+    // Binary search. Entries before `known` were recorded by `time_ms`; entries from `end` on were
+    // recorded later.
     while known < end {
         let middle = known + (end - known) / 2;
         match host.log_read(&history, middle) {
@@ -70,7 +71,7 @@ pub(crate) fn held(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     indexed(host, &keys::held_by(&holder), &after, limit)
 }
 
-/// A page of documents by an index whose keys end with their digests.
+/// Returns a page of documents from an index whose keys end with a document's digest.
 fn indexed(host: &dyn Host, index: &Key, after: &[u8], limit: u32) -> Result<Vec<u8>> {
     let (found, next) = scan::page(host, index, after, page_size(limit)?)?;
     let document = |(key, _): &(Key, Vec<u8>)| {

@@ -18,7 +18,7 @@ pub(crate) fn existing(host: &dyn Host, digest: &Hash) -> Result<Document> {
 }
 
 /// The document with this digest, which the author's member issued.
-pub(crate) fn own(host: &dyn Host, digest: &Hash) -> Result<Document> {
+pub(crate) fn load_own(host: &dyn Host, digest: &Hash) -> Result<Document> {
     let author = author(&host.context())?.member.clone();
     let document = existing(host, digest)?;
     if document.issuer != author {
@@ -28,7 +28,7 @@ pub(crate) fn own(host: &dyn Host, digest: &Hash) -> Result<Document> {
     Ok(document)
 }
 
-/// Refuses a document that was ended.
+/// Refuses a document that is revoked, replaced or surrendered.
 pub(crate) fn check_in_force(document: &Document) -> Result<()> {
     let (code, message) = match document.status {
         DocumentStatus::Valid => return Ok(()),
@@ -42,7 +42,7 @@ pub(crate) fn check_in_force(document: &Document) -> Result<()> {
     Err(Rejection::new(code, message))
 }
 
-/// Writes the document as it now stands, its history and the event.
+/// Stores the document, appends the change to its history and emits the event.
 pub(crate) fn record(
     host: &mut dyn Host,
     action: DocumentAction,

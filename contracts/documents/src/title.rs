@@ -14,22 +14,22 @@ use precinto_protocol::{
 
 use crate::{code, keys, record};
 
-/// The title of a new document.
+/// Creates the title of a new document, which the first holder must have accepted.
 pub(crate) fn first(host: &mut dyn Host, document: &Hash, holder: FirstHolder) -> Result<Title> {
     let FirstHolder { key, acceptance } = holder;
     let channel = host.context().channel;
     let hand_over = HandOver { channel, document: *document, from: ISSUER, to: key, number: 0 };
     check_accepted(host, &hand_over, &acceptance)?;
-    Ok(given(host, &hand_over))
+    Ok(apply_transfer(host, &hand_over))
 }
 
 /// `transfer`: the holder hands the title over to another key.
 pub(crate) fn transfer(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let Transfer { document, to, number, signature, acceptance } = decode_args(args)?;
     let document = record::existing(host, &document)?;
-    let hand_over = handed_over(host, &document, to, number, &signature)?;
+    let hand_over = verify_transfer(host, &document, to, number, &signature)?;
     check_accepted(host, &hand_over, &acceptance)?;
-    let title = Some(given(host, &hand_over));
+    let title = Some(apply_transfer(host, &hand_over));
     record::record(host, DocumentAction::Transfer, Document { title, ..document })
 }
 
@@ -37,14 +37,14 @@ pub(crate) fn transfer(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 pub(crate) fn surrender(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let Surrender { document, number, signature } = decode_args(args)?;
     let document = record::existing(host, &document)?;
-    let hand_over = handed_over(host, &document, ISSUER, number, &signature)?;
-    let title = Some(given(host, &hand_over));
+    let hand_over = verify_transfer(host, &document, ISSUER, number, &signature)?;
+    let title = Some(apply_transfer(host, &hand_over));
     let status = DocumentStatus::Surrendered;
     record::record(host, DocumentAction::Surrender, Document { title, status, ..document })
 }
 
 /// The next hand-over of a document's title, if its present holder signed it.
-fn handed_over(
+fn verify_transfer(
     host: &dyn Host,
     document: &Document,
     to: [u8; 32],
@@ -84,9 +84,8 @@ fn check_accepted(host: &dyn Host, hand_over: &HandOver, acceptance: &[u8; 64]) 
     }
 }
 
-/// The title after a hand-over, in the index of its new holder and no longer in that of the old
-/// one.
-fn given(host: &mut dyn Host, hand_over: &HandOver) -> Title {
+/// Moves the title from the old to the new holder in the index, and returns the updated title.
+fn apply_transfer(host: &mut dyn Host, hand_over: &HandOver) -> Title {
     let HandOver { document, from, to, number, .. } = hand_over;
     if *from != ISSUER {
         host.remove(&keys::held(from, document));

@@ -71,7 +71,7 @@ pub(crate) fn permanent(public_key: [u8; 32], member: &str, role: Role, now_ms: 
     }
 }
 
-/// Converts an objection of the shared rules.
+/// Converts a validation error of the protocol's governance rules into a rejection.
 pub(crate) fn rejection(objection: Objection) -> Rejection {
     Rejection::new(objection.code, objection.message)
 }

@@ -1,4 +1,4 @@
-//! A member's identities in the registry: reading, and writing with history, index and event.
+//! Reads and writes identities in the registry, and maintains their history, index and events.
 
 use alloc::vec::Vec;
 
@@ -21,7 +21,7 @@ pub(crate) fn read(host: &dyn Host, id: &KeyId) -> Result<Option<Identity>> {
     host.read(&Key::from(&RegistryKey::identity(id)))
 }
 
-/// Writes a new identity and its place in the index of its member.
+/// Stores a new identity, and adds it to its member's index.
 pub(crate) fn add(host: &mut dyn Host, identity: &Identity) -> Result<()> {
     let id = KeyId::of(&identity.public_key);
     let index = member_key(RegistryKey::member_identity(&identity.member, &id))?;
@@ -30,7 +30,7 @@ pub(crate) fn add(host: &mut dyn Host, identity: &Identity) -> Result<()> {
     Ok(())
 }
 
-/// Writes an identity as it now stands, its history and the event.
+/// Stores an identity, appends it to its history and emits the event.
 pub(crate) fn change(host: &mut dyn Host, identity: &Identity, change: &str) {
     let key_id = KeyId::of(&identity.public_key);
     host.write(&Key::from(&RegistryKey::identity(&key_id)), identity);
@@ -39,7 +39,8 @@ pub(crate) fn change(host: &mut dyn Host, identity: &Identity, change: &str) {
     host.publish(TOPIC, &event);
 }
 
-/// The key ids and roles of all keys `member` ever enrolled, in order of key id, after a key id.
+/// Returns the ids and roles of all keys that `member` ever enrolled, sorted by id, starting after
+/// the id `after`.
 pub(crate) fn index<'h>(
     host: &'h dyn Host,
     member: &str,
@@ -51,13 +52,13 @@ pub(crate) fn index<'h>(
     Ok(entries.map(|(key, roles)| Ok((key_id(&key)?, decode_stored(&roles)?))))
 }
 
-/// Refuses to go on if `member` is left without an admin who can sign at `now_ms` and ever after:
-/// once the last admin's key has expired, nobody can enrol another.
+/// Checks that `member` has an admin key that is valid at `now_ms` and never expires. If the last
+/// admin key expired, no admin could enrol another.
 pub(crate) fn require_admin(host: &dyn Host, member: &str, now_ms: u64) -> Result<()> {
     for entry in index(host, member, None)? {
         let (id, roles) = entry?;
         if roles.contains(&Role::Admin)
-            && read(host, &id)?.is_some_and(|identity| remains(&identity, now_ms))
+            && read(host, &id)?.is_some_and(|identity| is_permanently_valid(&identity, now_ms))
         {
             return Ok(());
         }
@@ -68,13 +69,13 @@ pub(crate) fn require_admin(host: &dyn Host, member: &str, now_ms: u64) -> Resul
     ))
 }
 
-fn remains(identity: &Identity, now_ms: u64) -> bool {
+fn is_permanently_valid(identity: &Identity, now_ms: u64) -> bool {
     identity.status == IdentityStatus::Active
         && identity.valid_from_ms <= now_ms
         && identity.valid_until_ms == NO_END_MS
 }
 
-/// The last component of a key of the index.
+/// Extracts the key id from the last component of an index key.
 fn key_id(key: &Key) -> Result<KeyId> {
     let last = key.components().last().unwrap_or_default();
     let bytes: [u8; 32] = last
@@ -83,7 +84,8 @@ fn key_id(key: &Key) -> Result<KeyId> {
     Ok(KeyId(Hash(bytes)))
 }
 
-/// A key made with a member's id, which is too long only if there is no such member.
+/// Converts the failure to build a state key into a rejection. Only a member id that is too long to
+/// exist causes that failure.
 fn member_key<E>(key: core::result::Result<StateKey, E>) -> Result<StateKey> {
     key.map_err(|_| Rejection::new(Rejection::BAD_ARGUMENTS, "member: too long for a member id"))
 }

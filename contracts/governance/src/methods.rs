@@ -18,12 +18,12 @@ use crate::identities;
 
 const DAY_MS: u64 = 86_400_000;
 
-/// How long a key may be valid, in milliseconds, if it has an end: five years, as long as national
-/// PKIs certify signature keys.
+/// Maximum validity of a key with an expiry date, in milliseconds: five years, the period for which
+/// national PKIs certify signature keys.
 pub const MAX_VALIDITY_MS: u64 = 5 * 366 * DAY_MS;
 
-/// How far ahead of ledger time a key's validity may begin, in milliseconds: a year. Farther is a
-/// typing error.
+/// Maximum time from ledger time to the start of a key's validity, in milliseconds: one year. A
+/// later start is probably a typing error.
 pub const MAX_START_AHEAD_MS: u64 = 366 * DAY_MS;
 
 /// Codes of the contract's rejections, besides those of the SDK.
@@ -32,33 +32,33 @@ pub mod code {
     pub const ALREADY_ENROLLED: &str = "already-enrolled";
     /// The member has no such key.
     pub const UNKNOWN_IDENTITY: &str = "unknown-identity";
-    /// The key is revoked, for ever.
+    /// The key is permanently revoked.
     pub const ALREADY_REVOKED: &str = "already-revoked";
     /// The key's validity is over.
     pub const IDENTITY_EXPIRED: &str = "identity-expired";
-    /// A node's key comes and goes with its node.
+    /// A node's key is enrolled and changed only together with the node.
     pub const NODE_IDENTITY: &str = "node-identity";
-    /// The member would be left without an admin whose key has no end.
+    /// The member would have no admin key without an expiry date.
     pub const LAST_ADMIN: &str = "last-admin";
-    /// A new key did not sign what shows that its holder wants it enrolled.
+    /// The proof of possession is not signed by the new key.
     pub const NO_POSSESSION: &str = "no-possession";
     /// The member has no such active node.
     pub const UNKNOWN_NODE: &str = "unknown-node";
-    /// A node's id, storage or key is, or was, another's.
+    /// The node id, storage id or key is, or was, used by another node.
     pub const ALREADY_REGISTERED: &str = "already-registered";
-    /// The Raft group has not yet taken the last change of nodes over.
+    /// The Raft group has not yet applied the previous change of nodes.
     pub const CHANGE_PENDING: &str = "change-pending";
     /// Too few voters would be left.
     pub const WOULD_LOSE_QUORUM: &str = "would-lose-quorum";
-    /// The node holds no voter's seat that it does not use yet.
+    /// The node cannot be promoted, because no voter slot is reserved for it.
     pub const NO_SEAT: &str = "no-seat";
-    /// The registry asks for no other signer set, or for another one than the seal's.
+    /// No change of the signer set is pending, or the seal is for a different set.
     pub const NOT_TO_BE_SEALED: &str = "not-to-be-sealed";
-    /// The seal does not prove what it should.
+    /// The seal fails verification.
     pub const BAD_SEAL: &str = "bad-seal";
-    /// The evidence convicts no node of this channel.
+    /// The evidence does not prove misconduct by a node of this channel.
     pub const BAD_EVIDENCE: &str = "bad-evidence";
-    /// The same is on record against the node.
+    /// This kind of misconduct is already recorded for the node.
     pub const ALREADY_REPORTED: &str = "already-reported";
 }
 
@@ -83,9 +83,11 @@ pub(crate) fn enrol(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&())
 }
 
-/// `rotate`: a new key, valid at once, takes over the roles of an old one, which ends at
-/// `old_until_ms`. Who takes over from an admin without end has none either, whatever was asked
-/// for: the member would be locked out on the day that the new key expires.
+/// `rotate`: a new key immediately takes over the roles of an old key, which expires at
+/// `old_until_ms`.
+///
+/// If the old key has no expiry date, the new key gets none either, regardless of the arguments.
+/// Otherwise the member would be locked out when the new admin key expires.
 pub(crate) fn rotate(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let args: Rotate = decode_args(args)?;
     let context = host.context();
@@ -146,7 +148,7 @@ pub(crate) fn revoke(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&())
 }
 
-/// Refuses a key that whoever enrols it does not hold.
+/// Verifies the proof of possession of a new identity's key.
 fn check_key(
     host: &dyn Host,
     context: &CallContext,
@@ -173,7 +175,8 @@ pub(crate) fn check_possession(
     Err(Rejection::new(code::NO_POSSESSION, message))
 }
 
-/// Writes a new identity, if its key is new and its validity makes sense.
+/// Stores a new identity, if its key was never enrolled and its validity period is within the
+/// limits.
 pub(crate) fn add(host: &mut dyn Host, identity: &Identity) -> Result<()> {
     if identity.valid_until_ms <= identity.valid_from_ms {
         return Err(bad_argument(
@@ -198,7 +201,7 @@ pub(crate) fn add(host: &mut dyn Host, identity: &Identity) -> Result<()> {
     identities::add(host, identity)
 }
 
-/// The identity of a key of the author's member that is not revoked.
+/// Loads the identity of a key, which must belong to the author's member and must not be revoked.
 fn own_active(host: &dyn Host, context: &CallContext, id: &KeyId) -> Result<Identity> {
     let member = &author(context)?.member;
     let identity = identities::read(host, id)?.filter(|identity| identity.member == *member);

@@ -11,8 +11,8 @@ use precinto_protocol::{
 
 use crate::{methods::code, scan};
 
-/// `report`: puts evidence against a node on record, once for each kind of misconduct. Any node may
-/// bring it: what convicts are the signatures in it.
+/// `report`: records evidence against a node, once for each kind of misconduct. Any node may submit
+/// the evidence, because the signatures in it prove the misconduct.
 pub(crate) fn report(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let evidence: Evidence = decode_args(args)?;
     let log = Key::from(&RegistryKey::misconduct(evidence.node));

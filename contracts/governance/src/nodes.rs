@@ -77,7 +77,7 @@ pub(crate) fn replace(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&())
 }
 
-/// `promote-node`: a joining node of the author's member takes its voter's seat.
+/// `promote-node`: makes a joining node of the author's member a voter.
 pub(crate) fn promote(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let PromoteNode { node } = decode_args(args)?;
     let member = author(&host.context())?.member.clone();
@@ -109,7 +109,7 @@ pub(crate) fn relocate(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&())
 }
 
-/// Writes a node as it now stands, and the event.
+/// Stores a node and emits the event.
 fn change(host: &mut dyn Host, node: &Node, change: &str) {
     host.write(&Key::from(&RegistryKey::node(node.id)), node);
     announce(host, node, change);
@@ -121,7 +121,7 @@ pub(crate) fn announce(host: &mut dyn Host, node: &Node, change: &str) {
     host.publish(TOPIC, &event);
 }
 
-/// The identity key of a retired node signs nothing any more. It may be revoked already.
+/// Revokes the identity key of a retired node, unless the key is already revoked.
 pub(crate) fn revoke(host: &mut dyn Host, old: &Node, now_ms: u64) -> Result<()> {
     if let Some(mut identity) = identities::read(host, &KeyId::of(&old.identity_key))?
         && identity.status == IdentityStatus::Active
@@ -153,9 +153,9 @@ fn check_successor(nodes: &Nodes, successor: &Successor) -> Result<()> {
     if keys.iter().any(known) || keys[0] == keys[1] || keys[1] == keys[2] || keys[0] == keys[2] {
         return taken("keys");
     }
-    let sound = |address: &str| address_problem(address).is_none();
+    let is_valid = |address: &str| address_problem(address).is_none();
     let addresses = &successor.addresses;
-    if !(1..=MAX_ADDRESSES).contains(&addresses.len()) || !addresses.iter().all(|a| sound(a)) {
+    if !(1..=MAX_ADDRESSES).contains(&addresses.len()) || !addresses.iter().all(|a| is_valid(a)) {
         return Err(bad_argument(
             "addresses",
             "must list 1 to 8 addresses as host:port, at which peers can reach the node",
@@ -174,7 +174,7 @@ fn check_keys(host: &dyn Host, context: &CallContext, args: &ReplaceNode) -> Res
     Ok(())
 }
 
-/// All nodes, and the Raft group in force.
+/// All registered nodes, and the current membership of the Raft group.
 struct Nodes {
     all: Vec<Node>,
     in_force: Membership,
@@ -200,9 +200,11 @@ impl Nodes {
         })
     }
 
-    /// One change after the other: refuses while a retired node is still in the Raft group, or a
-    /// registered one is not yet. Both take a quorum and a moment. A promotion is not waited for:
-    /// it takes its node to have caught up, and must not let one member block the others.
+    /// Allows one change at a time: refuses while a retired node is still in the Raft group, or a
+    /// registered node has not been added. With a quorum, both steps finish quickly.
+    ///
+    /// A pending promotion does not count. It depends on its node catching up, so one member could
+    /// block the others.
     fn check_settled(&self) -> Result<()> {
         let in_force = |node: &Node| self.in_force.contains(node.id);
         if self.all.iter().all(|node| in_force(node) == node.is_active()) {
@@ -211,8 +213,8 @@ impl Nodes {
         Err(Rejection::new(code::CHANGE_PENDING, "the previous node change is not in force yet"))
     }
 
-    /// Refuses unless a majority of the channel's seats is left to voters in force that are meant
-    /// to stay.
+    /// Checks that the current voters, without `leaving` and without those being demoted or
+    /// retired, fill a majority of the voter slots.
     fn check_quorum_without(&self, leaving: NodeId) -> Result<()> {
         let active = || self.all.iter().filter(|node| node.is_active());
         let seats = active().filter(|node| node.role != NodeRole::Learner).count();

@@ -177,7 +177,7 @@ fn enact(
     configuration::write(host, before, after)
 }
 
-/// Refuses a proposal that comes too late for one that it cancels.
+/// Checks that every proposal which `proposal` cancels is still pending.
 fn check_cancellable(host: &dyn Host, proposal: &Proposal) -> Result<()> {
     let now_ms = host.context().time_ms;
     let check = |target| read(host, target)?.check_pending(now_ms).map_err(rejection);

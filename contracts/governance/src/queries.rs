@@ -16,22 +16,22 @@ use precinto_protocol::{
 
 use crate::{identities, scan};
 
-/// `members`: all, by id.
+/// `members`: all members, sorted by id.
 pub(crate) fn members(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     all::<Member>(host, args, &RegistryKey::members())
 }
 
-/// `nodes`: all, by id.
+/// `nodes`: all nodes, sorted by id.
 pub(crate) fn nodes(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     all::<Node>(host, args, &RegistryKey::nodes())
 }
 
-/// `contracts`: the active version of each, by name.
+/// `contracts`: the active version of each contract, sorted by name.
 pub(crate) fn contracts(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     all::<ContractEntry>(host, args, &RegistryKey::contracts())
 }
 
-/// `parameters`: all, by name.
+/// `parameters`: all parameters, sorted by name.
 pub(crate) fn parameters(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let () = decode_args(args)?;
     let parameters = scan::entries(host, &RegistryKey::parameters()).map(|(key, value)| {
@@ -66,7 +66,7 @@ pub(crate) fn identities(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&IdentityPage { items, next })
 }
 
-/// Everything under a prefix; the method takes no arguments.
+/// Returns all values under `prefix`, for a query that takes no arguments.
 fn all<T>(host: &dyn Host, args: &[u8], prefix: &StateKey) -> Result<Vec<u8>>
 where
     T: for<'b> Decode<'b, ()> + Encode<()>,

@@ -5,8 +5,8 @@ use alloc::vec::Vec;
 use precinto_contract::{Host, Key};
 use precinto_protocol::{host::MAX_SCAN_ITEMS, state::StateKey};
 
-/// The entries under `prefix`, in key order, lazily: pages of the host, as far as they are asked
-/// for.
+/// Iterates over the entries under `prefix` in key order. Pages are fetched from the host on
+/// demand.
 pub(crate) fn entries<'h>(
     host: &'h dyn Host,
     prefix: &StateKey,
@@ -14,7 +14,7 @@ pub(crate) fn entries<'h>(
     entries_after(host, prefix, None)
 }
 
-/// As [`entries`], strictly after a key.
+/// Like [`entries`], but starts after the key `after`.
 pub(crate) fn entries_after<'h>(
     host: &'h dyn Host,
     prefix: &StateKey,

@@ -13,8 +13,8 @@ use precinto_protocol::{
 
 use crate::{configuration, methods::code};
 
-/// `seal`: puts the signer set in force that the registry asks for. Any node may bring the seal:
-/// what counts are the signatures in it, of more than half of the members of the set in force.
+/// `seal`: puts the pending signer set in force. Any node may submit the seal, which must be signed
+/// by more than half of the current set's members.
 pub(crate) fn seal(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let seal: Seal = decode_args(args)?;
     let in_force = Key::from(&RegistryKey::signer_set());
@@ -32,14 +32,16 @@ pub(crate) fn seal(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         |key: &_, message: &[u8], signature: &_| host.verify_signature(key, message, signature);
     seal.verify(&channel, &current, current.majority(), &check)
         .map_err(|error| Rejection::new(code::BAD_SEAL, error.to_string()))?;
-    // Execution takes the next set back, since the one in force is what the registry asks for.
+    // Execution removes the pending set afterwards, because the set in force then matches the
+    // registry.
     host.write(&in_force, &seal.next);
     host.append(&Key::from(&RegistryKey::seals()), &seal);
     host.publish("governance.signers", &SignersEvent { version: seal.next.version });
     encode_result(&())
 }
 
-/// `start-signing`: the member of the calling node is no longer awaited.
+/// `start-signing`: reports that a new member's node is running, so that the member can enter the
+/// signer set.
 pub(crate) fn start(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     decode_args::<()>(args)?;
     let member = author(&host.context())?.member.clone();

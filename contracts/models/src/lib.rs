@@ -4,9 +4,9 @@
 //! A model is a [notarized record](notary) whose only public fact is its status:
 //!
 //! ```text
-//!           notarize              activate           retire, or another model is activated
-//! (absent) ---------> candidate ----------> active ---------------------------------------> retired
-//!                                              ^--------------------- activate ---------------'
+//!           notarize              activate           retire, or activate another model
+//! (absent) ---------> candidate ----------> active -----------------------------------> retired
+//!                                              ^--------------------- activate -----------'
 //! ```
 //! A model that runs outside the nodes is never active: `approve` makes it a candidate with an
 //! approver.
@@ -132,7 +132,8 @@ fn decide(host: &mut dyn Host, args: &[u8], status: ModelStatus) -> Result<Vec<u
     let event = if activates { "activated" } else { "approved" };
     let mut number = 0;
     let output = notary::restate::<Models>(host, id, event, |version| {
-        // Only an approval leaves a later version a candidate.
+        // `version` already has the new number. A candidate that had more than one version before
+        // must have been approved.
         if !activates && version.facts.status == status && version.number > 2 {
             return Err(Rejection::new(WRONG_STATUS, "the model is already approved"));
         }

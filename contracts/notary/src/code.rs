@@ -1,19 +1,19 @@
 //! Rejection codes, in addition to the SDK's (`bad-arguments`, `no-author`, `unknown-method`,
 //! `corrupt-state`). Clients depend on them, so a code never changes its meaning.
 
-/// The newest version of the record is this very one: the call was made before.
+/// The record's newest version already has this commitment, so the call is a repetition.
 pub const ALREADY_NOTARIZED: &str = "already-notarized";
 /// The member has another record of this id.
 pub const RECORD_EXISTS: &str = "record-exists";
 /// The author's member has no record of this id.
 pub const UNKNOWN_RECORD: &str = "unknown-record";
-/// Another version than the newest would be superseded.
+/// The call refers to a version that is not the newest.
 pub const NOT_NEWEST: &str = "not-newest";
-/// The record was withdrawn, for ever.
+/// The record was permanently withdrawn.
 pub const RECORD_WITHDRAWN: &str = "record-withdrawn";
-/// Who approves must be another person than the author.
+/// The author cannot approve their own request.
 pub const SAME_PERSON: &str = "same-person";
-/// Who agrees must be of another member than the record's owner.
+/// Only a member other than the owner can agree with a record.
 pub const OWN_RECORD: &str = "own-record";
 /// The member agrees with this version already.
 pub const ALREADY_AGREED: &str = "already-agreed";

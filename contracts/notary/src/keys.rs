@@ -17,12 +17,12 @@ pub(crate) fn record(member: &str, id: &RecordId) -> Key {
     Key::new(RECORD).with(member).with(id.0)
 }
 
-/// The record log of a record.
+/// The log of all versions of a record.
 pub(crate) fn history(member: &str, id: &RecordId) -> Key {
     Key::new(HISTORY).with(member).with(id.0)
 }
 
-/// Prefix of what has a tag, or of one member's part of it.
+/// Prefix of the index entries for a tag, optionally only those of one member.
 pub(crate) fn tagged(tag: &Hash, member: Option<&MemberId>) -> Key {
     under(Key::new(TAG).with(tag.as_bytes()), member)
 }
@@ -32,9 +32,9 @@ pub(crate) fn tag(tag: &Hash, member: &str, id: &RecordId) -> Key {
     tagged(tag, None).with(member).with(id.0)
 }
 
-/// The newest version of the record that an entry of the index by tag stands for.
+/// Converts a key of the tag index into the key of the record's newest version.
 pub(crate) fn record_of(tag: &Key) -> Key {
-    // After the first component and the tag come member and id.
+    // Skip the index prefix and the tag; the member and the record id remain.
     tag.components().skip(2).fold(Key::new(RECORD), |key, component| key.with(component))
 }
 

@@ -3,11 +3,11 @@
 use minicbor::{Decode, Encode};
 use precinto_contract::{CallContext, Result};
 
-/// A kind of records: its contract implements this.
+/// A type of notarized record. Each contract of records implements this trait.
 pub trait Kind {
     /// Name of the contract: the topics of its events begin with it.
     const CONTRACT: &'static str;
-    /// What everybody may know of a record.
+    /// The public facts of a record, which every member can read.
     type Facts: Encode<()> + for<'b> Decode<'b, ()>;
 
     /// Checks the facts that a call states.

@@ -1,4 +1,4 @@
-//! Queries: they only read.
+//! The read-only queries that all contracts of records share.
 
 use alloc::vec::Vec;
 
@@ -37,8 +37,8 @@ fn record<K: Kind>(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&host.read::<Version<K::Facts>>(&keys::record(&member, &id))?)
 }
 
-/// `history`: versions of one record from an index on, oldest first, at most [`MAX_PAGE`]; none
-/// from the end on, or if there is no such record.
+/// `history`: up to [`MAX_PAGE`] versions of one record, starting at index `from`, oldest first.
+/// The page is empty past the end, or if the record does not exist.
 fn history(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let HistoryQuery { member, id, from } = decode_args(args)?;
     check_member("member", &member)?;

@@ -18,18 +18,18 @@ use precinto_protocol::{
 
 use crate::{Kind, code, keys};
 
-/// What happened to a record.
+/// The kind of change that adds a version. Determines the topic of the event.
 #[derive(Clone, Copy)]
 enum Change {
-    /// Its first version.
+    /// The record was created.
     Notarized,
-    /// Another version.
+    /// The owner replaced the record's content.
     Corrected,
-    /// Another member agrees with it.
+    /// Another member agreed with the record.
     Agreed,
-    /// It no longer counts.
+    /// The owner withdrew the record.
     Withdrawn,
-    /// Its facts changed, under this name.
+    /// Only the facts changed. Holds the name of the event.
     Restated(&'static str),
 }
 
@@ -45,11 +45,10 @@ impl Change {
     }
 }
 
-/// Does what a call of a contract of notarized records asks for: `notarize`, `correct` or
-/// `withdraw`.
+/// Dispatches a call of `notarize`, `correct` or `withdraw`.
 ///
 /// # Errors
-/// [`Rejection::UNKNOWN_METHOD`], or what the method says.
+/// [`Rejection::UNKNOWN_METHOD`], or the method's rejection.
 pub fn call<K: Kind>(host: &mut dyn Host, method: &str, args: &[u8]) -> Result<Vec<u8>> {
     match method {
         "notarize" => notarize::<K>(host, args),
@@ -59,11 +58,11 @@ pub fn call<K: Kind>(host: &mut dyn Host, method: &str, args: &[u8]) -> Result<V
     }
 }
 
-/// `notarize`: the first version of a record.
+/// `notarize`: adds the first version of a record.
 ///
 /// # Errors
 /// [`code::RECORD_EXISTS`], [`code::ALREADY_NOTARIZED`], [`code::RECORD_WITHDRAWN`],
-/// [`code::SAME_PERSON`], or what is wrong with the arguments.
+/// [`code::SAME_PERSON`], or a validation error.
 fn notarize<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let args: Notarize<K::Facts> = decode_args(args)?;
     let context = host.context();
@@ -80,11 +79,11 @@ fn notarize<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     ))
 }
 
-/// `correct`: another version of a record.
+/// `correct`: adds a version that supersedes the newest one.
 ///
 /// # Errors
 /// [`code::UNKNOWN_RECORD`], [`code::RECORD_WITHDRAWN`], [`code::ALREADY_NOTARIZED`],
-/// [`code::NOT_NEWEST`], [`code::SAME_PERSON`], or what is wrong with the arguments.
+/// [`code::NOT_NEWEST`], [`code::SAME_PERSON`], or a validation error.
 fn correct<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let Correct { supersedes, version } = decode_args::<Correct<K::Facts>>(args)?;
     let context = host.context();
@@ -103,11 +102,11 @@ fn correct<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 }
 
 /// `agree`: the author's member agrees with the newest version of another member's record. `mark`
-/// notes it in the facts.
+/// records the agreement in the facts.
 ///
 /// # Errors
 /// [`code::OWN_RECORD`], [`code::UNKNOWN_RECORD`], [`code::RECORD_WITHDRAWN`],
-/// [`code::NOT_NEWEST`], [`code::ALREADY_AGREED`], or what `mark` says.
+/// [`code::NOT_NEWEST`], [`code::ALREADY_AGREED`], or the error of `mark`.
 pub fn agree<K: Kind>(
     host: &mut dyn Host,
     args: &[u8],
@@ -121,21 +120,21 @@ pub fn agree<K: Kind>(
         let message = "only a member other than the owner can agree with a record";
         return Err(Rejection::new(code::OWN_RECORD, message));
     }
-    let mut version = standing::<K>(host, &member, &id)?.ok_or_else(|| {
+    let mut version = newest_of_member::<K>(host, &member, &id)?.ok_or_else(|| {
         Rejection::new(code::UNKNOWN_RECORD, "that member has no record with this id")
     })?;
     if version.commitment != commitment {
         let message = "the record was corrected: review the latest version before you agree";
         return Err(Rejection::new(code::NOT_NEWEST, message));
     }
-    let Err(place) = version.endorsed_by.binary_search(agreeing) else {
+    let Err(index) = version.endorsed_by.binary_search(agreeing) else {
         return Err(Rejection::new(
             code::ALREADY_AGREED,
             "your administration has already agreed with this record",
         ));
     };
     mark(&mut version.facts)?;
-    version.endorsed_by.insert(place, agreeing.clone());
+    version.endorsed_by.insert(index, agreeing.clone());
     version.number += 1;
     version.recorded_ms = context.time_ms;
     write::<K>(host, Change::Agreed, &version)
@@ -156,7 +155,7 @@ pub fn restate<K: Kind>(
     let present = existing::<K>(host, &context, id)?;
     let mut version = Version {
         number: present.number + 1,
-        endorsed_by: endorsing(&context),
+        endorsed_by: endorsing_members(&context),
         recorded_ms: context.time_ms,
         approved_by: None,
         ..present
@@ -165,8 +164,8 @@ pub fn restate<K: Kind>(
     write::<K>(host, Change::Restated(event), &version)
 }
 
-/// `withdraw`: the record no longer counts. One that was withdrawn for another reason can still be
-/// taken back for [`WithdrawalReason::Rights`].
+/// `withdraw`: withdraws a record permanently. A record that was withdrawn for another reason can
+/// be withdrawn again for [`WithdrawalReason::Rights`].
 ///
 /// # Errors
 /// [`code::UNKNOWN_RECORD`], [`code::RECORD_WITHDRAWN`], [`code::NOT_NEWEST`],
@@ -191,7 +190,7 @@ fn withdraw<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     }
     let withdrawn = Version {
         number: present.number + 1,
-        endorsed_by: endorsing(&context),
+        endorsed_by: endorsing_members(&context),
         recorded_ms: context.time_ms,
         withdrawn: Some(reason),
         approved_by,
@@ -200,8 +199,8 @@ fn withdraw<K: Kind>(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     write::<K>(host, Change::Withdrawn, &withdrawn)
 }
 
-/// Decodes the arguments of `withdraw`, with the version that the withdrawal follows if they name
-/// one.
+/// Decodes the arguments of `withdraw`. Also returns the version that the caller expects to be the
+/// newest, if specified.
 ///
 /// # Errors
 /// [`Rejection::BAD_ARGUMENTS`].
@@ -212,17 +211,18 @@ pub fn decode_withdrawal(args: &[u8]) -> Result<(Withdraw, Option<u32>)> {
     }
 }
 
-/// The newest version of a record of the author's member, if there is one; it must stand.
+/// Like [`newest_of_member`], for the author's member.
 fn newest<K: Kind>(
     host: &dyn Host,
     context: &CallContext,
     id: &RecordId,
 ) -> Result<Option<Version<K::Facts>>> {
-    standing::<K>(host, &author(context)?.member, id)
+    newest_of_member::<K>(host, &author(context)?.member, id)
 }
 
-/// The newest version of a record, if there is one; it must stand.
-fn standing<K: Kind>(
+/// Loads the newest version of a record, if the record exists. Rejects the call if the record is
+/// withdrawn.
+fn newest_of_member<K: Kind>(
     host: &dyn Host,
     member: &str,
     id: &RecordId,
@@ -249,7 +249,8 @@ fn existing<K: Kind>(
     })
 }
 
-/// A commitment is salted anew for every version: the same one is the same call again.
+/// Rejects a repeated call. Every version has a fresh salt, so only a repetition has the same
+/// commitment.
 fn check_new<F>(present: &Version<F>, commitment: &Hash) -> Result<()> {
     if present.commitment != *commitment {
         return Ok(());
@@ -260,7 +261,7 @@ fn check_new<F>(present: &Version<F>, commitment: &Hash) -> Result<()> {
     ))
 }
 
-/// Adds a version that its author states in full.
+/// Validates and stores a version with new content, and updates the tag index.
 fn add<K: Kind>(
     host: &mut dyn Host,
     context: &CallContext,
@@ -288,7 +289,7 @@ fn add<K: Kind>(
         schema,
         tags,
         facts,
-        endorsed_by: endorsing(context),
+        endorsed_by: endorsing_members(context),
         recorded_ms: context.time_ms,
         withdrawn: None,
         approved_by,
@@ -297,14 +298,14 @@ fn add<K: Kind>(
 }
 
 /// The members other than the author's whose people signed the call.
-fn endorsing(context: &CallContext) -> Vec<MemberId> {
+fn endorsing_members(context: &CallContext) -> Vec<MemberId> {
     let author = context.author().map(|author| &author.member);
     let members = context.signers.iter().map(|signer| &signer.member);
     let others: BTreeSet<_> = members.filter(|member| Some(*member) != author).collect();
     others.into_iter().cloned().collect()
 }
 
-/// Writes a version as the newest, to the history and to the feed.
+/// Stores a version as the newest, appends it to the history and emits the event.
 fn write<K: Kind>(
     host: &mut dyn Host,
     change: Change,
@@ -317,7 +318,8 @@ fn write<K: Kind>(
     encode_result(&())
 }
 
-/// Two persons are told apart by their pseudonyms, which a node states of both.
+/// Checks that the approver is not the author, by comparing the pseudonyms that the signing node
+/// supplies.
 fn check_approval(context: &CallContext, approved_by: Option<[u8; 16]>) -> Result<()> {
     let Some(approver) = approved_by else { return Ok(()) };
     match author(context)?.pseudonym {

@@ -1,8 +1,8 @@
 //! The contract `probe`, for tests: one method for every function of the host interface, and for
 //! every way in which a call can fail.
 //!
-//! Arguments and results of each method stand beside its name in [`Contract::call`] and
-//! [`Contract::query`]. It is never part of a network's genesis.
+//! A comment above each method in [`Contract::call`] and [`Contract::query`] gives its arguments
+//! and result. The contract is never part of a network's genesis.
 #![cfg_attr(target_arch = "wasm32", no_std)]
 
 extern crate alloc;
@@ -136,7 +136,8 @@ fn components(key: &Key) -> Vec<ByteVec> {
     key.components().map(ByteVec::from).collect()
 }
 
-/// Calls itself `depth` times in a way that is not made into a loop.
+/// Recurses `depth` times. `black_box` prevents the compiler from turning the recursion into a
+/// loop.
 fn recurse(depth: u32) -> u32 {
     match black_box(depth) {
         0 => 0,

@@ -7,17 +7,17 @@ use precinto_protocol::{
     tables::{COMMON, Edition, MAX_TABLE_NAME_BYTES},
 };
 
-/// How far ahead of ledger time a version may take effect, in days: ten years. Editions of the
-/// Harmonized System are published three years ahead; farther is a typing error.
+/// Maximum time from ledger time to a version's first day, in days: ten years. Editions of the
+/// Harmonized System are published three years ahead, so a day beyond the limit is a typing error.
 const MAX_DAYS_AHEAD: u32 = 3_660;
 
-/// What a keeper calls a version, in bytes.
+/// Maximum length of the publisher's label for a version, in bytes.
 const MAX_LABEL_BYTES: usize = 32;
 
-/// A text for people, in bytes: a sentence or an address.
+/// Maximum length of free text, such as a sentence or a URL, in bytes.
 const MAX_TEXT_BYTES: usize = 200;
 
-/// Checks what is to be published at ledger time `now_ms`.
+/// Validates an edition that is published at ledger time `now_ms`.
 pub(crate) fn check_edition(edition: &Edition, now_ms: u64) -> Result<()> {
     let label = &edition.label;
     let printable = label.bytes().all(|byte| (b' '..=b'~').contains(&byte));
@@ -34,7 +34,7 @@ pub(crate) fn check_edition(edition: &Edition, now_ms: u64) -> Result<()> {
     check_text("source", &edition.source)
 }
 
-/// A text for people.
+/// Checks the length and the characters of a free-text field.
 pub(crate) fn check_text(field: &str, text: &str) -> Result<()> {
     match text.len() <= MAX_TEXT_BYTES && !text.chars().any(char::is_control) {
         true => Ok(()),
@@ -42,12 +42,11 @@ pub(crate) fn check_text(field: &str, text: &str) -> Result<()> {
     }
 }
 
-/// A table's name.
 pub(crate) fn check_name(name: &str) -> Result<()> {
     precinto_contract::check_name("name", name, MAX_TABLE_NAME_BYTES)
 }
 
-/// A table's owner, as a question names it.
+/// Checks that the owner in a query is a member id, or denotes the common tables.
 pub(crate) fn check_owner(owner: &str) -> Result<()> {
     match owner == COMMON || is_member_id(owner) {
         true => Ok(()),

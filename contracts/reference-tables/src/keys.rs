@@ -12,7 +12,6 @@ pub(crate) fn tables() -> Key {
     Key::new(TABLE)
 }
 
-/// A table.
 pub(crate) fn table(owner: &str, name: &str) -> Key {
     tables().with(owner).with(name)
 }
@@ -22,22 +21,21 @@ pub(crate) fn history(owner: &str, name: &str) -> Key {
     Key::new(HISTORY).with(owner).with(name)
 }
 
-/// Prefix of the versions of a table: the latest first day first.
+/// Prefix of a table's versions, which are sorted by effective date, descending.
 pub(crate) fn versions(owner: &str, name: &str) -> Key {
     Key::new(VERSION).with(owner).with(name)
 }
 
-/// Prefix of the versions of a table that begin on a day: the newest first.
+/// Prefix of a table's versions that take effect on `day`, which are sorted newest first.
 pub(crate) fn versions_of(owner: &str, name: &str, day: Date) -> Key {
     versions(owner, name).with((!day.0).to_be_bytes())
 }
 
-/// A version.
 pub(crate) fn version(owner: &str, name: &str, day: Date, number: u64) -> Key {
     versions_of(owner, name, day).with_u64(!number)
 }
 
-/// Prefix of the tables with a version that is this file.
+/// Prefix of the index of tables that have a version with this file digest.
 pub(crate) fn tables_with(digest: &Hash) -> Key {
     Key::new(DIGEST).with(digest.as_bytes())
 }

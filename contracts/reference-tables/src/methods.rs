@@ -21,7 +21,8 @@ pub(crate) fn publish(host: &mut dyn Host, owner: MemberId, args: &[u8]) -> Resu
         let message = format!("kind: the table's kind is {other} and cannot be changed");
         return Err(Rejection::new(code::KIND_DIFFERS, message));
     }
-    // The newest of that day: a job that publishes the same every night publishes it once.
+    // Refuse a duplicate of the newest version for that day, so that a nightly job publishes an
+    // unchanged edition only once.
     let of_day = keys::versions_of(&owner, &name, edition.effective);
     if let Some((_, newest)) = host.scan(&of_day, None, 1).first() {
         let newest: TableVersion = decode_stored(newest)?;
@@ -49,7 +50,7 @@ pub(crate) fn withdraw(host: &mut dyn Host, owner: MemberId, args: &[u8]) -> Res
     fields::check_text("reason", &reason)?;
     let table: Option<Table> = host.read(&keys::table(&owner, &name))?;
     let (table, mut version) =
-        table.zip(numbered(host, &owner, &name, number)?).ok_or_else(|| {
+        table.zip(load_version(host, &owner, &name, number)?).ok_or_else(|| {
             Rejection::new(code::UNKNOWN_VERSION, "the table has no version with this number")
         })?;
     if version.withdrawn.is_some() {
@@ -60,15 +61,21 @@ pub(crate) fn withdraw(host: &mut dyn Host, owner: MemberId, args: &[u8]) -> Res
     encode_result(&())
 }
 
-/// The version of this number as it stands.
-fn numbered(host: &dyn Host, owner: &str, name: &str, number: u64) -> Result<Option<TableVersion>> {
+/// Loads the current state of the version with this number.
+fn load_version(
+    host: &dyn Host,
+    owner: &str,
+    name: &str,
+    number: u64,
+) -> Result<Option<TableVersion>> {
     let Some(entry) = host.log_read(&keys::history(owner, name), number) else { return Ok(None) };
     let entry: TableVersion = decode_stored(&entry.payload)?;
-    // The entry of a withdrawal has the number of another: no version is kept under its own.
+    // Withdrawals also take an index in the log. No version is stored under such an index, so the
+    // result is then `None`.
     host.read(&keys::version(owner, name, entry.edition.effective, number))
 }
 
-/// Writes the version as it now stands, the table, its history and the event.
+/// Stores the version and its table, appends the version to the history and emits the event.
 fn record(host: &mut dyn Host, kind: TableKind, topic: &str, version: TableVersion) {
     let TableVersion { owner, name, number, edition, .. } = &version;
     let changed_ms = host.context().time_ms;

@@ -1,4 +1,4 @@
-//! Queries: they only read.
+//! The contract's read-only queries.
 
 use alloc::{string::String, vec::Vec};
 
@@ -15,17 +15,19 @@ use precinto_protocol::{
 
 use crate::{code, fields, keys};
 
-/// Versions that are looked at for the one in force, the latest day first: two thirds of a call's
-/// fuel. Only those are passed over that were withdrawn, or published after the time whose
-/// knowledge is asked for: a daily table can so be asked what it said about today more than two
-/// years ago.
+/// Maximum number of versions that the query `in-force` scans, latest day first. A full scan uses
+/// two thirds of a call's fuel.
+///
+/// The scan skips only versions that were withdrawn or not yet published at the requested recorded
+/// time. For a daily table, that time can therefore be more than two years before the requested
+/// day.
 pub const MAX_LOOKED_AT: usize = 1_000;
 
-/// Versions that are read at a time: every one that is asked for costs, and the first is nearly
-/// always the right one.
-const STEP: u32 = 4;
+/// Number of versions per scan. Small, because each requested entry costs fuel and the first nearly
+/// always matches.
+const SCAN_PAGE_SIZE: u32 = 4;
 
-/// `in-force`: the version that counts on a day.
+/// `in-force`: the version that is in force on a day.
 pub(crate) fn in_force(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let InForceQuery { owner, name, day, known_ms } = decode_args(args)?;
     check_table(&owner, &name)?;
@@ -34,8 +36,8 @@ pub(crate) fn in_force(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let known_ms = known_ms.unwrap_or(now_ms);
     let versions = keys::versions(&owner, &name);
     let mut after = keys::versions_of(&owner, &name, day);
-    for _ in 0..MAX_LOOKED_AT / STEP as usize {
-        let page = host.scan(&versions, Some(&after), STEP);
+    for _ in 0..MAX_LOOKED_AT / SCAN_PAGE_SIZE as usize {
+        let page = host.scan(&versions, Some(&after), SCAN_PAGE_SIZE);
         let Some((last, _)) = page.last() else { return encode_result(&None::<TableVersion>) };
         after = last.clone();
         for (_, version) in &page {
@@ -61,7 +63,7 @@ pub(crate) fn versions(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&VersionPage { items: items?, next })
 }
 
-/// `digest`: the versions that a file is.
+/// `digest`: a page of the versions whose file has this digest.
 pub(crate) fn digest(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let DigestQuery { digest, after, limit } = decode_args(args)?;
     let tables = keys::tables_with(&digest);
@@ -81,7 +83,7 @@ pub(crate) fn digest(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&VersionPage { items, next })
 }
 
-/// `history`: what happened to a table, oldest first.
+/// `history`: a page of a table's publications and withdrawals, oldest first.
 pub(crate) fn history(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let HistoryQuery { owner, name, from } = decode_args(args)?;
     check_table(&owner, &name)?;

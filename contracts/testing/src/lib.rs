@@ -2,13 +2,13 @@
 //! built module in the node's own engine.
 //!
 //! # Mental model
-//! A test of a contract is a function of a [`MockLedger`]. [`on_both`] gives it one ledger whose
-//! calls run natively and one whose calls run in [`WasmRunner`]. The state behind both is the same
-//! [`MockHost`], so a difference is one of the compiled contract, the guest side of the interface,
-//! or the engine.
+//! A contract test is a function that takes a [`MockLedger`]. [`on_both`] calls it with a ledger
+//! whose calls run natively, and with a ledger whose calls run in [`WasmRunner`]. Both store their
+//! state in a [`MockHost`], so any difference comes from the compiled contract, the guest side of
+//! the host interface, or the engine.
 //!
 //! # What this crate must never depend on
-//! A contract. It is a dependency of tests alone.
+//! Any contract. Only tests depend on this crate.
 
 use std::{collections::BTreeMap, env, fs, path::PathBuf, sync::Arc};
 
@@ -64,7 +64,7 @@ pub fn check_manifest<C: Contract + 'static>(manifest: &str) {
     let methods: Vec<&str> = listed.map(|rest| rest.trim_end_matches(']')).collect();
     assert!(!methods.is_empty(), "the manifest lists no methods");
     for method in methods {
-        // A number is no method's arguments.
+        // No method accepts this argument, so every call fails and only the code differs.
         let result = MockLedger::native::<C>().call(&[signer("uy-dna", &[])], method, &0_u8);
         let refused = result.expect_err(method);
         assert_ne!(refused.code, Rejection::UNKNOWN_METHOD, "{method}");
@@ -82,7 +82,7 @@ pub fn module(name: &str) -> Vec<u8> {
     })
 }
 
-/// Where builds go: given by the environment, or found from the running test
+/// Returns Cargo's target directory, from the environment or from the path of the running test
 /// (`<target>/debug/deps/<test>`).
 fn target_dir() -> PathBuf {
     if let Some(dir) = env::var_os("CARGO_TARGET_DIR") {
@@ -115,7 +115,7 @@ impl Built {
         runners.entry(self.0).or_insert_with(|| Arc::new(WasmRunner::of(self.0))).clone()
     }
 
-    /// Fuel that a query of the ledger as it stands uses.
+    /// Returns the fuel that a query uses on the ledger's current state.
     ///
     /// # Panics
     /// If the query fails.
@@ -125,8 +125,8 @@ impl Built {
         self.fuel(ledger.host().next_call(context, true), precinto_vm::Entry::Query, input)
     }
 
-    /// Fuel that a call by `signers` would use on the ledger as it stands after at least one call.
-    /// It leaves nothing.
+    /// Returns the fuel that a call by `signers` would use, without changing the ledger. The ledger
+    /// must already have executed a call.
     ///
     /// # Panics
     /// If the call fails.
@@ -197,7 +197,7 @@ impl ContractRunner for WasmRunner {
     }
 }
 
-/// The engine's host over the mock.
+/// Implements the engine's `Host` trait for a [`MockHost`].
 pub struct Adapter<'h>(pub &'h mut MockHost);
 
 impl Host for Adapter<'_> {

@@ -57,15 +57,16 @@ pub(crate) fn benefit(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
 /// A look-up of an identifier.
 struct Lookup {
     tag: Hash,
-    /// Who looks.
+    /// The querying member, whose own aliases of mode `Receiver` apply.
     viewer: Option<String>,
-    /// Whose authorizations; none: everybody's.
+    /// The member whose authorizations are returned; `None` for all members.
     granting: Option<String>,
     as_of: AsOf,
 }
 
 impl Lookup {
-    /// The operator of the tag itself first, then those that aliases lead to, by tag.
+    /// Returns the operators with authorizations: first the direct match of the tag, then the
+    /// matches through aliases, sorted by tag.
     fn operators(&self, host: &dyn Host) -> Result<Vec<FoundOperator>> {
         let direct = self.authorizations(host, &self.tag, self.granting.as_deref())?;
         let mut found =
@@ -77,7 +78,7 @@ impl Lookup {
         Ok(found)
     }
 
-    /// The declarations that were in force about the tag, by operator.
+    /// Returns the tag's alias declarations that were in force, grouped by operator.
     fn declarations(&self, host: &dyn Host) -> Result<BTreeMap<Hash, Vec<(Alias, AliasMode)>>> {
         let mut by_operator: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (_, value) in scan::all(host, &keys::meanings(&self.tag)) {
@@ -89,7 +90,7 @@ impl Lookup {
         Ok(by_operator)
     }
 
-    /// What declarations about one operator lead to.
+    /// Returns the authorizations of `operator` that the viewer reaches through `declarations`.
     fn aliased(
         &self,
         host: &dyn Host,
@@ -100,7 +101,8 @@ impl Lookup {
             alias.leads(*mode, self.viewer.as_deref(), granting)
         };
         let mut authorizations = Vec::new();
-        // The viewer's own translation leads to all; anyone else's to what that one granted.
+        // The viewer's own `Receiver` alias leads to all members' authorizations. Any other alias
+        // leads only to the authorizations that its declaring member granted.
         let all = declarations
             .iter()
             .any(|it| it.1 == AliasMode::Receiver && self.viewer.as_ref() == Some(&it.0.member));
@@ -117,15 +119,16 @@ impl Lookup {
                 }
             }
         }
-        let led = |it: &&(Alias, AliasMode)| {
+        let was_used = |it: &&(Alias, AliasMode)| {
             authorizations.iter().any(|found| leads(it, &found.authorization.member))
         };
-        let via = declarations.iter().filter(led);
+        let via = declarations.iter().filter(was_used);
         let via = via.map(|(alias, mode)| Via { member: alias.member.clone(), mode: *mode });
         Ok(FoundOperator { operator, via: via.collect(), authorizations })
     }
 
-    /// The authorizations of one operator as they stood: those of one member, or all.
+    /// Returns an operator's authorizations at `self.as_of`, optionally only those of the member
+    /// `granting`.
     fn authorizations(
         &self,
         host: &dyn Host,
@@ -136,7 +139,7 @@ impl Lookup {
         let prefix: Key = granting.map_or_else(|| operator.clone(), |member| operator.with(member));
         let mut found = Vec::new();
         for (_, value) in scan::all(host, &prefix) {
-            found.extend(record::stood(host, decode_stored(&value)?, self.as_of)?);
+            found.extend(record::status_at(host, decode_stored(&value)?, self.as_of)?);
         }
         Ok(found)
     }

@@ -17,9 +17,9 @@ use precinto_protocol::{
 use super::resolved;
 use crate::{keys, mra, record};
 
-/// Keys that one call of `list` looks at: what it costs if each is as it stood in a past of many
-/// changes fits a call's fuel.
-const MAX_LOOKED_AT: usize = 100;
+/// Maximum number of keys that one call of `list` scans. A call's fuel suffices even if each
+/// authorization must be rebuilt from a long history.
+const MAX_SCANNED_KEYS: usize = 100;
 
 /// `number`: the authorization of this number.
 pub(crate) fn number(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
@@ -32,23 +32,23 @@ pub(crate) fn number(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         None => None,
     };
     let as_of = resolved(host, as_of);
-    let stood = found.map(|found| record::stood(host, found, as_of)).transpose()?;
-    encode_result(&stood.flatten())
+    let entry = found.map(|found| record::status_at(host, found, as_of)).transpose()?;
+    encode_result(&entry.flatten())
 }
 
-/// `list`: a page of authorizations in key order; of one member, in order of their numbers.
+/// `list`: a page of authorizations in key order, or sorted by number if the filter names a member.
 pub(crate) fn list(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let ListQuery { filter, as_of, after, limit } = decode_args(args)?;
     let limit = page_size(limit)?;
     let as_of = resolved(host, as_of);
     let mra = filter.mra.as_deref().map(|id| mra::existing(host, id)).transpose()?;
     let mra = mra.map(|mra| mra.terms);
-    let (looked_at, mut next) = candidates(host, &filter, &after)?;
+    let (scanned, mut next) = candidates(host, &filter, &after)?;
     let mut items = Vec::new();
-    for (place, (key, authorization)) in looked_at.iter().enumerate() {
-        let stood = record::stood(host, decode_stored(authorization)?, as_of)?;
-        items.extend(stood.filter(|stood| meets(&filter, mra.as_ref(), stood)));
-        if items.len() == limit && place + 1 < looked_at.len() {
+    for (index, (key, authorization)) in scanned.iter().enumerate() {
+        let entry = record::status_at(host, decode_stored(authorization)?, as_of)?;
+        items.extend(entry.filter(|entry| meets(&filter, mra.as_ref(), entry)));
+        if items.len() == limit && index + 1 < scanned.len() {
             next = key.as_bytes().to_vec();
             break;
         }
@@ -56,14 +56,14 @@ pub(crate) fn list(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&ListPage { as_of, items, next })
 }
 
-/// The authorizations this page looks at, with the keys that cursors are made of, and the cursor
-/// after all of them.
+/// Returns the unfiltered authorizations for one page, each with the key that serves as its cursor,
+/// and the cursor that follows the last one.
 fn candidates(host: &dyn Host, filter: &ListFilter, after: &[u8]) -> Result<(Found, Vec<u8>)> {
     let Some(member) = &filter.member else {
-        return scan::page(host, &keys::authorizations(), after, MAX_LOOKED_AT);
+        return scan::page(host, &keys::authorizations(), after, MAX_SCANNED_KEYS);
     };
     check_member("filter.member", member)?;
-    let (numbers, next) = scan::page(host, &keys::numbers(member), after, MAX_LOOKED_AT)?;
+    let (numbers, next) = scan::page(host, &keys::numbers(member), after, MAX_SCANNED_KEYS)?;
     let mut found = Found::new();
     for (key, operator) in numbers {
         let number = key.components().last().unwrap_or_default();
@@ -76,12 +76,12 @@ fn candidates(host: &dyn Host, filter: &ListFilter, after: &[u8]) -> Result<(Fou
     Ok((found, next))
 }
 
-/// Whether an authorization meets every condition that is present.
-fn meets(filter: &ListFilter, mra: Option<&MraTerms>, stood: &StandingAuthorization) -> bool {
-    let authorization = &stood.authorization;
+/// Whether an authorization meets every condition that the filter sets.
+fn meets(filter: &ListFilter, mra: Option<&MraTerms>, entry: &StandingAuthorization) -> bool {
+    let authorization = &entry.authorization;
     let terms = &authorization.terms;
     filter.member.as_ref().is_none_or(|member| member == &authorization.member)
-        && filter.standing.is_none_or(|standing| standing == stood.standing)
+        && filter.standing.is_none_or(|standing| standing == entry.standing)
         && filter.aeo_type.is_none_or(|aeo_type| terms.types.contains(&aeo_type))
         && filter.role.is_none_or(|role| terms.roles.contains(&role))
         && filter.ends_by.is_none_or(|day| terms.valid_until.is_some_and(|last| last <= day))

@@ -12,8 +12,8 @@ pub(crate) use pages::{aliases, history, mra, mras, pending};
 use precinto_contract::Host;
 use precinto_protocol::aeo::AsOf;
 
-/// The times a query asks about. What will be recorded is not known, so that pages of one `as_of`
-/// fit together for ever.
+/// Resolves the times of a query; the default is now. The recorded time is capped at ledger time,
+/// so pages with the same resolved `as_of` always stay consistent.
 fn resolved(host: &dyn Host, as_of: Option<AsOf>) -> AsOf {
     let now_ms = host.context().time_ms;
     match as_of {

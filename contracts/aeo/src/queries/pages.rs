@@ -18,11 +18,12 @@ use precinto_protocol::{
 
 use crate::{keys, mra::check_id};
 
-/// Arrangements of one page: the largest ones of more would not fit a call's fuel.
+/// Maximum number of arrangements in one page. More arrangements of the largest size would exceed a
+/// call's fuel.
 pub const MAX_MRA_PAGE: usize = 32;
 
-/// `history`: transitions of one authorization from an index on, oldest first, at most
-/// [`MAX_PAGE`]; none from the end on, or if the authorization does not exist.
+/// `history`: up to [`MAX_PAGE`] transitions of one authorization, starting at index `from`, oldest
+/// first. The page is empty past the end, or if the authorization does not exist.
 pub(crate) fn history(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let HistoryQuery { operator, member, number, from } = decode_args(args)?;
     check_member("member", &member)?;
@@ -51,7 +52,7 @@ pub(crate) fn aliases(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     encode_result(&declared)
 }
 
-/// `pending`: what waits for a second person of a member.
+/// `pending`: a page of a member's actions that await four-eyes approval.
 pub(crate) fn pending(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     let PendingQuery { member, after, limit } = decode_args(args)?;
     check_member("member", &member)?;
