@@ -1,12 +1,12 @@
-//! Prints partners' suspensions as they become known, as a national risk system would take them in.
+//! Prints partners' suspensions as they are recorded, for example to feed a national risk system.
 //!
 //! ```console
 //! $ cargo run -p precinto-client --example follow_suspensions -- \
 //!     http://127.0.0.1:8702 network/nodes/2/tokens/auditor [FROM]
 //! ```
 //!
-//! Every line begins with the event's id. Whoever stores it with what was done about the event goes
-//! on after it, without gap or repetition: start again with `FROM` = the id after it.
+//! Every line begins with the event's id. To resume without gaps or duplicates, store the id
+//! together with the event's effects, and restart with `FROM` set to the following id.
 
 use std::{error::Error, io::Write};
 
@@ -26,12 +26,12 @@ async fn main() -> Result<(), Box<dyn Error>> {
         topic: Some("aeo.suspended".into()),
         ..EventFilter::default()
     };
-    // Reconnects and resumes by itself; an error is the last item.
+    // The stream reconnects and resumes automatically. It ends after an error.
     let mut events = Client::new(&url, token.trim())?.events(filter);
     let mut out = std::io::stdout();
     while let Some(event) = events.next().await {
         let event = event?;
-        // Absent only if the node is of an older version than the event.
+        // The transition is absent only if the node's release is too old to decode the event.
         let Some(change) = event.transition else { continue };
         writeln!(
             out,

@@ -52,8 +52,8 @@ impl Client {
         request: &CertifyRequest,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        let form = WithRfcOption { request, accept_irregular_rfc: self.accept_irregular_rfc };
-        self.write(&AUTHORIZATIONS, wait, &form).await
+        let body = WithRfcOption { request, accept_irregular_rfc: self.accept_irregular_rfc };
+        self.write(&AUTHORIZATIONS, wait, &body).await
     }
 
     /// Amends the terms of an authorization.
@@ -185,8 +185,8 @@ impl Client {
         mode: BatchMode,
         wait: Option<Duration>,
     ) -> Result<BatchAnswer, ClientError> {
-        let form = serde_json::json!({ "rows": rows, "mode": mode });
-        self.write(&["v1", "aeo", "authorizations", "batch"], wait, &form).await
+        let body = serde_json::json!({ "rows": rows, "mode": mode });
+        self.write(&["v1", "aeo", "authorizations", "batch"], wait, &body).await
     }
 
     /// Returns the operators that an identifier resolves to, directly or by aliases, with all their
@@ -357,11 +357,11 @@ impl Client {
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
         #[derive(Serialize)]
-        struct Form<'a> {
+        struct RequestBody<'a> {
             #[serde(skip_serializing_if = "Option::is_none")]
             effective: Option<&'a str>,
         }
-        self.write(&[&MRAS[..], &[id, "leave"]].concat(), wait, &Form { effective }).await
+        self.write(&[&MRAS[..], &[id, "leave"]].concat(), wait, &RequestBody { effective }).await
     }
 
     /// Returns a page of all mutual recognition arrangements.

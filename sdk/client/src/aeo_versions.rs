@@ -1,5 +1,5 @@
-//! Versions of authorizations: scheduled changes, and changes that name the version which they
-//! follow.
+//! Versions of authorizations: scheduled changes, and changes that are conditional on the newest
+//! version.
 
 use std::time::Duration;
 
@@ -12,8 +12,8 @@ use crate::{
 };
 
 impl Client {
-    /// Returns the versions of the authorization that `member` granted under `number`, now or as
-    /// `known` earlier.
+    /// Returns the versions of the authorization that `member` granted under `number`, as recorded
+    /// at the time `known` (default: now).
     ///
     /// # Errors
     /// `unknown-authorization` if there is none.
@@ -39,7 +39,7 @@ impl Client {
         guard: &ChangeGuard,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        let (action, mut form) = match change {
+        let (action, mut body) = match change {
             BatchRow::Certify(it) => return self.aeo_certify(it, wait).await,
             BatchRow::Amend(it) => ("amend", json!(it)),
             BatchRow::Suspend(it) => ("suspend", json!(it)),
@@ -49,19 +49,19 @@ impl Client {
             BatchRow::Annul(it) => ("annul", json!(it)),
         };
         if let Some(version) = guard.follows {
-            form["follows"] = version.into();
+            body["follows"] = version.into();
         }
         if !guard.overwrite.is_empty() {
-            form["overwrite"] = json!(guard.overwrite);
+            body["overwrite"] = json!(guard.overwrite);
         }
         for (field, day) in
             [("renew_from", &guard.renew_from), ("correct_from", &guard.correct_from)]
         {
             if let Some(day) = day {
-                form[field] = day.as_str().into();
+                body[field] = day.as_str().into();
             }
         }
-        self.write(&["v1", "aeo", "authorizations", action], wait, &form).await
+        self.write(&["v1", "aeo", "authorizations", action], wait, &body).await
     }
 
     /// Cancels the amendment, suspension or reinstatement that `version` scheduled.
@@ -74,7 +74,7 @@ impl Client {
         version: u32,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        let form = json!({ "number": number, "version": version });
-        self.write(&["v1", "aeo", "authorizations", "cancel"], wait, &form).await
+        let body = json!({ "number": number, "version": version });
+        self.write(&["v1", "aeo", "authorizations", "cancel"], wait, &body).await
     }
 }

@@ -7,7 +7,7 @@ use serde::{Serialize, de::DeserializeOwned};
 use serde_json::value::RawValue;
 
 use crate::{
-    client::{Client, answer},
+    client::{Client, fetch_json},
     error::ClientError,
     types::{
         DetailedScores, EvaluationOptions, ModelHealth, RecordsAnswer, ResultsAnswer, ResultsQuery,
@@ -63,11 +63,11 @@ impl Client {
             declarations: &'a [Box<RawValue>],
         }
         let request = self.request(Method::POST, &["v1", "analytics", "score"]);
-        answer(request.query(options).json(&Body { declarations })).await
+        fetch_json(request.query(options).json(&Body { declarations })).await
     }
 
-    /// Compares the training data of the risk model with this record id with the results that may
-    /// be used now.
+    /// Compares the training data of the risk model `id` with the control results that may be used
+    /// now.
     ///
     /// # Errors
     /// `unknown-model`, `invalid-model`, and the retryable `rates-loading`.
@@ -95,7 +95,7 @@ impl Client {
         self.get(&["v1", "analytics", "tables"], &()).await
     }
 
-    /// Returns a page of the member's models, the external ones too.
+    /// Returns a page of the member's models, including external models.
     ///
     /// # Errors
     /// See [`ClientError`].

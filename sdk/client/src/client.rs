@@ -31,8 +31,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// keep-alive intervals of an event stream (15 s each).
 const READ_TIMEOUT: Duration = Duration::from_secs(50);
 
-/// Longest idle time of a reused connection. A node closes one after ten seconds, which a busy
-/// caller may not notice.
+/// Maximum idle time of a pooled connection. A node closes an idle connection after ten seconds,
+/// and a busy caller may not notice the closure in time.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Maximum number of retries after `overloaded`.
@@ -131,7 +131,7 @@ impl Client {
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
         let request = self.submission(wait).header(CONTENT_TYPE, "application/octet-stream");
-        answer(request.body(transaction)).await
+        fetch_json(request.body(transaction)).await
     }
 
     /// Submits a transaction like [`Client::submit`], after the node has collected the endorsements
@@ -148,7 +148,7 @@ impl Client {
     ) -> Result<TransactionAnswer, ClientError> {
         let request = self.submission(wait).query(&ENDORSE);
         let request = request.header(CONTENT_TYPE, "application/octet-stream");
-        answer(request.body(transaction.encode())).await
+        fetch_json(request.body(transaction.encode())).await
     }
 
     /// Like [`Client::endorse_and_submit`], for up to 1000 encoded transactions. Returns one result
@@ -161,7 +161,7 @@ impl Client {
         transactions: Vec<Vec<u8>>,
         wait: Option<Duration>,
     ) -> Result<Vec<ItemAnswer>, ClientError> {
-        many(self.submission(wait).query(&ENDORSE), transactions).await
+        submit_batch(self.submission(wait).query(&ENDORSE), transactions).await
     }
 
     /// Submits up to 1000 encoded transactions in one request. Returns one result each, in order.
@@ -173,7 +173,7 @@ impl Client {
         transactions: Vec<Vec<u8>>,
         wait: Option<Duration>,
     ) -> Result<Vec<ItemAnswer>, ClientError> {
-        many(self.submission(wait), transactions).await
+        submit_batch(self.submission(wait), transactions).await
     }
 
     fn submission(&self, wait: Option<Duration>) -> RequestBuilder {
@@ -227,14 +227,14 @@ impl Client {
         consistency: Consistency,
     ) -> Result<QueryAnswer, ClientError> {
         #[derive(Serialize)]
-        struct Form<'a> {
+        struct RequestBody<'a> {
             contract: &'a str,
             method: &'a str,
             args: String,
             consistency: Consistency,
         }
-        let form = Form { contract, method, args: hex::encode(args), consistency };
-        self.post(&["v1", "query"], &form).await
+        let body = RequestBody { contract, method, args: hex::encode(args), consistency };
+        self.post(&["v1", "query"], &body).await
     }
 
     /// Returns the active contracts.
@@ -337,7 +337,7 @@ impl Client {
         path: &[&str],
         query: &(impl Serialize + ?Sized),
     ) -> Result<T, ClientError> {
-        answer(self.request(Method::GET, path).query(query)).await
+        fetch_json(self.request(Method::GET, path).query(query)).await
     }
 
     pub(crate) async fn post<T: DeserializeOwned>(
@@ -345,10 +345,10 @@ impl Client {
         path: &[&str],
         body: &impl Serialize,
     ) -> Result<T, ClientError> {
-        answer_with_retries(self.request(Method::POST, path).json(body)).await
+        fetch_json_with_retries(self.request(Method::POST, path).json(body)).await
     }
 
-    /// A request for the path of these segments, which are percent-encoded.
+    /// Starts an authenticated request. Each segment of `path` is percent-encoded.
     pub(crate) fn request(&self, method: Method, path: &[&str]) -> RequestBuilder {
         let mut url = self.base.clone();
         url.path_segments_mut()
@@ -369,7 +369,7 @@ impl Client {
         &self,
         request: RequestBuilder,
     ) -> Result<T, ClientError> {
-        answer(request).await
+        fetch_json(request).await
     }
 }
 
@@ -388,15 +388,15 @@ fn http_client(base: &Url, ca: Option<&[u8]>) -> reqwest::Result<reqwest::Client
 /// Lets the node collect endorsements before it submits.
 const ENDORSE: [(&str, &str); 1] = [("endorse", "collect")];
 
-/// Sends encoded transactions with a request for their submission.
-async fn many(
+/// Sends `request` with the encoded transactions as its body.
+async fn submit_batch(
     request: RequestBuilder,
     transactions: Vec<Vec<u8>>,
 ) -> Result<Vec<ItemAnswer>, ClientError> {
     let items: Vec<ByteVec> = transactions.into_iter().map(ByteVec::from).collect();
     let request = request.header(CONTENT_TYPE, "application/cbor").body(cbor::encode(&items));
-    let answer: SubmitAnswer = answer(request).await?;
-    Ok(answer.results)
+    let parsed: SubmitAnswer = fetch_json(request).await?;
+    Ok(parsed.results)
 }
 
 pub(crate) fn wait_params(wait: Option<Duration>) -> Vec<(&'static str, String)> {
@@ -407,18 +407,20 @@ fn timeout_param(limit: Duration) -> (&'static str, String) {
     ("timeout_ms", limit.as_millis().to_string())
 }
 
-pub(crate) async fn answer<T: DeserializeOwned>(request: RequestBuilder) -> Result<T, ClientError> {
-    decode(accepted(request.send().await?).await?).await
+pub(crate) async fn fetch_json<T: DeserializeOwned>(
+    request: RequestBuilder,
+) -> Result<T, ClientError> {
+    decode(check_status(request.send().await?).await?).await
 }
 
-/// Like [`answer`], but repeats a request that an overloaded node refused. Such a request had no
-/// effect.
-pub(crate) async fn answer_with_retries<T: DeserializeOwned>(
+/// Like [`fetch_json`], but repeats a request that an overloaded node refused. Such a request had
+/// no effect.
+pub(crate) async fn fetch_json_with_retries<T: DeserializeOwned>(
     request: RequestBuilder,
 ) -> Result<T, ClientError> {
     for _ in 0..OVERLOAD_RETRIES {
         let Some(attempt) = request.try_clone() else { break };
-        let error = match answer(attempt).await {
+        let error = match fetch_json(attempt).await {
             Err(error) if error.code() == Some("overloaded") => error,
             other => return other,
         };
@@ -428,13 +430,13 @@ pub(crate) async fn answer_with_retries<T: DeserializeOwned>(
         }
         tokio::time::sleep(pause).await;
     }
-    answer(request).await
+    fetch_json(request).await
 }
 
 /// Returns a successful response unchanged, and converts any other into an error.
-pub(crate) async fn accepted(response: Response) -> Result<Response, ClientError> {
+pub(crate) async fn check_status(response: Response) -> Result<Response, ClientError> {
     let status = response.status();
-    // That a document is unknown is a result too.
+    // A client error such as `unknown-document` also depends on the ledger, and may be outdated.
     if !status.is_server_error() {
         crate::condition::observe(response.headers());
     }

@@ -11,8 +11,8 @@ tokio::task_local! {
     static OBSERVER: Box<dyn Fn(CutOff) + Send>;
 }
 
-/// The marker on a response from a node whose copy of the ledger no quorum confirms. Later changes
-/// may be missing.
+/// The marker on a response from a node that is cut off from its quorum. The response may lack
+/// recent changes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct CutOff {
@@ -21,7 +21,7 @@ pub struct CutOff {
     /// The current time by the node's clock, Unix time in milliseconds. The node's results refer to
     /// this time.
     pub now_ms: u64,
-    /// Whether the outage has lasted for the age that the node's operator has configured.
+    /// Whether the outage has reached the staleness threshold that the node's operator configured.
     pub stale: bool,
 }
 
@@ -54,12 +54,12 @@ pub async fn on_cut_off<F: Future>(
     OBSERVER.scope(Box::new(observer), calls).await
 }
 
-/// Reports the mark of a response, if the caller is within [`on_cut_off`].
+/// Reports the cut-off marker of a response, if the caller is within [`on_cut_off`].
 pub(crate) fn observe(headers: &HeaderMap) {
     let Some(mark) = headers.get("precinto-cut-off") else { return };
     let mut parts = mark.to_str().unwrap_or_default().split(';').map(str::trim);
     let since_ms = parts.next().and_then(|it| it.parse().ok());
-    // A mark that cannot be read must not pass for a harmless one.
+    // To be safe, a malformed marker counts as stale.
     let stale = since_ms.is_none() || parts.clone().any(|it| it == "stale");
     let now_ms = parts.find_map(|it| it.strip_prefix("now=")?.parse().ok()).unwrap_or(0);
     let _ = OBSERVER.try_with(|it| it(CutOff { since_ms: since_ms.unwrap_or(0), now_ms, stale }));
@@ -79,9 +79,9 @@ impl Client {
     /// `unknown-path` at a node before release 0.4.
     pub async fn problems(&self) -> Result<Vec<NodeProblem>, ClientError> {
         #[derive(Deserialize)]
-        struct Answer {
+        struct ResponseBody {
             problems: Vec<NodeProblem>,
         }
-        Ok(self.get::<Answer>(&["v1", "problems"], &()).await?.problems)
+        Ok(self.get::<ResponseBody>(&["v1", "problems"], &()).await?.problems)
     }
 }

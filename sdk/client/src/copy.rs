@@ -4,12 +4,12 @@ use precinto_protocol::{block::BlockRange, cbor, genesis::Genesis, hash::Hash};
 use reqwest::{Method, RequestBuilder};
 
 use crate::{
-    client::{Client, accepted},
+    client::{Client, check_status},
     error::ClientError,
 };
 
 /// Maximum size of a response body, in bytes: twice the size that a node sends.
-const MAX_ANSWER: usize = 8 * 1024 * 1024;
+const MAX_RESPONSE_BYTES: usize = 8 * 1024 * 1024;
 
 /// These methods need the role `auditor`. They do not verify the downloaded data: the caller can
 /// check modules by their hash, and blocks by their signatures.
@@ -43,11 +43,11 @@ impl Client {
 }
 
 async fn read(request: RequestBuilder) -> Result<Vec<u8>, ClientError> {
-    let mut response = accepted(request.send().await?).await?;
+    let mut response = check_status(request.send().await?).await?;
     let mut body = Vec::new();
     while let Some(chunk) = response.chunk().await? {
-        if body.len() + chunk.len() > MAX_ANSWER {
-            return Err(unexpected(format!("the body exceeds {MAX_ANSWER} bytes")));
+        if body.len() + chunk.len() > MAX_RESPONSE_BYTES {
+            return Err(unexpected(format!("the body exceeds {MAX_RESPONSE_BYTES} bytes")));
         }
         body.extend_from_slice(&chunk);
     }

@@ -109,8 +109,7 @@ impl ClientError {
             ClientError::Transport(error) if error.is_builder() || self.is_tls() => Retry::Never,
             // Nothing was sent.
             ClientError::Transport(error) if error.is_connect() => Retry::After(RETRY_PAUSE),
-            // A body that breaks off is a "decode" error to reqwest, which decodes nothing else
-            // here.
+            // This includes reqwest's "decode" errors, which here can only mean a truncated body.
             ClientError::Transport(_) => Retry::AskFirst(RETRY_PAUSE),
             ClientError::Problem(problem) => {
                 let pause = problem.retry_after.unwrap_or(RETRY_PAUSE);
@@ -121,7 +120,7 @@ impl ClientError {
                 }
             }
             ClientError::StreamEnded => Retry::After(RETRY_PAUSE),
-            // A proxy between client and node answers so while the node is away.
+            // A proxy returns these statuses while the node is unreachable.
             ClientError::Unexpected { status: 502..=504, .. } => Retry::AskFirst(RETRY_PAUSE),
             ClientError::Unexpected { .. }
             | ClientError::BaseUrl(_)

@@ -10,7 +10,7 @@ use reqwest::{Method, RequestBuilder};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    client::{Client, accepted},
+    client::{Client, check_status},
     error::ClientError,
     json,
     sse::{Message, Parser},
@@ -20,8 +20,8 @@ use crate::{
 /// First pause after a failed connection; doubled each time.
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
 
-/// Failed connections in a row after which the stream gives up: with the pauses between them,
-/// about a minute, several elections long.
+/// Number of consecutive connection failures after which the stream gives up. The retries take
+/// about a minute, enough for several leader elections.
 const MAX_FAILURES: u32 = 12;
 
 /// Longest pause between two attempts.
@@ -95,7 +95,7 @@ impl Follower {
     async fn next(&mut self) -> Result<Event, ClientError> {
         loop {
             if let Some(message) = self.waiting.pop_front() {
-                if let Some(event) = self.take(message)? {
+                if let Some(event) = self.handle_message(message)? {
                     return Ok(event);
                 }
                 continue;
@@ -115,7 +115,7 @@ impl Follower {
     /// Reads the next bytes, over a new connection if there is none.
     async fn read(&mut self) -> Result<(), ClientError> {
         if self.body.is_none() {
-            let response = accepted(self.request().send().await?).await?;
+            let response = check_status(self.request().send().await?).await?;
             let bytes = response.bytes_stream();
             self.body = Some(bytes.map(|bytes| bytes.map(|bytes| bytes.to_vec())).boxed());
             self.parser = Parser::default();
@@ -136,7 +136,7 @@ impl Follower {
     }
 
     /// Handles a message, which holds either an event or only the position at which to resume.
-    fn take(&mut self, message: Message) -> Result<Option<Event>, ClientError> {
+    fn handle_message(&mut self, message: Message) -> Result<Option<Event>, ClientError> {
         if message.kind.as_deref() == Some("closed") {
             let closed: Closed = parse(&message.data)?;
             self.filter.from = Some(closed.resume);

@@ -4,7 +4,7 @@ use precinto_protocol::hash::Hash;
 use reqwest::Method;
 
 use crate::{
-    client::{Client, accepted, answer},
+    client::{Client, check_status, fetch_json},
     error::ClientError,
     types::{FileAnswer, UploadsAnswer},
 };
@@ -36,7 +36,7 @@ impl Client {
     ) -> Result<FileAnswer, ClientError> {
         let path = ["v1", "files", &digest.to_hex(), &index.to_string()];
         let request = self.request(Method::PUT, &path).query(&[("bytes", bytes)]).body(content);
-        answer(request).await
+        fetch_json(request).await
     }
 
     /// Lists the uploads that no record or table names. Needs the role `admin`.
@@ -54,7 +54,7 @@ impl Client {
     pub async fn remove_upload(&self, digest: &Hash) -> Result<(), ClientError> {
         let response =
             self.request(Method::DELETE, &["v1", "uploads", &digest.to_hex()]).send().await?;
-        accepted(response).await.map(drop)
+        check_status(response).await.map(drop)
     }
 
     /// Downloads one chunk of a file that a record of `member` lists. Request the chunks in order,
@@ -74,6 +74,6 @@ impl Client {
         let index = index.to_string();
         let path = ["v1", "records", record_type, id, "files", &digest, &index];
         let request = self.request(Method::GET, &path).query(&[("member", member)]);
-        Ok(accepted(request.send().await?).await?.bytes().await?.into())
+        Ok(check_status(request.send().await?).await?.bytes().await?.into())
     }
 }

@@ -15,7 +15,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::{
-    client::{Client, answer},
+    client::{Client, fetch_json},
     error::ClientError,
     types::{
         ChannelDifference, GovernanceAnswer, ProposalAnswer, ProposalPreview, ProposalWarning,
@@ -53,7 +53,7 @@ struct ReplacementAnswer {
     warnings: Vec<ProposalWarning>,
 }
 
-/// A node of an earlier release reports none.
+/// The cautions in a response. Nodes of earlier releases omit the field.
 #[derive(Deserialize)]
 struct Cautions {
     #[serde(default)]
@@ -135,7 +135,7 @@ impl Client {
     /// # Errors
     /// `invalid-change`, and the other codes with which the contract would refuse the proposal.
     pub async fn preview_proposal(&self, terms: &Propose) -> Result<ProposalPreview, ClientError> {
-        self.post(&["v1", "proposals", "preview"], &proposal_form(terms, false)).await
+        self.post(&["v1", "proposals", "preview"], &proposal_body(terms, false)).await
     }
 
     /// Opens a proposal, and waits for the commit. Proposing is not a ballot.
@@ -148,7 +148,7 @@ impl Client {
         terms: &Propose,
         force: bool,
     ) -> Result<ProposalAnswer, ClientError> {
-        self.write(&["v1", "proposals"], None, &proposal_form(terms, force)).await
+        self.write(&["v1", "proposals"], None, &proposal_body(terms, force)).await
     }
 
     /// Casts the final ballot of the node's member, and waits for the commit.
@@ -162,8 +162,8 @@ impl Client {
         approve: bool,
         force: bool,
     ) -> Result<ProposalAnswer, ClientError> {
-        let form = json!({ "approve": approve, "force": force });
-        self.write(&["v1", "proposals", &id.to_string(), "ballot"], None, &form).await
+        let body = json!({ "approve": approve, "force": force });
+        self.write(&["v1", "proposals", &id.to_string(), "ballot"], None, &body).await
     }
 
     /// Withdraws an open proposal of the node's member, and waits for the commit.
@@ -184,7 +184,7 @@ impl Client {
     pub async fn upload_module(&self, module: Vec<u8>) -> Result<Hash, ClientError> {
         let request = self.request(Method::POST, &["v1", "governance", "modules"]);
         let request = request.header(CONTENT_TYPE, "application/octet-stream").body(module);
-        Ok(answer::<ModuleAnswer>(request).await?.code_hash)
+        Ok(fetch_json::<ModuleAnswer>(request).await?.code_hash)
     }
 
     /// Submits a root statement other than a recovery, and waits for the commit.
@@ -196,8 +196,8 @@ impl Client {
         &self,
         signed: &SignedStatement,
     ) -> Result<RootAnswer, ClientError> {
-        let form = json!({ "statement": encoded(signed) });
-        self.write(&["v1", "governance", "root-statements"], None, &form).await
+        let body = json!({ "statement": encoded(signed) });
+        self.write(&["v1", "governance", "root-statements"], None, &body).await
     }
 
     /// Submits a request that a member's root key signed, and waits for the commit.
@@ -205,8 +205,8 @@ impl Client {
     /// # Errors
     /// `bad-root-signature` and `no-possession`.
     pub async fn submit_root_call(&self, call: &RootCall) -> Result<RootAnswer, ClientError> {
-        let form = json!({ "call": encoded(call) });
-        self.write(&["v1", "governance", "root-calls"], None, &form).await
+        let body = json!({ "call": encoded(call) });
+        self.write(&["v1", "governance", "root-calls"], None, &body).await
     }
 
     /// Returns the pending seal with the cosignatures of nodes.
@@ -258,7 +258,7 @@ impl Client {
         terms: &Propose,
     ) -> Result<Vec<ProposalWarning>, ClientError> {
         let read: Cautions =
-            self.post(&["v1", "proposals", "preview"], &proposal_form(terms, false)).await?;
+            self.post(&["v1", "proposals", "preview"], &proposal_body(terms, false)).await?;
         Ok(read.cautions)
     }
 
@@ -315,8 +315,8 @@ fn encoded(value: &impl minicbor::Encode<()>) -> String {
     Base64::encode_string(&cbor::encode(value))
 }
 
-fn proposal_form(terms: &Propose, force: bool) -> Value {
-    let actions: Vec<Value> = terms.actions.iter().map(action_form).collect();
+fn proposal_body(terms: &Propose, force: bool) -> Value {
+    let actions: Vec<Value> = terms.actions.iter().map(action_json).collect();
     json!({
         "reason": terms.reason, "actions": actions, "expires_ms": terms.expires_ms,
         "not_before_ms": terms.not_before_ms, "not_before_height": terms.not_before_height,
@@ -324,7 +324,7 @@ fn proposal_form(terms: &Propose, force: bool) -> Value {
     })
 }
 
-fn action_form(action: &Action) -> Value {
+fn action_json(action: &Action) -> Value {
     match action {
         Action::RemoveMember(member) => json!({ "kind": "remove-member", "member": member }),
         Action::RetireNode(node) => json!({ "kind": "retire-node", "node": node }),
@@ -354,7 +354,8 @@ fn action_form(action: &Action) -> Value {
         Action::CancelProposal { proposal, .. } => {
             json!({ "kind": "cancel-proposal", "proposal": proposal })
         }
-        // A member or a node: the action is signed, so it is sent in its encoding.
+        // An action that adds a member or a node contains signatures, so it is sent as encoded
+        // CBOR.
         _ => json!({ "kind": "add", "action": encoded(action) }),
     }
 }

@@ -62,8 +62,8 @@ impl Client {
         self.write(&["v1", "library", "scans", id, "adjudication"], wait, form).await
     }
 
-    /// Returns the library's counts. A label with fewer than `few` own images (default 20) can be a
-    /// gap.
+    /// Returns the library's counts. A label is reported as a gap if the member has fewer than
+    /// `few` images of it (default 20), and its partners have more.
     ///
     /// # Errors
     /// See [`ClientError`].

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     client::Client,
     error::ClientError,
-    register::indexed,
+    register::json_when_indexed,
     types::{
         ImportOptions, ListedNumbers, MissingAuthorizations, PlannedRefusal, PlannedRow,
         TransactionAnswer,
@@ -17,7 +17,7 @@ use crate::{
 };
 
 #[derive(Serialize)]
-struct RowsForm<'a, T> {
+struct RowsBody<'a, T> {
     rows: &'a [T],
     #[serde(skip_serializing_if = "Option::is_none")]
     sender: Option<&'a String>,
@@ -26,7 +26,7 @@ struct RowsForm<'a, T> {
 }
 
 #[derive(Serialize)]
-struct FileForm<'a, T> {
+struct FileBody<'a, T> {
     file: String,
     mapping: &'a T,
     accept_irregular_rfc: bool,
@@ -35,7 +35,7 @@ struct FileForm<'a, T> {
 }
 
 #[derive(Deserialize)]
-struct Answer {
+struct ResponseBody {
     rows: Vec<PlannedRow>,
     problem: Option<PlannedRefusal>,
 }
@@ -51,17 +51,17 @@ impl Client {
         rows: &[impl Serialize],
         options: &ImportOptions,
     ) -> Result<Vec<PlannedRow>, ClientError> {
-        let answer: Answer = self
+        let parsed: ResponseBody = self
             .post(
                 &["v1", "aeo", "authorizations", "plan"],
-                &RowsForm { rows, sender: options.sender.as_ref(), options },
+                &RowsBody { rows, sender: options.sender.as_ref(), options },
             )
             .await?;
-        if answer.rows.len() != rows.len() {
+        if parsed.rows.len() != rows.len() {
             let reason = "the number of plans differs from the number of rows".into();
             return Err(ClientError::Unexpected { status: 200, reason });
         }
-        Ok(answer.rows)
+        Ok(parsed.rows)
     }
 
     /// Returns the member's authorizations that are missing from an import file. Changes nothing.
@@ -72,8 +72,10 @@ impl Client {
         &self,
         list: &ListedNumbers,
     ) -> Result<MissingAuthorizations, ClientError> {
-        indexed(self.request(Method::POST, &["v1", "aeo", "authorizations", "missing"]).json(list))
-            .await
+        json_when_indexed(
+            self.request(Method::POST, &["v1", "aeo", "authorizations", "missing"]).json(list),
+        )
+        .await
     }
 
     /// Sends one request of a plan on its own. Use this for suspensions, which an overloaded node
@@ -86,13 +88,13 @@ impl Client {
         request: &impl Serialize,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        let mut form = serde_json::json!(request);
-        let action = form.as_object_mut().and_then(|it| it.remove("action"));
+        let mut body = serde_json::json!(request);
+        let action = body.as_object_mut().and_then(|it| it.remove("action"));
         let action = action.as_ref().and_then(|it| it.as_str()).filter(|it| *it != "certify");
         self.write(
             &Vec::from_iter(["v1", "aeo", "authorizations"].into_iter().chain(action)),
             wait,
-            &form,
+            &body,
         )
         .await
     }
@@ -109,13 +111,13 @@ impl Client {
         accept_irregular_rfc: bool,
         options: &ImportOptions,
     ) -> Result<Vec<PlannedRow>, ClientError> {
-        let form =
-            FileForm { file: Base64::encode_string(file), mapping, accept_irregular_rfc, options };
-        match self.post(&["v1", "imports", "authorizations"], &form).await? {
-            Answer { problem: Some(it), .. } => {
+        let body =
+            FileBody { file: Base64::encode_string(file), mapping, accept_irregular_rfc, options };
+        match self.post(&["v1", "imports", "authorizations"], &body).await? {
+            ResponseBody { problem: Some(it), .. } => {
                 Err(ClientError::Unexpected { status: 200, reason: it.detail })
             }
-            Answer { rows, .. } => Ok(rows),
+            ResponseBody { rows, .. } => Ok(rows),
         }
     }
 }

@@ -4,7 +4,7 @@ use precinto_protocol::hash::Hash;
 use reqwest::Method;
 
 use crate::{
-    client::{Client, accepted},
+    client::{Client, check_status},
     error::ClientError,
     types::BenefitQuestion,
 };
@@ -126,6 +126,6 @@ impl Client {
             ("names", (options.names && is_of_operator).then_some("true")),
         ];
         let response = request.query(&query).send().await?;
-        Ok(accepted(response).await.map_err(ClientError::or_outdated)?.bytes().await?.into())
+        Ok(check_status(response).await.map_err(ClientError::or_outdated)?.bytes().await?.into())
     }
 }

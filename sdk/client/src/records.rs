@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use crate::{
-    client::{Client, accepted, wait_params},
+    client::{Client, check_status, wait_params},
     error::ClientError,
     types::{
         BatchMode, ComparedFiling, Coverage, CoverageReport, ExchangeAnswer, ExchangeReport,
@@ -18,7 +18,7 @@ use crate::{
 };
 
 #[derive(Serialize)]
-struct FilingForm<'a> {
+struct FilingBody<'a> {
     records: &'a [Box<RawValue>],
     mode: BatchMode,
 }
@@ -40,11 +40,12 @@ impl Client {
         mode: BatchMode,
         wait: Option<Duration>,
     ) -> Result<FiledAnswer, ClientError> {
-        self.write(&["v1", "records", record_type], wait, &FilingForm { records, mode }).await
+        self.write(&["v1", "records", record_type], wait, &FilingBody { records, mode }).await
     }
 
-    /// Like [`Client::file_records`], for control results in which the node fills in `entered`, the
-    /// account's pseudonym and, without an HS code, `hs_edition` where they are omitted.
+    /// Like [`Client::file_records`], for control results. The node fills in these fields if they
+    /// are omitted: `entered`, the account's pseudonym, and `hs_edition` if the result has no HS
+    /// code.
     ///
     /// # Errors
     /// See [`Client::file_records`].
@@ -56,12 +57,12 @@ impl Client {
     ) -> Result<FiledAnswer, ClientError> {
         let request = self.request(Method::POST, &["v1", "records", "control-result"]);
         let request = request.query(&wait_params(wait)).query(&[("complete", true)]);
-        self.send_write(request.json(&FilingForm { records, mode })).await
+        self.send_write(request.json(&FilingBody { records, mode })).await
     }
 
-    /// Like [`Client::file_records`], where each document can name the version that it follows, and
-    /// is refused with `not-newest` if the record has changed. With [`BatchMode::Check`], the
-    /// results have comparisons.
+    /// Like [`Client::file_records`], but each document can name the version on which it is based.
+    /// Such a document is refused with `not-newest` if the record has changed since. With
+    /// [`BatchMode::Check`], each result compares the document with its record.
     ///
     /// # Errors
     /// See [`Client::file_records`].
@@ -245,8 +246,8 @@ impl Client {
         self.get(&["v1", "records", record_type, id], &query).await
     }
 
-    /// Returns the document and the secret of a version of an own record; without `version`, of the
-    /// newest.
+    /// Returns the document and the commitment's secret for a record of the node's member.
+    /// `version` defaults to the newest.
     ///
     /// # Errors
     /// `unknown-record` if the node does not have the document.
@@ -302,8 +303,8 @@ impl Client {
         wait: Option<Duration>,
     ) -> Result<FiledAnswer, ClientError> {
         let proposals: Vec<_> = proposals.iter().map(proposal).collect();
-        let form = serde_json::json!({ "proposals": proposals });
-        self.write(&["v1", "records", record_type, "approve"], wait, &form).await
+        let body = serde_json::json!({ "proposals": proposals });
+        self.write(&["v1", "records", record_type, "approve"], wait, &body).await
     }
 
     /// Declines a proposed filing or withdrawal. `declined` is a pair of record id and proposal id.
@@ -317,7 +318,7 @@ impl Client {
     ) -> Result<(), ClientError> {
         let path = ["v1", "records", record_type, "decline"];
         let request = self.request(Method::POST, &path).json(&proposal(&declined));
-        accepted(request.send().await?).await.map(drop)
+        check_status(request.send().await?).await.map(drop)
     }
 
     /// Records the member's agreement with the annotations of another member's images. Needs the
@@ -369,7 +370,7 @@ impl Client {
     /// `key-not-rotated` if there is no other key, or the last rotation is not finished.
     pub async fn rotate_vault_key(&self) -> Result<(), ClientError> {
         let response = self.request(Method::POST, &["v1", "vault", "key"]).send().await?;
-        accepted(response).await.map(drop)
+        check_status(response).await.map(drop)
     }
 
     /// Withdraws a record permanently, or proposes the withdrawal for four-eyes approval. `reason`

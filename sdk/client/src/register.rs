@@ -8,7 +8,7 @@ use serde_json::{Value, json, value::RawValue};
 use tokio::time::{Instant, sleep};
 
 use crate::{
-    client::{Client, accepted, decode},
+    client::{Client, check_status, decode},
     error::ClientError,
     types::{
         CheckedDeclarations, CheckedList, ListCheck, RegisterPage, RegisterQuery, StatusChange,
@@ -17,11 +17,11 @@ use crate::{
 };
 
 /// Longest wait for a node that loads its register and its names after a start.
-const INDEXED_WITHIN: Duration = Duration::from_secs(300);
+const INDEXING_TIMEOUT: Duration = Duration::from_secs(300);
 
 const PAUSE: Duration = Duration::from_secs(1);
 
-fn dismissed(it: &StatusChange) -> Value {
+fn dismissal_json(it: &StatusChange) -> Value {
     let member = &it.authorization.member;
     let number = &it.authorization.number;
     let mut change = json!({ "member": member, "number": number, "changed_ms": it.changed_ms });
@@ -40,7 +40,7 @@ impl Client {
     /// `too-many-items`. An unknown or invalid entry is no error: it has a row.
     pub async fn aeo_check(&self, list: &ListCheck) -> Result<CheckedList, ClientError> {
         let findings = [("findings", list.findings.then_some(true))];
-        indexed(self.aeo_request(Method::POST, "check").query(&findings).json(list)).await
+        json_when_indexed(self.aeo_request(Method::POST, "check").query(&findings).json(list)).await
     }
 
     /// Returns the file that proves a list, which
@@ -73,7 +73,7 @@ impl Client {
         option: (&str, &str),
     ) -> Result<Vec<u8>, ClientError> {
         let request = self.request(Method::POST, &["v1", "aeo", "check", "proof"]);
-        let response = when_indexed(request.query(&[option]).json(list)).await;
+        let response = send_when_indexed(request.query(&[option]).json(list)).await;
         Ok(response.map_err(ClientError::or_outdated)?.bytes().await?.into())
     }
 
@@ -105,7 +105,7 @@ impl Client {
             declarations: &'a [Box<RawValue>],
         }
         let request = self.aeo_request(Method::POST, "eligibility").json(&Body { declarations });
-        indexed(request.query(&[("findings", findings.then_some(true))])).await
+        json_when_indexed(request.query(&[("findings", findings.then_some(true))])).await
     }
 
     /// Returns a sorted page of authorizations, with their eligibility and their total.
@@ -113,7 +113,7 @@ impl Client {
     /// # Errors
     /// See [`ClientError`].
     pub async fn aeo_register(&self, query: &RegisterQuery) -> Result<RegisterPage, ClientError> {
-        indexed(self.aeo_request(Method::GET, "register").query(query)).await
+        json_when_indexed(self.aeo_request(Method::GET, "register").query(query)).await
     }
 
     /// Returns up to `limit` (at most 1000) changes of status or eligibility, and as many findings,
@@ -122,7 +122,7 @@ impl Client {
     /// # Errors
     /// See [`ClientError`].
     pub async fn aeo_changes(&self, limit: u32) -> Result<StatusChanges, ClientError> {
-        indexed(self.aeo_request(Method::GET, "changes").query(&[("limit", limit)])).await
+        json_when_indexed(self.aeo_request(Method::GET, "changes").query(&[("limit", limit)])).await
     }
 
     /// Dismisses `changes` for the account and, with `until_ms`, every change up to that ledger
@@ -135,7 +135,7 @@ impl Client {
         changes: &[StatusChange],
         until_ms: Option<u64>,
     ) -> Result<(), ClientError> {
-        let changes = Vec::from_iter(changes.iter().map(dismissed));
+        let changes = Vec::from_iter(changes.iter().map(dismissal_json));
         self.dismiss(json!({ "changes": changes, "until_ms": until_ms })).await
     }
 
@@ -150,22 +150,22 @@ impl Client {
         let arrangements = listed.arrangements.iter();
         let arrangements = arrangements
             .map(|it| json!({ "mra": it.mra, "partner": it.partner, "changed_ms": it.changed_ms }));
-        let is_whole = listed.changes.len() == listed.total;
-        let mut form = json!({
-            "changes": Vec::from_iter(listed.changes.iter().map(dismissed)),
-            "until_ms": is_whole.then_some(listed.as_of.time_ms),
+        let is_complete = listed.changes.len() == listed.total;
+        let mut body = json!({
+            "changes": Vec::from_iter(listed.changes.iter().map(dismissal_json)),
+            "until_ms": is_complete.then_some(listed.as_of.time_ms),
         });
-        // A node before release 0.4 lists neither, and refuses these fields.
+        // A node before release 0.4 lists no findings or arrangements, and refuses these fields.
         if listed.total_findings.is_some() || !listed.arrangements.is_empty() {
-            form["findings"] = findings.collect();
-            form["arrangements"] = arrangements.collect();
+            body["findings"] = findings.collect();
+            body["arrangements"] = arrangements.collect();
         }
-        self.dismiss(form).await
+        self.dismiss(body).await
     }
 
-    async fn dismiss(&self, form: Value) -> Result<(), ClientError> {
+    async fn dismiss(&self, body: Value) -> Result<(), ClientError> {
         let request = self.request(Method::POST, &["v1", "aeo", "changes", "dismiss"]);
-        when_indexed(request.json(&form)).await.map(drop)
+        send_when_indexed(request.json(&body)).await.map(drop)
     }
 
     /// Returns the account's watch list.
@@ -173,7 +173,7 @@ impl Client {
     /// # Errors
     /// See [`ClientError`].
     pub async fn aeo_watch_list(&self) -> Result<WatchList, ClientError> {
-        indexed(self.aeo_request(Method::GET, "watch")).await
+        json_when_indexed(self.aeo_request(Method::GET, "watch")).await
     }
 
     /// Adds operators to the account's watch list and removes others, by their lookup tags.
@@ -185,7 +185,7 @@ impl Client {
         add: &[String],
         remove: &[String],
     ) -> Result<WatchList, ClientError> {
-        indexed(
+        json_when_indexed(
             self.aeo_request(Method::POST, "watch").json(&json!({ "add": add, "remove": remove })),
         )
         .await
@@ -196,19 +196,19 @@ impl Client {
     }
 }
 
-pub(crate) async fn indexed<T: DeserializeOwned>(
+pub(crate) async fn json_when_indexed<T: DeserializeOwned>(
     request: RequestBuilder,
 ) -> Result<T, ClientError> {
-    decode(when_indexed(request).await?).await
+    decode(send_when_indexed(request).await?).await
 }
 
-async fn when_indexed(request: RequestBuilder) -> Result<Response, ClientError> {
-    let deadline = Instant::now() + INDEXED_WITHIN;
+async fn send_when_indexed(request: RequestBuilder) -> Result<Response, ClientError> {
+    let deadline = Instant::now() + INDEXING_TIMEOUT;
     while let Some(attempt) = request.try_clone().filter(|_| Instant::now() < deadline) {
-        match accepted(attempt.send().await?).await {
+        match check_status(attempt.send().await?).await {
             Err(error) if error.code() == Some("index-incomplete") => sleep(PAUSE).await,
             outcome => return outcome,
         }
     }
-    accepted(request.send().await?).await
+    check_status(request.send().await?).await
 }

@@ -1,4 +1,4 @@
-//! A person's request for access or erasure.
+//! Methods that serve a data subject's request for access or erasure.
 
 use std::time::Duration;
 
@@ -43,8 +43,8 @@ impl Client {
         self.write(&path, wait, &json!({ "follows": follows })).await
     }
 
-    /// Erases the member's copies of another member's records: of one `record`, by type and id, or
-    /// else of all. Needs the role `supervisor`.
+    /// Erases the member's copies of the records of `owner`. `record` selects one record by type
+    /// and id; `None` selects all. Needs the role `supervisor`.
     ///
     /// # Errors
     /// `unknown-record`, `agreement-in-force`, `contract-outdated`.

@@ -5,18 +5,19 @@ use reqwest::Method;
 use serde::{Serialize, de::DeserializeOwned};
 
 use crate::{
-    client::{Client, answer_with_retries},
+    client::{Client, fetch_json_with_retries},
     error::ClientError,
 };
 
-/// The kind of a request, which decides its method and its repetitions.
+/// The kind of a request, which determines its HTTP method and its retries.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum Request<'a, B = ()> {
     /// A query without a body.
     Get,
-    /// A query with a body, or a change at the node alone. It is repeated only after `overloaded`.
+    /// A query with a body, or a change that is local to the node. It is retried only after
+    /// `overloaded`.
     Post(&'a B),
     /// A write that the node signs. It has an idempotency key, and is also repeated after a lost
     /// response.
@@ -38,7 +39,7 @@ impl Client {
         let start = |method| self.request(method, path).query(query);
         let response = match request {
             Request::Get => self.get(path, query).await,
-            Request::Post(body) => answer_with_retries(start(Method::POST).json(body)).await,
+            Request::Post(body) => fetch_json_with_retries(start(Method::POST).json(body)).await,
             Request::Signed(body) => self.send_write(start(Method::POST).json(body)).await,
         };
         response.map_err(ClientError::or_outdated)

@@ -6,7 +6,7 @@ use crate::error::ClientError;
 /// its decoded form.
 const MAX_MESSAGE_BYTES: usize = 256 * 1024;
 
-/// A complete message. One without data only moves the last event id.
+/// A complete message. A message without data only updates the last event id.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Message {
     pub(crate) id: Option<String>,
@@ -34,7 +34,7 @@ impl Parser {
             start += length + 1;
             let line = line.strip_suffix('\r').unwrap_or(&line);
             if !line.is_empty() {
-                self.message.take(line);
+                self.message.add_line(line);
             } else if self.message != Message::default() {
                 messages.push(std::mem::take(&mut self.message));
             }
@@ -48,7 +48,7 @@ impl Parser {
 }
 
 impl Message {
-    fn take(&mut self, line: &str) {
+    fn add_line(&mut self, line: &str) {
         let (field, value) = line.split_once(':').unwrap_or((line, ""));
         let value = value.strip_prefix(' ').unwrap_or(value);
         match field {

@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use crate::{
     CHUNK_BYTES,
-    client::{Client, accepted},
+    client::{Client, check_status},
     error::ClientError,
     types::{
         PublishRequest, TableReceivers, TableVersion, TableVersionsAnswer, TablesAnswer,
@@ -60,14 +60,14 @@ impl Client {
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
         #[derive(Serialize)]
-        struct Form<'a> {
+        struct RequestBody<'a> {
             name: &'a str,
             number: u64,
             reason: &'a str,
             common: bool,
         }
-        let form = Form { name, number, reason, common };
-        self.write(&["v1", "tables", "withdraw"], wait, &form).await
+        let body = RequestBody { name, number, reason, common };
+        self.write(&["v1", "tables", "withdraw"], wait, &body).await
     }
 
     /// Returns the version of a table in force on `day` (default: today), as recorded at the time
@@ -101,7 +101,7 @@ impl Client {
         for index in 0_u32.. {
             let path = ["v1", "tables", owner, name, "files", &digest_text, &index.to_string()];
             let request = self.request(Method::GET, &path);
-            let chunk = accepted(request.send().await?).await?.bytes().await?;
+            let chunk = check_status(request.send().await?).await?.bytes().await?;
             file.extend_from_slice(&chunk);
             if chunk.len() < CHUNK_BYTES {
                 break;

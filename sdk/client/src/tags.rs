@@ -10,12 +10,12 @@ use crate::{
 };
 
 #[derive(Serialize)]
-struct Form<'a> {
+struct RequestBody<'a> {
     identifiers: &'a [WrittenIdentifier],
 }
 
 #[derive(Deserialize)]
-struct Answer {
+struct ResponseBody {
     tags: Vec<Tag>,
 }
 
@@ -43,9 +43,10 @@ impl Client {
         &self,
         identifiers: &[WrittenIdentifier],
     ) -> Result<Vec<Option<Hash>>, ClientError> {
-        let answer: Firms = self.post(&["v1", "aeo", "firms"], &Form { identifiers }).await?;
+        let parsed: Firms =
+            self.post(&["v1", "aeo", "firms"], &RequestBody { identifiers }).await?;
         let mut firms = vec![None; identifiers.len()];
-        for Linked { index, firm } in answer.linked {
+        for Linked { index, firm } in parsed.linked {
             let reason = || format!("the request has no identifier at position {index}");
             let slot = firms.get_mut(index);
             *slot.ok_or_else(|| ClientError::Unexpected { status: 200, reason: reason() })? =
@@ -63,11 +64,12 @@ impl Client {
         &self,
         identifiers: &[WrittenIdentifier],
     ) -> Result<Vec<Hash>, ClientError> {
-        let answer: Answer = self.post(&["v1", "aeo", "tags"], &Form { identifiers }).await?;
-        if answer.tags.len() != identifiers.len() {
+        let parsed: ResponseBody =
+            self.post(&["v1", "aeo", "tags"], &RequestBody { identifiers }).await?;
+        if parsed.tags.len() != identifiers.len() {
             let reason = "the number of tags differs from the number of identifiers".into();
             return Err(ClientError::Unexpected { status: 200, reason });
         }
-        Ok(answer.tags.into_iter().map(|tag| tag.0).collect())
+        Ok(parsed.tags.into_iter().map(|tag| tag.0).collect())
     }
 }

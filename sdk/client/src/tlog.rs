@@ -5,7 +5,7 @@ use precinto_protocol::{hash::Hash, transaction::TransactionId};
 use reqwest::Method;
 
 use crate::{
-    client::{Client, accepted},
+    client::{Client, check_status},
     error::ClientError,
     types::EvidenceAnswer,
 };
@@ -56,12 +56,12 @@ impl Client {
         #[derive(serde::Deserialize)]
         struct Hex(#[serde(with = "crate::types::text::as_text")] Hash);
         #[derive(serde::Deserialize)]
-        struct Answer {
+        struct ResponseBody {
             path: Vec<Hex>,
         }
-        let answer: Answer =
+        let parsed: ResponseBody =
             self.get(&["v1", "consistency-proof"], &[("from", from), ("to", to)]).await?;
-        Ok(answer.path.into_iter().map(|it| it.0).collect())
+        Ok(parsed.path.into_iter().map(|it| it.0).collect())
     }
 
     /// Returns the statement of a committed transaction with its inclusion proof, as a C2SP
@@ -109,11 +109,11 @@ impl Client {
     }
 
     pub(crate) async fn text(&self, path: &[&str]) -> Result<String, ClientError> {
-        Ok(accepted(self.request(Method::GET, path).send().await?).await?.text().await?)
+        Ok(check_status(self.request(Method::GET, path).send().await?).await?.text().await?)
     }
 
     async fn bytes(&self, path: &[&str], query: &[(&str, &str)]) -> Result<Vec<u8>, ClientError> {
         let response = self.request(Method::GET, path).query(query).send().await?;
-        Ok(accepted(response).await?.bytes().await?.into())
+        Ok(check_status(response).await?.bytes().await?.into())
     }
 }

@@ -17,7 +17,7 @@ pub(crate) fn build(
     builder: impl Fn() -> ClientBuilder,
     ca: Option<&[u8]>,
 ) -> reqwest::Result<reqwest::Client> {
-    // Whoever was first chose the same.
+    // An error only means that a provider is already installed.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let Some(ca) = ca else {
         // reqwest refuses to build a client on a system without CA certificates, although `http`

@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use crate::{
-    client::{Client, answer},
+    client::{Client, fetch_json},
     error::ClientError,
     types::{ModelHistory, TrainingJob, TrainingOptions, TransactionAnswer},
 };
@@ -45,7 +45,7 @@ impl Client {
     /// # Errors
     /// See [`ClientError`].
     pub async fn cancel_training(&self) -> Result<Option<TrainingJob>, ClientError> {
-        Ok(answer::<Latest>(self.request(Method::DELETE, &TRAINING)).await?.job)
+        Ok(fetch_json::<Latest>(self.request(Method::DELETE, &TRAINING)).await?.job)
     }
 
     /// Activates a model, and records a reason that only the caller's member can read.

@@ -169,8 +169,8 @@ pub struct TransactionAnswer {
     pub id: TransactionId,
     /// Status of the transaction.
     pub status: Status,
-    /// Whether enough members for the channel have signed a history with the transaction; present
-    /// after execution.
+    /// Whether the required number of members have signed a checkpoint that covers the transaction;
+    /// present after execution.
     pub attested: Option<bool>,
     /// Error code of a rejected transaction.
     pub code: Option<String>,

@@ -4,7 +4,7 @@ use reqwest::Method;
 use serde::Serialize;
 
 use crate::{
-    client::{Client, accepted},
+    client::{Client, check_status},
     error::ClientError,
     types::{
         AuditAnswer, AuditFilter, NewTokenAnswer, SessionAnswer, User, UsersAnswer, WhoAnswer,
@@ -28,11 +28,11 @@ impl Client {
     /// `wrong-password`, or `too-many-attempts` with a time to wait.
     pub async fn log_in(&self, name: &str, password: &str) -> Result<SessionAnswer, ClientError> {
         #[derive(Serialize)]
-        struct Form<'a> {
+        struct RequestBody<'a> {
             name: &'a str,
             password: &'a str,
         }
-        self.post(&["v1", "session"], &Form { name, password }).await
+        self.post(&["v1", "session"], &RequestBody { name, password }).await
     }
 
     /// Returns the account and the roles of the client's credentials.
@@ -49,7 +49,7 @@ impl Client {
     /// `no-session` if the client uses an application's token instead of a session.
     pub async fn log_out(&self) -> Result<(), ClientError> {
         let response = self.request(Method::DELETE, &["v1", "session"]).send().await?;
-        accepted(response).await.map(drop)
+        check_status(response).await.map(drop)
     }
 
     /// Changes the caller's password, which ends the caller's other sessions.
@@ -58,12 +58,12 @@ impl Client {
     /// `wrong-password`, `weak-password`.
     pub async fn change_password(&self, current: &str, new: &str) -> Result<(), ClientError> {
         #[derive(Serialize)]
-        struct Form<'a> {
+        struct RequestBody<'a> {
             current: &'a str,
             new: &'a str,
         }
         let request = self.request(Method::PUT, &["v1", "session", "password"]);
-        accepted(request.json(&Form { current, new }).send().await?).await.map(drop)
+        check_status(request.json(&RequestBody { current, new }).send().await?).await.map(drop)
     }
 
     /// Returns all accounts of the node.
@@ -79,8 +79,8 @@ impl Client {
     /// # Errors
     /// See [`ClientError`].
     pub async fn sso_users(&self) -> Result<Vec<String>, ClientError> {
-        let answer: serde_json::Value = self.get(&["v1", "users"], &()).await?;
-        let users = answer["users"].as_array().into_iter().flatten();
+        let parsed: serde_json::Value = self.get(&["v1", "users"], &()).await?;
+        let users = parsed["users"].as_array().into_iter().flatten();
         let names = users.filter(|it| it["sso"] == true).filter_map(|it| it["name"].as_str());
         Ok(names.map(str::to_owned).collect())
     }
@@ -96,12 +96,12 @@ impl Client {
         password: Option<&str>,
     ) -> Result<User, ClientError> {
         #[derive(Serialize)]
-        struct Form<'a> {
+        struct RequestBody<'a> {
             name: &'a str,
             roles: &'a [String],
             password: Option<&'a str>,
         }
-        self.post(&["v1", "users"], &Form { name, roles, password }).await
+        self.post(&["v1", "users"], &RequestBody { name, roles, password }).await
     }
 
     /// Replaces the roles of an account.
@@ -110,10 +110,10 @@ impl Client {
     /// `unknown-user`, `last-admin-account`.
     pub async fn set_user_roles(&self, name: &str, roles: &[String]) -> Result<User, ClientError> {
         #[derive(Serialize)]
-        struct Form<'a> {
+        struct RequestBody<'a> {
             roles: &'a [String],
         }
-        self.put(&["v1", "users", name, "roles"], &Form { roles }).await
+        self.put(&["v1", "users", name, "roles"], &RequestBody { roles }).await
     }
 
     /// Disables an account, or enables it again.
@@ -135,10 +135,10 @@ impl Client {
         password: &str,
     ) -> Result<User, ClientError> {
         #[derive(Serialize)]
-        struct Form<'a> {
+        struct RequestBody<'a> {
             password: &'a str,
         }
-        self.put(&["v1", "users", name, "password"], &Form { password }).await
+        self.put(&["v1", "users", name, "password"], &RequestBody { password }).await
     }
 
     /// Creates a token for an account. The token expires after `days`, or never if `days` is
@@ -154,12 +154,12 @@ impl Client {
         days: Option<u32>,
     ) -> Result<NewTokenAnswer, ClientError> {
         #[derive(Serialize)]
-        struct Form<'a> {
+        struct RequestBody<'a> {
             name: &'a str,
             roles: &'a [String],
             days: Option<u32>,
         }
-        self.post(&["v1", "users", account, "tokens"], &Form { name, roles, days }).await
+        self.post(&["v1", "users", account, "tokens"], &RequestBody { name, roles, days }).await
     }
 
     /// Creates a restore token, with which a partner replaces and promotes its own node. The token
@@ -174,8 +174,8 @@ impl Client {
         name: &str,
         days: u32,
     ) -> Result<NewTokenAnswer, ClientError> {
-        let form = serde_json::json!({ "name": name, "roles": [], "days": days, "restore": true });
-        self.post(&["v1", "users", account, "tokens"], &form).await
+        let body = serde_json::json!({ "name": name, "roles": [], "days": days, "restore": true });
+        self.post(&["v1", "users", account, "tokens"], &body).await
     }
 
     /// Revokes a token of an account.

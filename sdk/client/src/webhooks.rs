@@ -4,7 +4,7 @@ use reqwest::Method;
 use serde::Serialize;
 
 use crate::{
-    client::{Client, accepted},
+    client::{Client, check_status},
     error::ClientError,
     types::{NewWebhook, WebhookFilter, WebhookSecret, WebhooksAnswer},
 };
@@ -24,14 +24,14 @@ impl Client {
         from: Option<&str>,
     ) -> Result<NewWebhook, ClientError> {
         #[derive(Serialize)]
-        struct Form<'a> {
+        struct RequestBody<'a> {
             url: &'a str,
             #[serde(flatten)]
             filter: &'a WebhookFilter,
             #[serde(skip_serializing_if = "Option::is_none")]
             from: Option<&'a str>,
         }
-        self.post(&["v1", "webhooks"], &Form { url, filter, from }).await
+        self.post(&["v1", "webhooks"], &RequestBody { url, filter, from }).await
     }
 
     /// Adds a webhook that posts the pages of the feed of current state to `url`. Empty `types`
@@ -45,9 +45,9 @@ impl Client {
         types: &[String],
         purpose: Option<&str>,
     ) -> Result<NewWebhook, ClientError> {
-        let form =
+        let body =
             serde_json::json!({ "url": url, "feed": true, "topics": types, "purpose": purpose });
-        self.post(&["v1", "webhooks"], &form).await
+        self.post(&["v1", "webhooks"], &body).await
     }
 
     /// Returns all webhooks of the node, with their delivery status.
@@ -68,8 +68,8 @@ impl Client {
         id: &str,
         overlap_hours: Option<u32>,
     ) -> Result<WebhookSecret, ClientError> {
-        let form = serde_json::json!({ "overlap_hours": overlap_hours });
-        self.post(&["v1", "webhooks", id, "secret"], &form).await
+        let body = serde_json::json!({ "overlap_hours": overlap_hours });
+        self.post(&["v1", "webhooks", id, "secret"], &body).await
     }
 
     /// Removes a webhook.
@@ -78,6 +78,6 @@ impl Client {
     /// `unknown-webhook` if no webhook has this id.
     pub async fn remove_webhook(&self, id: &str) -> Result<(), ClientError> {
         let response = self.request(Method::DELETE, &["v1", "webhooks", id]).send().await?;
-        accepted(response).await.map(drop)
+        check_status(response).await.map(drop)
     }
 }

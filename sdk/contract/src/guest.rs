@@ -57,14 +57,14 @@ struct ImportedHost {
 impl Host for ImportedHost {
     fn context(&self) -> CallContext {
         // SAFETY: no pointers.
-        let fetch = || decoded(taken(unsafe { context() }));
+        let fetch = || decoded(take_result(unsafe { context() }));
         self.context.get_or_init(fetch).clone()
     }
 
     fn get(&self, key: &Key) -> Option<Vec<u8>> {
         let key = key.as_bytes();
         // SAFETY: the host reads exactly the slice.
-        taken(unsafe { state_get(key.as_ptr(), key.len()) })
+        take_result(unsafe { state_get(key.as_ptr(), key.len()) })
     }
 
     fn set(&mut self, key: &Key, value: &[u8]) {
@@ -86,7 +86,7 @@ impl Host for ImportedHost {
         let len = unsafe {
             state_scan(prefix.as_ptr(), prefix.len(), after.as_ptr(), after.len(), limit)
         };
-        let page: Vec<StateItem> = decoded(taken(len));
+        let page: Vec<StateItem> = decoded(take_result(len));
         page.into_iter().map(|item| (Key::from_encoded(item.key), item.value)).collect()
     }
 
@@ -99,7 +99,7 @@ impl Host for ImportedHost {
     fn log_read(&self, key: &Key, index: u64) -> Option<RecordLogEntry> {
         let key = key.as_bytes();
         // SAFETY: the host reads exactly the slice.
-        let entry = taken(unsafe { log_read(key.as_ptr(), key.len(), index) })?;
+        let entry = take_result(unsafe { log_read(key.as_ptr(), key.len(), index) })?;
         Some(decoded(Some(entry)))
     }
 
@@ -130,7 +130,7 @@ impl Host for ImportedHost {
 }
 
 /// Copies the host's pending result of `len` bytes into a vector; `None` if `len` is -1.
-fn taken(len: i32) -> Option<Vec<u8>> {
+fn take_result(len: i32) -> Option<Vec<u8>> {
     let len = usize::try_from(len).ok()?;
     let mut bytes = Vec::with_capacity(len);
     // SAFETY: the host writes exactly the `len` bytes it announced, which the vector has room for.
@@ -159,7 +159,7 @@ pub fn alloc(len: usize) -> *mut u8 {
 /// `input` and `len` must describe a buffer from [`alloc`] that the host has filled, and that is
 /// used only once.
 pub unsafe fn call<C: Contract>(input: *mut u8, len: usize) -> u64 {
-    // SAFETY: the caller's contract.
+    // SAFETY: the caller guarantees that the buffer is valid.
     unsafe {
         run(input, len, |input| C::call(&mut ImportedHost::default(), &input.method, &input.args))
     }
@@ -170,7 +170,7 @@ pub unsafe fn call<C: Contract>(input: *mut u8, len: usize) -> u64 {
 /// # Safety
 /// See [`call`].
 pub unsafe fn query<C: Contract>(input: *mut u8, len: usize) -> u64 {
-    // SAFETY: the caller's contract.
+    // SAFETY: the caller guarantees that the buffer is valid.
     unsafe {
         run(input, len, |input| C::query(&ImportedHost::default(), &input.method, &input.args))
     }
@@ -181,7 +181,7 @@ pub unsafe fn query<C: Contract>(input: *mut u8, len: usize) -> u64 {
 /// # Safety
 /// See [`call`].
 pub unsafe fn migrate<C: Migrate>(input: *mut u8, len: usize) -> u64 {
-    // SAFETY: the caller's contract.
+    // SAFETY: the caller guarantees that the buffer is valid.
     unsafe { run(input, len, |input| C::migrate(&mut ImportedHost::default(), &input.args)) }
 }
 

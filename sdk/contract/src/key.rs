@@ -52,7 +52,7 @@ impl Key {
             let mut component = Vec::new();
             loop {
                 match rest.next()? {
-                    // The byte after a zero says whether the zero is the component's or ends it.
+                    // `00 01` ends the component; `00 FF` is an escaped zero byte.
                     0x00 if rest.next() == Some(&0x01) => return Some(component),
                     byte => component.push(*byte),
                 }

@@ -126,13 +126,15 @@ macro_rules! export_contract {
 
             #[unsafe(no_mangle)]
             extern "C" fn call(input: *mut u8, len: usize) -> u64 {
-                // SAFETY: the host passes a buffer it got from `alloc`, filled, once.
+                // SAFETY: the host obtains the buffer from `alloc`, fills it, and passes it only
+                // once.
                 unsafe { $crate::guest::call::<$contract>(input, len) }
             }
 
             #[unsafe(no_mangle)]
             extern "C" fn query(input: *mut u8, len: usize) -> u64 {
-                // SAFETY: the host passes a buffer it got from `alloc`, filled, once.
+                // SAFETY: the host obtains the buffer from `alloc`, fills it, and passes it only
+                // once.
                 unsafe { $crate::guest::query::<$contract>(input, len) }
             }
         }
@@ -147,7 +149,8 @@ macro_rules! export_contract {
 
             #[unsafe(no_mangle)]
             extern "C" fn migrate(input: *mut u8, len: usize) -> u64 {
-                // SAFETY: the host passes a buffer it got from `alloc`, filled, once.
+                // SAFETY: the host obtains the buffer from `alloc`, fills it, and passes it only
+                // once.
                 unsafe { $crate::guest::migrate::<$contract>(input, len) }
             }
         }

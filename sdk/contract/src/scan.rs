@@ -30,7 +30,8 @@ fn first(host: &dyn Host, prefix: &Key, mut after: Option<Key>, max: usize) -> F
         let wanted = found.len().clamp(FIRST_PAGE, MAX_SCAN_ITEMS as usize).min(max - found.len());
         let page = host.scan(prefix, after.as_ref(), wanted as u32);
         let bytes: usize = page.iter().map(|(key, value)| key.as_bytes().len() + value.len()).sum();
-        // A page far below the limit of its bytes has fewer items only if there are no more.
+        // The host also cuts a page at its size limit, so a short page marks the end only if it is
+        // well below that limit.
         let is_last = page.is_empty() || (page.len() < wanted && bytes < MAX_SCAN_BYTES / 2);
         after = page.last().map(|(last, _)| last.clone());
         found.extend(page);
@@ -47,7 +48,7 @@ fn first(host: &dyn Host, prefix: &Key, mut after: Option<Key>, max: usize) -> F
 /// # Errors
 /// [`crate::Rejection::BAD_ARGUMENTS`] if `after` is not a valid cursor for this prefix.
 pub fn page(host: &dyn Host, prefix: &Key, after: &[u8], max: usize) -> Result<(Found, Vec<u8>)> {
-    // One more than asked for tells whether there is a next page.
+    // Read one extra entry to find out whether there is a next page.
     let mut found = first(host, prefix, cursor(prefix, after)?, max + 1);
     let more = found.len() > max;
     found.truncate(max);

@@ -12,7 +12,7 @@ pub struct AuthorizationVersions {
     pub version: u32,
     /// One version for each entry of the history, oldest first.
     pub versions: Vec<AuthorizationVersion>,
-    /// The spans that a changed last day does not reach, in order.
+    /// The time spans that kept their old status after a change of the last day, in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub kept: Vec<KeptStatus>,
     /// The ledger state that was read.
@@ -20,8 +20,8 @@ pub struct AuthorizationVersions {
     pub as_of: AsOf,
 }
 
-/// A span of time whose status contradicts the last day of its period, because that day took effect
-/// only later.
+/// A time span that keeps its old status although the last day of validity was changed, because the
+/// amendment took effect only after the span.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct KeptStatus {
@@ -75,6 +75,6 @@ pub struct ChangeGuard {
     pub overwrite: Vec<String>,
     /// The first day (UTC) of a new period that an amendment grants under the same number.
     pub renew_from: Option<String>,
-    /// The right first day (UTC), with which an amendment replaces a mistyped one.
+    /// The corrected first day (UTC), if the amendment replaces a mistyped one.
     pub correct_from: Option<String>,
 }

@@ -14,7 +14,8 @@ pub struct ResultsQuery {
     pub cursor: Option<String>,
     /// Whether to leave out the documents. No read is then reported to the owners.
     pub outline: bool,
-    /// Whether the results will be stored. The owners then see an ordinary read.
+    /// Whether the caller will store the results. The access reports then show an ordinary read
+    /// instead of a training read.
     pub export: bool,
 }
 
@@ -64,7 +65,7 @@ pub struct ScoreOptions {
 pub struct ScoresAnswer {
     /// Name of the model.
     pub model: String,
-    /// Number of control results behind the rates.
+    /// Number of control results from which the rates of findings are computed.
     pub results: u64,
     /// Number of declarations that were refused.
     pub refused: usize,
@@ -94,7 +95,7 @@ pub struct Score {
     pub faults: Vec<Fault>,
 }
 
-/// One feature's part in a score.
+/// One feature's contribution to a score.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct ScoreReason {
     /// Name of the feature.
@@ -104,9 +105,9 @@ pub struct ScoreReason {
     /// Value of the feature; absent if it is missing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub value: Option<f64>,
-    /// Controls behind a rate.
+    /// Number of controls from which the feature's rate is computed.
     pub controls: u64,
-    /// Controls among these with a finding.
+    /// Number of these controls that had a finding.
     pub findings: u64,
     /// Number of administrations that reported these findings.
     pub members: u64,

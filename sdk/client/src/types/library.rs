@@ -154,7 +154,7 @@ pub struct LibraryReport {
     pub indexing: bool,
     /// The node's member.
     pub member: String,
-    /// A label with fewer own images than this can be a gap.
+    /// Threshold for [`LabelCount::gap`]: only a label with fewer own images can be a gap.
     pub few: u64,
     /// Number of scans.
     pub scans: u64,

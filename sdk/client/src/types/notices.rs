@@ -35,7 +35,7 @@ pub struct StatusChanges {
     pub as_of: AsOf,
 }
 
-/// A loss or a gain of an authorization.
+/// A change by which an authorization lost or gained validity or benefits.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct StatusChange {
@@ -43,14 +43,15 @@ pub struct StatusChange {
     pub authorization: AuthorizationRow,
     /// Whether the change is a loss.
     pub lost: bool,
-    /// `status`, `eligibility`, `scheduled`, or `backdated` if past days lost validity or benefits.
-    /// A node before release 0.4 names none, and lists only changes of status.
+    /// The cause: `status`, `eligibility`, `scheduled` or `backdated`. `backdated` means that
+    /// validity or benefits were lost retroactively. A node before release 0.4 omits the cause, and
+    /// lists only changes of status.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cause: Option<String>,
     /// With the cause `eligibility`: the benefits that were lost or gained.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub benefits: Vec<TypeAndRole>,
-    /// With a loss of benefits that left none: the reason at `changed_ms`, such as `no-consent`.
+    /// If all benefits were lost: the reason at `changed_ms`, such as `no-consent`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
     /// With the cause `scheduled`: the status to come.
@@ -119,7 +120,7 @@ pub struct PartnerFinding {
     pub recorded_ms: u64,
     /// Time of the control; the start of its month if the time is withheld.
     pub controlled_ms: u64,
-    /// Day of that time where the control took place, `YYYY-MM-DD`.
+    /// Local date of `controlled_ms` at the place of the control, `YYYY-MM-DD`.
     #[serde(default)]
     pub controlled_on: String,
     /// Whether the time is withheld, so that only the month of `controlled_on` is known.
@@ -138,7 +139,7 @@ pub struct FindingNotice {
     /// The finding.
     #[serde(flatten)]
     pub result: PartnerFinding,
-    /// The authorizations whose holders it names.
+    /// The authorizations of the operators that the finding names.
     pub operators: Vec<NamedOperator>,
 }
 

@@ -9,7 +9,7 @@ use super::{AuthorizationRow, Comparison};
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 #[non_exhaustive]
 pub struct ImportOptions {
-    /// The reason class with which the import file's statuses apply.
+    /// The reason class for the status changes that the import file causes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub statuses: Option<String>,
     /// Whether a row may return to the terms of an earlier version.
@@ -18,8 +18,8 @@ pub struct ImportOptions {
     /// Whether differing terms and names are only reported.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub no_amend: bool,
-    /// `renew` or `correct`: the meaning of a new first day, if the row's last day is not later
-    /// too.
+    /// `renew` or `correct`: the interpretation of a row that has a new first day but no later last
+    /// day.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first_day: Option<String>,
     /// The reason class of [`ListedNumbers::suspend_missing`]. A row then reinstates an
@@ -74,7 +74,7 @@ pub struct MissingAuthorization {
 #[derive(Clone, Debug, Deserialize)]
 #[non_exhaustive]
 pub struct PlannedRow {
-    /// Line of the row, as the only entry.
+    /// The row's line number in the file. The list has one entry.
     pub lines: Vec<u64>,
     /// Position among the rows, if rows share a line.
     pub position: Option<u32>,
@@ -165,7 +165,7 @@ pub struct PlannedStatus {
     pub code: String,
     /// Human-readable description of the change.
     pub detail: String,
-    /// The day on which the suspension or reinstatement began that the change ends.
+    /// Start date of the earlier suspension or reinstatement that this change ends.
     pub undoes: Option<String>,
     /// The row of the batch route that makes the change, after the row's own request is committed.
     pub request: Option<Box<RawValue>>,

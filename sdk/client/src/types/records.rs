@@ -60,7 +60,7 @@ pub struct FilingOptions {
 }
 
 impl FilingOptions {
-    /// Creates options without completion.
+    /// Creates options with `complete` set to `false`.
     pub fn new(mode: BatchMode, follows: Vec<Option<u32>>) -> FilingOptions {
         FilingOptions { mode, complete: false, follows }
     }
@@ -104,9 +104,11 @@ pub struct Comparison {
 }
 
 impl Comparison {
-    /// Returns the entry of [`FilingOptions::follows`] for the compared document. A document that
-    /// repeats a replaced version names the newest version only with `restore`, so that the node
-    /// otherwise refuses it.
+    /// Returns the entry of [`FilingOptions::follows`] for the compared document: the newest
+    /// version's number.
+    ///
+    /// Returns `None` if the document repeats a replaced version and `restore` is false, so that
+    /// the node refuses the document.
     pub fn follows(&self, restore: bool) -> Option<u32> {
         (restore || self.verdict != "earlier").then_some(self.newest)
     }

@@ -26,7 +26,7 @@ pub struct ListCheck {
     /// The type that the benefit requires; any if absent.
     #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
     pub aeo_type: Option<String>,
-    /// Effective time; `known` if absent, or else now.
+    /// Effective time. Default: `known`, or now if both are absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub date: Option<String>,
     /// Recorded time; all recorded data if absent.
@@ -67,8 +67,8 @@ pub struct CheckedList {
     /// Whether the account may read names. If not, no entry matches by name or by another
     /// identifier.
     pub names: bool,
-    /// Number of authorizations whose name the node does not have for the account. A name cannot
-    /// find them.
+    /// Number of authorizations that no name can match, because the node has no name for them that
+    /// the account may read.
     pub unnamed: usize,
     /// The state and times of the response.
     #[serde(flatten)]
@@ -94,8 +94,8 @@ pub struct CheckedRow {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct CheckedEntry {
-    /// `identifier`, `number`, `other-identifier` or `name`; never eligible: `similar`,
-    /// `ambiguous`, `none` or `invalid`.
+    /// The kind of match: `identifier`, `number`, `other-identifier`, `name`, `similar`,
+    /// `ambiguous`, `none` or `invalid`. The last four are never eligible.
     #[serde(rename = "match")]
     pub matched: String,
     /// The eligibility.
@@ -105,7 +105,7 @@ pub struct CheckedEntry {
     /// `country`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub evidence: Vec<String>,
-    /// The identifier as which the entry was read.
+    /// The identifier that the node parsed from the entry.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub read_as: Option<Identifier>,
     /// The deciding authorization; absent unless the entry names one operator.
@@ -167,13 +167,13 @@ pub struct AuthorizationRow {
     pub identifier: Option<Identifier>,
 }
 
-/// The reason why a text is not the identifier that it seems to be.
+/// The reason why a text that resembles an identifier is invalid.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Flaw {
     /// `wrong-check-digit`, `damaged-identifier`, `empty` or `too-long`.
     pub code: String,
-    /// The schemes that the text seems to be of; may be empty.
+    /// The schemes whose format the text resembles; may be empty.
     pub schemes: Vec<String>,
     /// The cause, in English.
     pub explanation: String,

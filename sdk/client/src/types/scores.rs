@@ -10,7 +10,7 @@ use super::{Fault, ScoreReason};
 pub struct DetailedScores {
     /// Name of the model.
     pub model: String,
-    /// Number of control results behind the rates.
+    /// Number of control results from which the rates of findings are computed.
     pub results: u64,
     /// Number of declarations that were refused.
     pub refused: usize,
@@ -42,10 +42,10 @@ pub struct DetailedScore {
     pub random: bool,
     /// The features that moved the score most, the strongest first.
     pub reasons: Vec<DetailedReason>,
-    /// The score of each threat for which the model has a head.
+    /// The score of each threat for which the model has a separate output (head).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub threats: Vec<ThreatScore>,
-    /// The money at stake, if the model has a head for revenue.
+    /// The revenue at risk, if the model scores the threat `revenue`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at_stake: Option<AtStake>,
     /// Fields on which the model relies, and which the declaration lacks.
@@ -62,14 +62,14 @@ pub struct DetailedScore {
     pub faults: Vec<Fault>,
 }
 
-/// One feature's part in a score.
+/// One feature's contribution to a score.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct DetailedReason {
     /// The feature, its contribution and its evidence.
     #[serde(flatten)]
     pub reason: ScoreReason,
-    /// Currency of a value that is the logarithm of an amount of money.
+    /// The currency, if the feature's value is the logarithm of an amount of money.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub currency: Option<String>,
 }
@@ -91,8 +91,9 @@ pub struct ThreatScore {
     pub found_codes: Vec<String>,
 }
 
-/// The sum over the lines of the score for revenue, times the value, times the share of the value
-/// that findings recovered.
+/// The expected revenue at risk, summed over a declaration's lines. Each line contributes the
+/// product of its revenue score, its value, and the share of the value that past findings
+/// recovered.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct AtStake {
@@ -100,8 +101,8 @@ pub struct AtStake {
     pub amount: String,
     /// The currency of the amount.
     pub currency: String,
-    /// `value`; a node of an earlier release also has `taxes`. Only amounts of one currency and
-    /// basis are comparable.
+    /// The basis of the amount: `value`. Nodes of earlier releases may also return `taxes`. Only
+    /// amounts with the same currency and basis are comparable.
     pub basis: String,
 }
 

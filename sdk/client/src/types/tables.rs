@@ -88,7 +88,7 @@ pub struct Table {
 pub struct TableReceivers {
     /// Ids of the other members that can fetch the file.
     pub members: Vec<String>,
-    /// The reason why no member can: `no-agreement`, `awaits-approval`, `no-record`,
+    /// The reason why `members` is empty: `no-agreement`, `awaits-approval`, `no-record`,
     /// `record-withdrawn`, `no-file`, `private-file` or `no-contract`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub obstacle: Option<String>,

@@ -234,8 +234,8 @@ impl MockHost {
         Ok(())
     }
 
-    /// Remembers the first refusal of the call.
-    fn settled<T: Default>(&self, result: Result<T, Refusal>) -> T {
+    /// Returns the value, or the default after a refusal. The call's first refusal is recorded.
+    fn or_record_refusal<T: Default>(&self, result: Result<T, Refusal>) -> T {
         result.unwrap_or_else(|refusal| {
             self.refused.set(self.refused.get().or(Some(refusal)));
             T::default()
@@ -249,42 +249,42 @@ impl Host for MockHost {
     }
 
     fn get(&self, key: &Key) -> Option<Vec<u8>> {
-        self.settled(self.state_get(key.as_bytes()))
+        self.or_record_refusal(self.state_get(key.as_bytes()))
     }
 
     fn set(&mut self, key: &Key, value: &[u8]) {
         let result = self.state_set(key.as_bytes(), value);
-        self.settled(result);
+        self.or_record_refusal(result);
     }
 
     fn remove(&mut self, key: &Key) {
         let result = self.state_remove(key.as_bytes());
-        self.settled(result);
+        self.or_record_refusal(result);
     }
 
     fn scan(&self, prefix: &Key, after: Option<&Key>, limit: u32) -> Vec<(Key, Vec<u8>)> {
         let after = after.map_or(&[][..], Key::as_bytes);
-        let page = self.settled(self.state_scan(prefix.as_bytes(), after, limit));
+        let page = self.or_record_refusal(self.state_scan(prefix.as_bytes(), after, limit));
         page.into_iter().map(|item| (Key::from_encoded(item.key), item.value)).collect()
     }
 
     fn log_append(&mut self, key: &Key, payload: &[u8]) -> u64 {
         let result = MockHost::log_append(self, key.as_bytes(), payload);
-        self.settled(result)
+        self.or_record_refusal(result)
     }
 
     fn log_read(&self, key: &Key, index: u64) -> Option<RecordLogEntry> {
-        let entry = self.settled(MockHost::log_read(self, key.as_bytes(), index))?;
+        let entry = self.or_record_refusal(MockHost::log_read(self, key.as_bytes(), index))?;
         Some(cbor::decode(&entry).expect("encoded by this host"))
     }
 
     fn log_len(&self, key: &Key) -> u64 {
-        self.settled(MockHost::log_len(self, key.as_bytes()))
+        self.or_record_refusal(MockHost::log_len(self, key.as_bytes()))
     }
 
     fn emit(&mut self, topic: &str, payload: &[u8]) {
         let result = self.emit_event(topic, payload);
-        self.settled(result);
+        self.or_record_refusal(result);
     }
 
     fn sha256(&self, data: &[u8]) -> Hash {

@@ -8,7 +8,10 @@
 //! impl Contract for Greeter {
 //!     fn call(host: &mut dyn Host, method: &str, _: &[u8]) -> Result<Vec<u8>> {
 //!         match method {
-//!             "greet" => Ok(host.log_append(&Key::new("greetings"), b"hello").to_be_bytes().to_vec()),
+//!             "greet" => {
+//!                 let count = host.log_append(&Key::new("greetings"), b"hello");
+//!                 Ok(count.to_be_bytes().to_vec())
+//!             }
 //!             other => Err(Rejection::unknown_method(other)),
 //!         }
 //!     }
@@ -117,13 +120,13 @@ impl<C: Contract> ContractRunner for Native<C> {
             Entry::Call => (C::call(host, &input.method, &input.args), MAX_CALL_OUTPUT_BYTES),
             Entry::Query => (C::query(host, &input.method, &input.args), MAX_QUERY_OUTPUT_BYTES),
         };
-        host.finish(received(result, limit))
+        host.finish(check_output(result, limit))
     }
 }
 
 /// Applies a node's output checks to a method's result, whose encoding may have at most `limit`
 /// bytes.
-fn received(result: crate::Result<Vec<u8>>, limit: usize) -> crate::Result<Vec<u8>> {
+fn check_output(result: crate::Result<Vec<u8>>, limit: usize) -> crate::Result<Vec<u8>> {
     let has_bad_code = result.as_ref().is_err_and(|it| !is_code(it.code.as_bytes()));
     if has_bad_code || cbor::encode(&output(result.clone())).len() > limit {
         let message = "the contract's output is malformed or too large";
@@ -140,8 +143,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_code_that_a_node_would_not_take_is_bad_output() {
-        let code = |code| received(Err(Rejection::new(code, "")), 100).map_err(|it| it.code);
+    fn an_invalid_rejection_code_is_bad_output() {
+        let code = |code| check_output(Err(Rejection::new(code, "")), 100).map_err(|it| it.code);
         assert_eq!(code("not-found"), Err("not-found"));
         assert_eq!(code("NotFound"), Err(code::BAD_OUTPUT));
     }
