@@ -42,7 +42,8 @@ pub fn decode<'b, T: Decode<'b, ()> + Encode<()>>(bytes: &'b [u8]) -> Result<T, 
 // The shortcuts below are left out of contracts, which are built without `signatures`: a second
 // encoder for each type would enlarge every module.
 
-/// Capacity that saves an encoding its first four reallocations. A contract's arena grows in place.
+/// Initial capacity of the output buffer, which avoids the first four reallocations. Contracts need
+/// none, because their allocator grows a buffer in place.
 const INITIAL_CAPACITY: usize = if cfg!(feature = "signatures") { 128 } else { 0 };
 
 /// Whether `encode(value) == bytes`, without allocating or copying.

@@ -74,7 +74,7 @@ impl Checkpoint {
     /// [`NoteError::NotACheckpoint`].
     pub fn parse_body(text: &str) -> Result<Checkpoint, NoteError> {
         let checkpoint = parse_lines(text).ok_or(NoteError::NotACheckpoint)?;
-        // Refuses signs, leading zeros and whatever else the parts' parsers tolerate.
+        // The round trip rejects plus signs, leading zeros and other non-canonical spellings.
         if checkpoint.body() == text { Ok(checkpoint) } else { Err(NoteError::NotACheckpoint) }
     }
 
@@ -92,7 +92,7 @@ impl Checkpoint {
     /// need not be a node.
     #[cfg(feature = "signatures")]
     pub fn cosigned(&self, cosigner: &VerifierKey, note: &Note) -> Option<u64> {
-        let (time_s, signature) = timed(cosigner.line(note)?)?;
+        let (time_s, signature) = parse_cosignature(cosigner.line(note)?)?;
         let message = self.cosigned_message(time_s);
         let key = PublicKey::from_bytes(&cosigner.key).ok()?;
         key.verify(message.as_bytes(), &signature).then_some(time_s)
@@ -211,13 +211,13 @@ impl SignedCheckpoint {
         let Some(line) = checkpoint.cosigner_key(node, public_key).line(note) else {
             return Ok(None);
         };
-        let (time_s, signature) = timed(line).ok_or(NoteError::NotACosignature)?;
+        let (time_s, signature) = parse_cosignature(line).ok_or(NoteError::NotACosignature)?;
         Ok(Some(SignedCheckpoint { checkpoint, node, time_s, signature }))
     }
 }
 
 /// Time and Ed25519 signature of a cosigner's line (C2SP tlog-cosignature).
-fn timed(line: &NoteSignature) -> Option<(u64, [u8; 64])> {
+fn parse_cosignature(line: &NoteSignature) -> Option<(u64, [u8; 64])> {
     let (time, signature) = line.signature.split_first_chunk()?;
     let time_s = u64::from_be_bytes(*time);
     (time_s <= MAX_TIME_S).then_some((time_s, signature.try_into().ok()?))

@@ -172,8 +172,9 @@ impl Evidence {
         self.accused(nodes)
     }
 
-    /// Checks that the holder of [`Evidence::key`] committed the misconduct. An outvoting majority
-    /// must be of `signers`. The caller determines whose key it is.
+    /// Checks that the holder of [`Evidence::key`] committed the misconduct. For
+    /// [`Misconduct::Outvoted`], the majority must come from `signers`. The caller must identify
+    /// the key's owner.
     ///
     /// # Errors
     /// [`ProofError`].
@@ -188,23 +189,23 @@ impl Evidence {
         signers: &SignerSet,
         check: CheckSignature<'_>,
     ) -> Result<(), ProofError> {
-        let case = Case { accused: self, channel, check };
+        let checker = EvidenceChecker { accused: self, channel, check };
         match &self.misconduct {
             Misconduct::TwoHistories { first, second, path } => {
-                case.two_histories(first, second, path)?;
+                checker.two_histories(first, second, path)?;
             }
-            Misconduct::TwoBlocks { first, second } => case.two_blocks(first, second)?,
+            Misconduct::TwoBlocks { first, second } => checker.two_blocks(first, second)?,
             Misconduct::BadItem { block, item, author } => {
-                case.bad_item(block, *item, author.as_ref())?;
+                checker.bad_item(block, *item, author.as_ref())?;
             }
             Misconduct::Outvoted { checkpoint, other, path, cosignatures } => {
-                case.signed_checkpoint(checkpoint)?;
+                checker.signed_checkpoint(checkpoint)?;
                 let conflict = conflict(&checkpoint.checkpoint, other, path);
-                guilty_if(
+                require_violation(
                     conflict,
                     "its checkpoint does not contradict the one that the others signed",
                 )?;
-                case.majority(other, cosignatures, signers)?;
+                checker.majority(other, cosignatures, signers)?;
             }
         }
         Ok(())
@@ -224,15 +225,14 @@ impl Evidence {
     }
 }
 
-/// The check that all kinds of misconduct share: the accused node signed the message, for this
-/// channel.
-struct Case<'a> {
+/// Verifies the signed messages in the evidence against one node, for one channel.
+struct EvidenceChecker<'a> {
     accused: &'a Evidence,
     channel: &'a Hash,
     check: CheckSignature<'a>,
 }
 
-impl Case<'_> {
+impl EvidenceChecker<'_> {
     fn two_histories(
         &self,
         first: &SignedCheckpoint,
@@ -242,15 +242,15 @@ impl Case<'_> {
         self.signed_checkpoint(first)?;
         self.signed_checkpoint(second)?;
         let conflict = conflict(&first.checkpoint, &second.checkpoint, path);
-        guilty_if(conflict, "its checkpoints do not contradict each other")
+        require_violation(conflict, "its checkpoints do not contradict each other")
     }
 
     fn two_blocks(&self, first: &SignedHeader, second: &SignedHeader) -> Result<(), ProofError> {
         self.signed_block(first)?;
         self.signed_block(second)?;
-        let place = |it: &SignedHeader| (it.header.origin, it.header.term, it.header.raft_index);
-        let conflict = place(first) == place(second) && first.header != second.header;
-        guilty_if(conflict, "its blocks are identical, or are at different log positions")
+        let position = |it: &SignedHeader| (it.header.origin, it.header.term, it.header.raft_index);
+        let conflict = position(first) == position(second) && first.header != second.header;
+        require_violation(conflict, "its blocks are identical, or are at different log positions")
     }
 
     fn bad_item(
@@ -277,7 +277,7 @@ impl Case<'_> {
             }
             (Err(_), Some(_)) => return Err(ProofError::Unneeded),
         };
-        guilty_if(!good, "the block item shows no violation")
+        require_violation(!good, "the block item shows no violation")
     }
 
     /// Checks that more than half of the members of `signers` signed the checkpoint.
@@ -316,6 +316,6 @@ fn conflict(first: &Checkpoint, second: &Checkpoint, path: &[Hash]) -> bool {
     if path.is_empty() { first.conflicts_with(second) } else { first.conflicts_along(second, path) }
 }
 
-fn guilty_if(guilty: bool, innocent: &'static str) -> Result<(), ProofError> {
-    if guilty { Ok(()) } else { Err(ProofError::Innocent(innocent)) }
+fn require_violation(is_violation: bool, otherwise: &'static str) -> Result<(), ProofError> {
+    if is_violation { Ok(()) } else { Err(ProofError::Innocent(otherwise)) }
 }

@@ -93,8 +93,8 @@ impl Genesis {
         problems
     }
 
-    /// Returns the [problems](Genesis::problems), and everything else that a new channel must not
-    /// start with. A stored genesis opens without these further checks.
+    /// Returns the [problems](Genesis::problems), and the errors of the stricter checks for a new
+    /// channel. The genesis of an existing channel is not subject to those checks.
     pub fn founding_problems(&self) -> Vec<String> {
         let mut problems = self.problems();
         if self.name.trim().is_empty() || self.name.chars().any(char::is_control) {

@@ -111,8 +111,8 @@ pub struct Revoke {
 /// A node that replaces another node of the same member.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Successor {
-    /// The new node's Raft id, which the channel has never had. A member's own call needs an id
-    /// above all earlier ones.
+    /// The new node's Raft id, which must never have been used in the channel. In a call of
+    /// `replace-node`, it must be higher than all earlier ids.
     #[n(0)]
     pub id: NodeId,
     /// The node it replaces.

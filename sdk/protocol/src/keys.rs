@@ -9,8 +9,8 @@ use crate::identity::KeyId;
 /// A 64-byte Ed25519 signature.
 pub type Signature = [u8; 64];
 
-/// The y coordinates of the eight points of small order: the points of one y differ in the sign of
-/// x, the highest bit of an encoding.
+/// The y coordinates of the eight points of small order. Points with the same y differ only in the
+/// sign of x, which is the highest bit of their encoding.
 const SMALL_ORDER: [[u8; 32]; 5] = [
     least_significant(0),
     least_significant(1),
@@ -107,8 +107,9 @@ impl PublicKey {
     /// Whether `signature` over `message` is valid by the strict rule.
     pub fn verify(&self, message: &[u8], signature: &Signature) -> bool {
         let signature = ed25519_dalek::Signature::from_bytes(signature);
-        // What `verify_strict` finds, without decompressing R: the equation is compared by R's
-        // bytes, so it holds for canonical ones only, and of those few are of small order.
+        // Equivalent to `verify_strict`, but avoids decompressing R. `verify` compares the encoded
+        // bytes of R, so it accepts only a canonical R, and a table lookup then excludes small
+        // orders.
         !is_small_order(signature.r_bytes()) && self.0.verify(message, &signature).is_ok()
     }
 }
@@ -144,14 +145,14 @@ mod tests {
         assert!(!SigningKey::from_seed(&[8; 32]).public().verify(b"message", &signature));
     }
 
-    /// The vectors of signatures have an R of each small order.
+    /// Checks the table itself. The signature vectors cover an R of each small order.
     #[test]
     fn points_of_small_order_are_known_by_their_bytes() {
         for mut point in SMALL_ORDER {
             for sign in [0, 0x80] {
                 point[31] = point[31] & 0x7f | sign;
                 assert!(is_small_order(&point));
-                // Of x = 0 there is no negative, which is read as the positive one.
+                // If x = 0, the decoder ignores the sign bit, so both encodings parse.
                 assert!(VerifyingKey::from_bytes(&point).is_ok_and(|key| key.is_weak()));
             }
         }

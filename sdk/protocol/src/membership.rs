@@ -71,7 +71,7 @@ impl Membership {
     pub fn after(&self, change: MembershipChange, node: Option<&Node>) -> Option<Membership> {
         let node = node.filter(|node| node.is_active());
         let mut after = self.clone();
-        let asked = match change {
+        let is_required = match change {
             MembershipChange::AddLearner(id) => {
                 let demoted = node.is_some_and(|node| node.role == NodeRole::Learner)
                     && after.voters.remove(&id);
@@ -86,7 +86,7 @@ impl Membership {
                 node.is_none() && (after.voters.remove(&id) || after.learners.remove(&id))
             }
         };
-        (asked && !after.voters.is_empty()).then_some(after)
+        (is_required && !after.voters.is_empty()).then_some(after)
     }
 
     /// Returns the remaining steps towards `wanted`, in order: additions, removals, promotions,
@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn steps_lead_to_what_is_wanted_and_each_is_asked_for() {
+    fn valid_steps_lead_to_the_membership_in_the_registry() {
         let nodes = [
             node(1, NodeRole::Voter, Some(7)),
             node(2, NodeRole::Voter, None),
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_registry_does_not_ask_for_changes_nothing() {
+    fn changes_that_the_registry_does_not_require_are_refused() {
         let now = group(&[1, 2], &[3]);
         let voter = node(3, NodeRole::Voter, None);
         let joining = node(3, NodeRole::Joining, None);

@@ -69,8 +69,8 @@ pub enum VoidReason {
 }
 
 impl VoidReason {
-    /// Whether the leader should have refused the item. Except for an unknown identity, the signed
-    /// block proves that.
+    /// Whether the leader should have refused the item. The signed block is then proof of
+    /// misconduct, except in the case of an unknown identity.
     pub fn blames_leader(self) -> bool {
         match self {
             VoidReason::Malformed

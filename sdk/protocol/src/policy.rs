@@ -14,12 +14,12 @@
 //! signers must satisfy the policy exactly, so a transaction has one set of endorsements that every
 //! node checks in the same way.
 
-mod seating;
+mod matching;
 
 use alloc::{string::String, vec, vec::Vec};
 use core::{fmt, str::FromStr};
 
-use self::seating::Seating;
+use self::matching::Matching;
 use crate::{call::Signer, identity::Role};
 
 /// Maximum number of signatures in one alternative: more than any agreement requires.
@@ -38,14 +38,14 @@ pub struct Policy {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 struct Term {
     count: usize,
-    who: Who,
+    scope: MemberScope,
     role: Option<Role>,
-    /// Whether their members must differ.
+    /// Whether the signers must belong to different members.
     distinct: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Who {
+enum MemberScope {
     Owner,
     Other,
     Member,
@@ -87,13 +87,15 @@ impl Policy {
     /// Returns the fewest members that can satisfy the policy; `None` if no alternative has a term
     /// that the author can meet.
     pub fn fewest_members(&self) -> Option<usize> {
-        let members = |term: &Term| match term.who {
-            Who::Other => term.count + 1,
+        let members = |term: &Term| match term.scope {
+            MemberScope::Other => term.count + 1,
             _ if term.distinct => term.count,
             _ => 1,
         };
-        let possible =
-            self.alternatives.iter().filter(|terms| terms.iter().any(|it| it.who != Who::Other));
+        let possible = self
+            .alternatives
+            .iter()
+            .filter(|terms| terms.iter().any(|it| it.scope != MemberScope::Other));
         possible.filter_map(|terms| terms.iter().map(members).max()).min()
     }
 
@@ -104,21 +106,21 @@ impl Policy {
     }
 }
 
-/// [`Policy::completion`] by one alternative.
+/// Computes [`Policy::completion`] for one alternative.
 fn complete(terms: &[Term], signers: &[Signer], candidates: &[Signer]) -> Option<Vec<usize>> {
     // A key signs once.
     let new = |candidate: &Signer| signers.iter().all(|signer| signer.key_id != candidate.key_id);
-    let mut seating = Seating::new(terms, signers.iter().chain(candidates).collect());
-    if !(0..signers.len()).all(|signer| seating.seat(signer)) {
+    let mut matching = Matching::new(terms, signers.iter().chain(candidates).collect());
+    if !(0..signers.len()).all(|signer| matching.assign(signer)) {
         return None;
     }
     let mut chosen = Vec::new();
     for (index, candidate) in candidates.iter().enumerate() {
-        if !seating.is_full() && new(candidate) && seating.seat(signers.len() + index) {
+        if !matching.is_full() && new(candidate) && matching.assign(signers.len() + index) {
             chosen.push(index);
         }
     }
-    seating.is_full().then_some(chosen)
+    matching.is_full().then_some(chosen)
 }
 
 /// Returns the number of signatures that an alternative needs.
@@ -152,7 +154,8 @@ enum Expression {
     Any(Vec<Expression>),
 }
 
-/// Disjunctive form: every alternative is one list of terms. `None` above the limits.
+/// Expands an expression into disjunctive normal form: one list of terms for each alternative.
+/// Returns `None` if the result exceeds the limits.
 fn expand(expression: &Expression) -> Option<Vec<Vec<Term>>> {
     let alternatives = match expression {
         Expression::Term(term) => vec![vec![*term]],
@@ -257,15 +260,15 @@ impl<'a> Parser<'a> {
             }
             None => (word, None),
         };
-        let (who, distinct) = match name {
-            "owner" => (Who::Owner, false),
-            "others" => (Who::Other, true),
-            "members" => (Who::Member, true),
-            "anyone" => (Who::Member, false),
+        let (scope, distinct) = match name {
+            "owner" => (MemberScope::Owner, false),
+            "others" => (MemberScope::Other, true),
+            "members" => (MemberScope::Member, true),
+            "anyone" => (MemberScope::Member, false),
             _ => return Err(self.error("expected owner, others, members or anyone")),
         };
         self.position += 1;
-        Ok(Expression::Term(Term { count, who, role, distinct }))
+        Ok(Expression::Term(Term { count, scope, role, distinct }))
     }
 
     fn count(&mut self) -> Result<usize, PolicyError> {
@@ -358,7 +361,7 @@ mod tests {
         assert!(!met(policy, &[("uy", OFFICER)]));
     }
 
-    /// Whom `policy` asks among candidates, given the signers.
+    /// Returns the indices of the candidates that must also sign to satisfy `policy`.
     fn completed(
         policy: &str,
         signed: &[(&str, &[Role])],
@@ -392,15 +395,15 @@ mod tests {
         assert_eq!(policy.completion(&all, &all), None);
     }
 
-    /// Every assignment of signers to single seats, tried one after the other.
+    /// Reference implementation that tries every assignment of signers to terms.
     fn met_by_trying(terms: &[Term], signers: &[Signer], taken: &mut Vec<(usize, usize)>) -> bool {
         let next = taken.len();
         let Some(signer) = signers.get(next) else { return signatures(terms) == signers.len() };
         (0..terms.len()).any(|term| {
-            let Term { count, who, role, distinct } = terms[term];
+            let Term { count, scope, role, distinct } = terms[term];
             let inside: Vec<usize> =
                 taken.iter().filter(|(t, _)| *t == term).map(|(_, s)| *s).collect();
-            let suits = (who == Who::Member || signer.member == signers[0].member)
+            let suits = (scope == MemberScope::Member || signer.member == signers[0].member)
                 && role.is_none_or(|role| signer.roles.contains(&role))
                 && inside.len() < count
                 && !(distinct && inside.iter().any(|s| signers[*s].member == signer.member));
@@ -415,7 +418,7 @@ mod tests {
     }
 
     #[test]
-    fn seating_finds_what_trying_everything_finds() {
+    fn matching_agrees_with_exhaustive_search() {
         let policies = [
             "2 of members and 2 of members.officer",
             "2 of members.supervisor and 2 of anyone",

@@ -311,7 +311,7 @@ struct Unprotected {
     proofs: Proofs,
 }
 
-/// Proofs by kind; a receipt of ours has one.
+/// The proofs in a receipt, by kind. A Precinto receipt has exactly one proof.
 #[derive(Encode, Decode)]
 #[cbor(map)]
 struct Proofs {

@@ -228,7 +228,7 @@ fn a_fork_between_two_sizes_is_evidence_and_a_bad_path_is_not() {
     assert!(!two.conflicts_along(&three, &honest));
     let forked = Checkpoint { root: leaves[0], ..two };
     assert!(forked.conflicts_along(&three, &honest));
-    // A path that does not lead to the larger root shows nothing.
+    // A path that does not lead to the larger root proves no conflict.
     assert!(!forked.conflicts_along(&three, &[leaves[0], leaves[2]]));
     assert!(!forked.conflicts_along(&three, &[]));
     assert!(!forked.conflicts_along(&Checkpoint { epoch: 1, ..three }, &honest));
@@ -239,7 +239,7 @@ proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..Default::default() })]
 
     #[test]
-    fn what_is_read_is_written_the_same(text in "\\PC{0,40}\n(\\PC{1,9}\n){0,3}", id: [u8; 4]) {
+    fn parsed_text_round_trips(text in "\\PC{0,40}\n(\\PC{1,9}\n){0,3}", id: [u8; 4]) {
         let note = Note {
             text,
             signatures: vec![NoteSignature { name: "n".into(), key_id: id, signature: vec![1, 2] }],

@@ -55,7 +55,7 @@ fn leaf(n: u64) -> Hash {
     leaf_hash(&n.to_be_bytes())
 }
 
-/// RFC 6962 section 2.1, word by word.
+/// Computes the root exactly as RFC 6962 section 2.1 defines it.
 fn naive_root(leaves: &[Hash]) -> Hash {
     match leaves {
         [] => empty_root(),
@@ -196,32 +196,32 @@ fn a_frontier_with_a_wrong_number_of_subtrees_or_an_absurd_size_is_not_decoded()
     assert!(cbor::decode::<Frontier>(&cbor::encode(&(MAX_TREE_SIZE + 1, hashes(1)))).is_err());
 }
 
-/// What a liar may do to a path.
+/// An alteration of a proof path by a malicious prover.
 #[derive(Debug, Clone)]
-enum Lie {
+enum Forgery {
     Flip(prop::sample::Index, u8),
     Drop(prop::sample::Index),
     Repeat(prop::sample::Index),
     Swap(prop::sample::Index, prop::sample::Index),
 }
 
-impl Lie {
-    fn tell(&self, path: &mut Vec<Hash>) {
+impl Forgery {
+    fn apply(&self, path: &mut Vec<Hash>) {
         if path.is_empty() {
             path.push(Hash::ZERO);
             return;
         }
         match self {
-            Lie::Flip(at, bit) => {
+            Forgery::Flip(at, bit) => {
                 let at = at.index(path.len());
                 path[at].0[usize::from(bit / 8)] ^= 1 << (bit % 8);
             }
-            Lie::Drop(at) => drop(path.remove(at.index(path.len()))),
-            Lie::Repeat(at) => {
+            Forgery::Drop(at) => drop(path.remove(at.index(path.len()))),
+            Forgery::Repeat(at) => {
                 let at = at.index(path.len());
                 path.insert(at, path[at]);
             }
-            Lie::Swap(a, b) => {
+            Forgery::Swap(a, b) => {
                 let a = a.index(path.len());
                 let b = b.index(path.len());
                 path.swap(a, b);
@@ -230,13 +230,13 @@ impl Lie {
     }
 }
 
-fn lies() -> impl Strategy<Value = Lie> {
+fn forgeries() -> impl Strategy<Value = Forgery> {
     let at = any::<prop::sample::Index>;
     prop_oneof![
-        (at(), any::<u8>()).prop_map(|(at, bit)| Lie::Flip(at, bit)),
-        at().prop_map(Lie::Drop),
-        at().prop_map(Lie::Repeat),
-        (at(), at()).prop_map(|(a, b)| Lie::Swap(a, b)),
+        (at(), any::<u8>()).prop_map(|(at, bit)| Forgery::Flip(at, bit)),
+        at().prop_map(Forgery::Drop),
+        at().prop_map(Forgery::Repeat),
+        (at(), at()).prop_map(|(a, b)| Forgery::Swap(a, b)),
     ]
 }
 
@@ -248,7 +248,7 @@ proptest! {
         size in 1_u64..200,
         pick in any::<prop::sample::Index>(),
         elsewhere in 0_u64..220,
-        lie in lies(),
+        forgery in forgeries(),
     ) {
         let log = Log::of(size);
         let root = log.frontier.root();
@@ -260,7 +260,7 @@ proptest! {
             prop_assert!(verify_inclusion(&leaf(elsewhere), index, size, &proof, &root).is_err());
         }
         let mut changed = proof.clone();
-        lie.tell(&mut changed);
+        forgery.apply(&mut changed);
         prop_assume!(changed != proof);
         prop_assert!(verify_inclusion(&leaf(index), index, size, &changed, &root).is_err());
     }
@@ -269,7 +269,7 @@ proptest! {
     fn a_changed_history_is_refused(
         new in 2_u64..200,
         pick in any::<prop::sample::Index>(),
-        lie in lies(),
+        forgery in forgeries(),
     ) {
         let old = 1 + pick.index(new as usize - 1) as u64;
         let log = Log::of(new);
@@ -278,7 +278,7 @@ proptest! {
         let proof = log.consistency(old, new);
         prop_assert_eq!(verify_consistency(old, &old_root, new, &new_root, &proof), Ok(()));
         let mut changed = proof.clone();
-        lie.tell(&mut changed);
+        forgery.apply(&mut changed);
         prop_assume!(changed != proof);
         prop_assert!(verify_consistency(old, &old_root, new, &new_root, &changed).is_err());
     }

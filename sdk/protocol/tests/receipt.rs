@@ -1,4 +1,4 @@
-//! Receipts against the vectors of an implementation of its own, and against every changed bit.
+//! Receipts: the vectors of an independent implementation, and the refusal of every changed bit.
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 #![cfg(feature = "signatures")]
 
@@ -34,7 +34,7 @@ fn node(vectors: &Value, index: usize) -> SigningKey {
     SigningKey::from_seed(&seed.try_into().unwrap())
 }
 
-/// The checkpoint that a vector's receipt is over.
+/// Returns the checkpoint that a vector's receipt signs.
 fn checkpoint(vectors: &Value, vector: &Value) -> Checkpoint {
     Checkpoint {
         genesis: hash(vectors, "genesis"),

@@ -283,7 +283,8 @@ pub struct Transition {
     pub authorization: Authorization,
 }
 
-/// The eighth element of a transition that corrects a first day.
+/// The marker that a transition carries as the eighth element of its CBOR array if it corrects a
+/// first day.
 const CORRECTS_FIRST_DAY: u8 = 1;
 
 impl Transition {
@@ -294,8 +295,9 @@ impl Transition {
     }
 }
 
-/// A correction of the first day has an eighth element. Verifiers before release 0.4 may take the
-/// first day from the grant, and so must be unable to decode such a history.
+/// Appends an eighth array element if the transition corrects the first day. Verifiers before
+/// release 0.4 might still use the grant's first day; the extra element makes them fail to decode
+/// the history instead.
 impl<C> Encode<C> for Transition {
     fn encode<W: encode::Write>(
         &self,

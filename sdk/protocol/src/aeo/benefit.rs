@@ -128,13 +128,14 @@ impl BenefitAnswer {
         if self.is_withheld() { "withheld" } else { self.reason.name() }
     }
 
-    /// Returns the order of results: the greatest is the closest to eligibility.
+    /// Returns the sort key of a result. A greater key is closer to eligibility.
     pub(crate) fn rank(&self) -> (BenefitReason, bool) {
         (self.reason, self.is_withheld())
     }
 
-    /// Applies the member's decisions on the operator, the asked tag and the `reached` operators to
-    /// a benefit that is otherwise due.
+    /// Applies the member's withholdings to a benefit that is otherwise due. A withholding counts
+    /// if it concerns the authorization's operator, the queried tag, or one of the `reached`
+    /// operators.
     fn after_withholdings(
         self,
         query: &BenefitQuery,
@@ -182,7 +183,7 @@ impl BenefitAnswer {
     }
 }
 
-type Reasoned = (BenefitReason, Option<u64>);
+type ReasonSince = (BenefitReason, Option<u64>);
 
 /// Evaluates a benefit query against the arrangement and the operator's authorizations at `as_of`.
 #[deprecated(note = "ignores withholdings; use `ProvenOperators::decide` or `Inquiry::verdict`")]
@@ -218,7 +219,7 @@ pub fn benefit_with(
     let issued = authorizations.iter().filter(|it| it.authorization.member == query.partner);
     let tags = issued.clone().map(|it| it.authorization.operator);
     issued
-        .map(|it| answer(judge(query, mra, it, in_force_ms), Some(it.clone())))
+        .map(|it| answer(evaluate_authorization(query, mra, it, in_force_ms), Some(it.clone())))
         .map(|it| it.after_withholdings(query, tags.clone(), withholdings))
         .max_by_key(BenefitAnswer::rank)
         .unwrap_or_else(|| answer((BenefitReason::UnknownOperator, None), None))
@@ -226,13 +227,14 @@ pub fn benefit_with(
 
 /// Returns the time since which the arrangement is in force between the two members, or the reason
 /// why it is not. An arrangement is effective from its agreed day, and known from its acceptance.
-fn arrangement(query: &BenefitQuery, as_of: AsOf, mra: Option<&Mra>) -> Result<u64, Reasoned> {
+fn arrangement(query: &BenefitQuery, as_of: AsOf, mra: Option<&Mra>) -> Result<u64, ReasonSince> {
     use BenefitReason::{
         MemberNotParty, MraEnded, MraNotAccepted, MraNotYetInForce, PartnerNotParty,
         RoleNotRecognized, TypeNotRecognized, UnknownMra,
     };
     let accepted = |member: &str| mra?.accepted_ms(member, as_of);
-    // The proposal was its first acceptance: before it, nothing was known.
+    // Proposing counts as the first acceptance, so the arrangement did not exist before that
+    // acceptance.
     let mra = mra.filter(|mra| accepted(&mra.proposed_by).is_some());
     let mra = mra.ok_or((UnknownMra, None))?;
     let terms = &mra.terms;
@@ -256,7 +258,8 @@ fn arrangement(query: &BenefitQuery, as_of: AsOf, mra: Option<&Mra>) -> Result<u
     if let Some(ended_ms) = ends.min().filter(|&end| end <= as_of.effective_ms) {
         return Err((MraEnded, Some(ended_ms)));
     }
-    // Leaving withdraws an offer: a later acceptance does not bind that party for the past.
+    // A party that left before the other accepted has withdrawn its offer, so the arrangement never
+    // applied between them.
     if left_ms.is_some_and(|left_ms| left_ms <= one_ms.max(other_ms)) {
         return Err((MraNotAccepted, None));
     }
@@ -279,12 +282,12 @@ fn applied_ms(query: &BenefitQuery, mra: &Mra) -> u64 {
 }
 
 /// Evaluates one authorization under an arrangement that has been in force since `in_force_ms`.
-fn judge(
+fn evaluate_authorization(
     query: &BenefitQuery,
     mra: Option<&Mra>,
     standing: &StandingAuthorization,
     in_force_ms: u64,
-) -> Reasoned {
+) -> ReasonSince {
     let ended = |reason| (reason, Some(standing.since_ms));
     let terms_ms = Some(standing.terms_ms);
     let terms = &standing.authorization.terms;

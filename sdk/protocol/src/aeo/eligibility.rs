@@ -105,9 +105,11 @@ impl Question {
         Some(Eligibility { query, answer, authorization, types, roles })
     }
 
-    /// Returns the time since which a result applies to this question. If the arrangement lacks a
-    /// type or role that came from the authorization, the refusal is no older than the terms:
-    /// earlier terms may have been eligible.
+    /// Returns the time since which a result has applied.
+    ///
+    /// If the query omits the type or role, the authorization's terms supply it. A refusal of that
+    /// type or role then starts no earlier than those terms, because earlier terms may have been
+    /// eligible.
     fn since_ms(&self, answer: &BenefitAnswer, of: Option<&StandingAuthorization>) -> Option<u64> {
         let depends_on_terms = match answer.reason {
             BenefitReason::TypeNotRecognized => self.aeo_type.is_none(),

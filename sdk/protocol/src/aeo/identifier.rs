@@ -113,7 +113,7 @@ impl Scheme {
     /// left off or that a spreadsheet rewrote the identifier as a number.
     pub fn normalize(self, text: &str) -> Result<String, IdentifierError> {
         let identifier = self.normalize_lenient(text)?;
-        if self == Scheme::MxRfc && !self.check_fits(&identifier) {
+        if self == Scheme::MxRfc && !self.has_valid_check_digit(&identifier) {
             return Err(IdentifierError::CheckDigit { text: text.into(), scheme: self.name() });
         }
         Ok(identifier)
@@ -149,7 +149,7 @@ impl Scheme {
         if !self.has_shape(&identifier) {
             return Err(shape());
         }
-        if self != Scheme::MxRfc && !self.check_fits(&identifier) {
+        if self != Scheme::MxRfc && !self.has_valid_check_digit(&identifier) {
             return Err(IdentifierError::CheckDigit { text: text.into(), scheme: self.name() });
         }
         Ok(identifier)
@@ -180,7 +180,7 @@ impl Scheme {
     /// register.
     fn with_zeros(self, written: &str) -> String {
         match self {
-            // Their check digits tell whether zeros were all that was missing.
+            // Padding is safe: the check digits show whether only leading zeros were missing.
             Scheme::BrCnpj if is_digits(written) && written.len() > 2 => format!("{written:0>14}"),
             Scheme::CoNit if is_digits(written) && written.len() > 6 => {
                 format!("{:0>10}", written.trim_start_matches('0'))
@@ -227,19 +227,20 @@ impl Scheme {
 
     /// Whether the check characters of a well-formed identifier are correct. True if the register
     /// publishes no rule, or no longer follows it (Ecuador).
-    fn check_fits(self, identifier: &str) -> bool {
+    fn has_valid_check_digit(self, identifier: &str) -> bool {
         let rule = match self {
-            Scheme::ArCuit => Check { weights: &[2, 3, 4, 5, 6, 7], characters: "123456789-0" },
-            Scheme::PeRuc => Check { weights: &[2, 3, 4, 5, 6, 7], characters: "12345678901" },
-            Scheme::ClRut => Check { weights: &[2, 3, 4, 5, 6, 7], characters: "123456789K0" },
-            Scheme::UyRut => Check { weights: &TWO_TO_NINE, characters: "123456789-0" },
-            Scheme::GtNit => {
-                Check { weights: &[2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12], characters: "123456789K0" }
-            }
+            Scheme::ArCuit => Mod11Rule { weights: &[2, 3, 4, 5, 6, 7], characters: "123456789-0" },
+            Scheme::PeRuc => Mod11Rule { weights: &[2, 3, 4, 5, 6, 7], characters: "12345678901" },
+            Scheme::ClRut => Mod11Rule { weights: &[2, 3, 4, 5, 6, 7], characters: "123456789K0" },
+            Scheme::UyRut => Mod11Rule { weights: &TWO_TO_NINE, characters: "123456789-0" },
+            Scheme::GtNit => Mod11Rule {
+                weights: &[2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12],
+                characters: "123456789K0",
+            },
             Scheme::PyRuc => {
-                Check { weights: &[2, 3, 4, 5, 6, 7, 8, 9, 10, 11], characters: "12345678900" }
+                Mod11Rule { weights: &[2, 3, 4, 5, 6, 7, 8, 9, 10, 11], characters: "12345678900" }
             }
-            Scheme::CoNit => Check {
+            Scheme::CoNit => Mod11Rule {
                 weights: &[3, 7, 13, 17, 19, 23, 29, 37, 41, 43, 47, 53, 59, 67, 71],
                 characters: "12345678910",
             },
@@ -255,27 +256,28 @@ impl Scheme {
 
 const TWO_TO_NINE: [u32; 8] = [2, 3, 4, 5, 6, 7, 8, 9];
 
-const CNPJ: Check = Check { weights: &TWO_TO_NINE, characters: "12345678900" };
+const CNPJ: Mod11Rule = Mod11Rule { weights: &TWO_TO_NINE, characters: "12345678900" };
 
 /// Returns the check digit that follows the start of a CNPJ.
 pub(super) fn cnpj_check_digit(start: &str) -> Option<char> {
     CNPJ.character(start.bytes().map(|it| u32::from(it.saturating_sub(b'0')))).map(char::from)
 }
 
-/// A check character modulo 11: the sum of the characters' values, each times its weight, counted
-/// from the right, gives a remainder.
-struct Check {
+/// The rule of a modulo-11 check character. The characters' values are weighted from the right and
+/// summed, and the remainder selects the check character.
+struct Mod11Rule {
     /// The weights, from the right. They repeat if the identifier is longer.
     weights: &'static [u32],
     /// The check characters, indexed by 11 minus the remainder (1 to 11); `-` where none exists.
     characters: &'static str,
 }
 
-impl Check {
+impl Mod11Rule {
     /// Whether the last character is the check character of the preceding ones.
     fn fits(&self, identifier: &str) -> bool {
         let Some((last, body)) = identifier.as_bytes().split_last() else { return false };
-        // Letters count from their place in ASCII (alphanumeric CNPJ); digits are their value.
+        // A character's value is its ASCII code minus that of `0`. This also covers the letters of
+        // an alphanumeric CNPJ.
         let values = body.iter().map(|byte| u32::from(byte.saturating_sub(b'0')));
         self.character(values) == Some(*last)
     }
@@ -301,12 +303,13 @@ fn rfc_check(identifier: &str) -> bool {
     }
     let last = values.pop();
     let rule =
-        Check { weights: &[2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13], characters: "123456789A0" };
+        Mod11Rule { weights: &[2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13], characters: "123456789A0" };
     let character = rule.character(values.into_iter());
     character.and_then(|it| value(char::from(it))) == last && last.is_some()
 }
 
-/// Three or four letters, a date, three letters or digits.
+/// Whether the text has the format of a Mexican RFC: three or four letters, a date, and three
+/// letters or digits.
 fn is_rfc(identifier: &str) -> bool {
     let characters: Vec<char> = identifier.chars().collect();
     let Some(name) = characters.len().checked_sub(9).filter(|name| (3..=4).contains(name)) else {
@@ -322,13 +325,15 @@ fn is_rfc(identifier: &str) -> bool {
         && characters[name + 6..].iter().all(char::is_ascii_alphanumeric)
 }
 
-/// Province 01 to 24 or 30 (registered abroad), a branch that is not 000.
+/// Whether a RUC has a valid province (01 to 24, or 30 if registered abroad) and a branch other
+/// than 000.
 fn is_ecuadorian(ruc: &str) -> bool {
     let province: u32 = ruc[..2].parse().unwrap_or(0);
     ((1..=24).contains(&province) || province == 30) && &ruc[10..] != "000"
 }
 
-/// Begins with two letters (ISO 3166-1; which ones exist is not checked: `XI` and `EU` are used).
+/// Whether the identifier begins with two letters. They are not checked against ISO 3166-1, because
+/// `XI` and `EU` are also in use.
 fn has_country(identifier: &str) -> bool {
     identifier.len() >= 2 && identifier.bytes().take(2).all(|byte| byte.is_ascii_uppercase())
 }
@@ -358,7 +363,7 @@ mod tests {
     }
 
     #[test]
-    fn registers_write_alike_what_people_write_differently() {
+    fn different_spellings_have_one_normal_form() {
         good(Scheme::BrCnpj, "11.222.333/0001-81", "11222333000181");
         good(Scheme::BrCnpj, "12abc34501de35", "12ABC34501DE35");
         // A spreadsheet dropped the zeros: Banco do Brasil.
@@ -411,7 +416,7 @@ mod tests {
             (Scheme::BrCnpj, "1122233300018A"),
             (Scheme::ClRut, "K"),
             (Scheme::PeRuc, "30131312955"),
-            // Without its check digit; 0890903938 would fit.
+            // The check digit is missing. Padding would wrongly yield the valid NIT 0890903938.
             (Scheme::CoNit, "890903938"),
             (Scheme::Eori, "1234567"),
             (Scheme::Eori, "DE1234567890123456"),
@@ -433,7 +438,7 @@ mod tests {
     }
 
     #[test]
-    fn no_text_makes_it_panic() {
+    fn normalization_never_panics() {
         for scheme in Scheme::ALL {
             for text in ["0", "00", "ñ", "&&&", "Ñ&Ñ010101ÑÑÑ", "É", "----", "0000000000000000000"]
             {

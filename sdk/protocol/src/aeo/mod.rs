@@ -5,20 +5,24 @@
 //! An operator is identified by its lookup tag, HMAC-SHA-256(channel lookup key, scheme, normalized
 //! identifier). Holders of the key can search by tag; to everyone else a tag is opaque.
 //!
-//! | key | value |
-//! |---|---|
-//! | ([`AUTHORIZATION`], tag, member, number) | [`Authorization`]; one prefix proof covers all those of an operator |
-//! | ([`HISTORY`], tag, member, number) | record log of [`Transition`]s |
-//! | ([`TIME_LINE`], tag, member, number) | [`Moment`]s, one per transition; absent while there is only the grant |
-//! | ([`NUMBER`], member, number) | the operator's tag; a member never reuses a number |
-//! | ([`PENDING`], member, tag, number) | [`PendingAction`] that awaits four-eyes approval |
-//! | ([`ALIAS`], alias tag, member, operator tag) | [`Alias`]; one prefix proof covers all declarations of an alias |
-//! | ([`ALIAS_OF`], operator tag, member, alias tag) | empty: index of aliases by operator |
-//! | ([`MRA`], id) | [`Mra`] |
-//! | ([`HISTORY`], tag, party, `withheld`) | record log of a party's decisions to withhold the operator's benefits |
-//! | ([`HISTORY`], tag, `-`, `joined`) | record log that marks an operator whom an alias joins with a withheld one |
-//! | (`w`) | record log of all those decisions |
-//! | (`x`, source tag, party, tag) | empty: index of the extensions of an open withholding |
+//! The keys and their values:
+//! * ([`AUTHORIZATION`], tag, member, number): [`Authorization`]; one prefix proof covers all those
+//!   of an operator.
+//! * ([`HISTORY`], tag, member, number): record log of [`Transition`]s.
+//! * ([`TIME_LINE`], tag, member, number): [`Moment`]s, one per transition; absent while there is
+//!   only the grant.
+//! * ([`NUMBER`], member, number): the operator's tag; a member never reuses a number.
+//! * ([`PENDING`], member, tag, number): [`PendingAction`] that awaits four-eyes approval.
+//! * ([`ALIAS`], alias tag, member, operator tag): [`Alias`]; one prefix proof covers all
+//!   declarations of an alias.
+//! * ([`ALIAS_OF`], operator tag, member, alias tag): empty; index of aliases by operator.
+//! * ([`MRA`], id): [`Mra`].
+//! * ([`HISTORY`], tag, party, `withheld`): record log of a party's decisions to withhold the
+//!   operator's benefits.
+//! * ([`HISTORY`], tag, `-`, `joined`): record log that marks an operator whom an alias joins with
+//!   a withheld one.
+//! * (`w`): record log of all those decisions.
+//! * (`x`, source tag, party, tag): empty; index of the extensions of an open withholding.
 //!
 //! # Effective time and recorded time
 //! Every transition has an *effective* time, which its member states, and a *recorded* time, which

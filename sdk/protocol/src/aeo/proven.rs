@@ -45,7 +45,7 @@ pub struct Decision {
 }
 
 impl Decision {
-    /// Returns the last of the results that come closest to eligibility.
+    /// Returns the result that comes closest to eligibility. The last result wins a tie.
     pub(crate) fn closest(&self) -> Option<&Eligibility> {
         self.results.iter().max_by_key(|it| it.answer.rank())
     }
@@ -172,8 +172,8 @@ impl ProvenOperators {
                     issued.push(None);
                 }
                 let evaluate = |it: Option<StandingAuthorization>| {
-                    // One authorization is evaluated at a time, so the question must name the tag
-                    // whose decision governs.
+                    // `evaluate_with` sees only one authorization, so pass it the tag of the
+                    // operator whose withholding applies.
                     let own = it.as_ref().map_or(tag, |it| it.authorization.operator);
                     let governing = self.removals.withholdings().governing(
                         own,
@@ -199,7 +199,8 @@ impl ProvenOperators {
             let targets = aliases.iter().filter(|it| parties.contains(&it.member));
             targets.map(|it| it.operator).chain([tag]).all(|it| self.histories.contains_key(&it))
         });
-        // An omitted listing may hold the withholding.
+        // An incomplete proof cannot show eligibility if an alias links the operator to a withheld
+        // one: the withholding may be in an omitted listing.
         results.retain(|it| !it.answer.is_due() || is_listed || !self.is_joined);
         results.retain(|Eligibility { query, answer, .. }| {
             answer.reason <= BenefitReason::MraEnded

@@ -149,13 +149,14 @@ impl Guard {
     }
 }
 
-/// Returns the earliest day on which a transition takes effect: the first day of the first period,
-/// or the earlier of its mistyped and its corrected first day.
+/// Returns the earliest day on which any transition takes effect. This is the first day of the
+/// first period; if that day was corrected, it is the earlier of the old and the new day.
 pub fn first_day(moments: &[Moment]) -> Date {
     Date::of_ms(moments.iter().map(|it| it.effective_ms).min().unwrap_or(0))
 }
 
-/// Returns the transitions that decide at an effective time, according to all of `moments`.
+/// Returns the transitions that determine the status and the terms at an effective time, whenever
+/// they were recorded.
 pub fn deciding_at(moments: &[Moment], effective_ms: u64) -> Deciding {
     Deciding::of(moments, AsOf { effective_ms, recorded_ms: u64::MAX })
         .unwrap_or(Deciding { status: 0, terms: 0 })
@@ -217,7 +218,8 @@ pub fn phases(history: &[Recorded], now_ms: u64) -> Vec<Phase> {
                 None => terms(before.terms) == terms(index),
             }
         };
-        // A repetition leaves a change in place that is scheduled for the same time.
+        // A transition that repeats the status or terms does not replace a change that is scheduled
+        // for exactly the same time.
         let continues = repeats(effective_ms.max(recorded_ms));
         let from_ms = (effective_ms + u64::from(continues)).max(recorded_ms + 1);
         let mut replaces = false;

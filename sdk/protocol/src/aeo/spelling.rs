@@ -23,8 +23,8 @@ pub fn normalize_number(text: &str) -> Option<String> {
     // formula.
     let text = text.strip_prefix('\'').filter(|rest| rest.starts_with('-')).unwrap_or(text);
     let mut number = String::new();
-    // Whether the current run of separators has more than ASCII hyphens, and thus becomes one
-    // hyphen.
+    // Whether the current run of separators collapses into one hyphen. A run of only ASCII hyphens
+    // is kept as written.
     let mut merging = false;
     for written in text.trim_matches(|it: char| plain(it).is_none_or(char::is_whitespace)).chars() {
         match plain(written) {
@@ -59,7 +59,7 @@ pub(super) fn damage(scheme: Scheme, text: &str) -> Option<&'static str> {
     let respelt: Option<String> =
         (!text.is_ascii()).then(|| text.chars().filter_map(plain).collect());
     let text = respelt.as_deref().unwrap_or(text).trim();
-    // A list check reads each entry in every register, and most entries are bare digits.
+    // Fast path: a list check tries each entry in every scheme, and most entries have only digits.
     if text.bytes().all(|it| it.is_ascii_digit()) && !lacks_check_digit(scheme, text) {
         None
     } else if is_scientific(text) {
@@ -97,8 +97,9 @@ fn has_zero_decimals(text: &str) -> bool {
     })
 }
 
-/// Whether the layout shows that the check digit was left off. In registers of variable length, the
-/// last digit of one such number in eleven would pass as the check digit of a shorter number.
+/// Whether the layout shows that the check digit was left off. The checksum cannot detect this in a
+/// variable-length scheme: in one of eleven cases, the last digit is a valid check digit for the
+/// others.
 fn lacks_check_digit(scheme: Scheme, text: &str) -> bool {
     let groups: Vec<&str> = text.split([' ', '-', '.', '/']).filter(|it| !it.is_empty()).collect();
     let Some((first, others)) = groups.split_first() else { return false };
@@ -118,7 +119,7 @@ fn lacks_check_digit(scheme: Scheme, text: &str) -> bool {
                 || (company && digits == 9 && !text.contains('-'))
                 || (thousands && digits <= if company { 9 } else { 10 })
         }
-        // The root alone, or the root and the branch.
+        // The text has only the company's root number, or only the root and the branch number.
         Scheme::BrCnpj => {
             (thousands && digits <= 8)
                 || (digits <= 12 && others.last().is_some_and(|it| it.len() == 4))

@@ -116,7 +116,8 @@ impl Deciding {
     /// Finds the transitions that apply at `as_of`. `moments` is the whole history, oldest first.
     /// Returns `None` if nothing was recorded by then.
     pub fn of(moments: &[Moment], as_of: AsOf) -> Option<Deciding> {
-        // The grant counts before it takes effect: it is known to be coming.
+        // The grant (index 0) applies even before its effective time, and then yields "not yet
+        // valid".
         let mut deciding = Deciding { status: 0, terms: 0 };
         let known = moments.partition_point(|it| it.recorded_ms <= as_of.recorded_ms);
         let (_, later) = moments[..known].split_first()?;
@@ -164,23 +165,23 @@ pub fn standing_in<'a>(
 ) -> Option<StandingAuthorization> {
     let deciding = Deciding::of(moments, as_of)?;
     let authorization = deciding.authorization(moments, version(deciding.terms).clone())?;
-    let mut stood = authorization.stand(as_of.effective_ms);
-    // Terms that took effect after their last day did not expire on that day. The expiry began with
-    // these terms, or with earlier terms that had expired too.
+    let mut result = authorization.stand(as_of.effective_ms);
+    // Find the start of the expiry. Terms may take effect after their own last day. The expiry then
+    // starts at their effective time, or earlier if the preceding terms had also expired.
     let mut terms = deciding.terms;
-    while stood.standing == Standing::Expired
+    while result.standing == Standing::Expired
         && terms > 0
-        && stood.since_ms <= moments[terms].effective_ms
+        && result.since_ms <= moments[terms].effective_ms
     {
         let from_ms = moments[terms].effective_ms;
         terms = Deciding::of(moments, AsOf { effective_ms: from_ms - 1, ..as_of })?.terms;
         let end_ms = version(terms).terms.valid_until.map_or(u64::MAX, Date::end_ms);
-        stood.since_ms = end_ms.min(from_ms);
+        result.since_ms = end_ms.min(from_ms);
         if end_ms >= from_ms {
             break;
         }
     }
-    Some(stood)
+    Some(result)
 }
 
 impl Authorization {
@@ -207,8 +208,8 @@ impl Authorization {
             (AeoStatus::Annulled, _) => (Standing::Annulled, effective_ms),
             (_, Some(ends_ms)) if at_ms >= ends_ms => (Standing::Expired, ends_ms),
             (AeoStatus::Suspended, _) => (Standing::Suspended, effective_ms),
-            // This status has no start of its own. It counts from its recording, but never from
-            // after the time asked about.
+            // "Not yet valid" has no effective time. Use the time of recording, capped at the
+            // queried time.
             (AeoStatus::Valid, _) if at_ms < starts_ms => {
                 (Standing::NotYetValid, self.recorded_ms.min(at_ms))
             }

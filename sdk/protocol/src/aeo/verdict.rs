@@ -100,7 +100,7 @@ impl Inquiry {
                 &self.party,
                 self.as_of,
             );
-            self.of_one(it, governing.map_or(own, |it| it.decision.operator), mras, removals)
+            self.evaluate_one(it, governing.map_or(own, |it| it.decision.operator), mras, removals)
         });
         verdicts.max_by_key(|verdict| {
             let reason = verdict.closest().map(BenefitAnswer::rank);
@@ -112,8 +112,8 @@ impl Inquiry {
         })
     }
 
-    /// Decides on one authorization, in a question about `tag`.
-    fn of_one(
+    /// Evaluates one authorization under all arrangements, with `tag` as the queried tag.
+    fn evaluate_one(
         &self,
         standing: &StandingAuthorization,
         tag: Hash,

@@ -1,11 +1,15 @@
-//! The state of a member's copy of a record, and what follows from that state.
+//! The state of a member's copy of a record, and the uses that each state permits.
 //!
-//! | State | Shown and reported as read | Matches a filter of findings; files served | Counted, trained on, delivered |
+//! | State | Shown | Matched | Used |
 //! |---|---|---|---|
 //! | `current` | yes | yes | yes |
-//! | `uncovered` | marked | yes | no |
-//! | `withdrawn`, `replaced` | marked | no | no |
+//! | `uncovered` | with a mark | yes | no |
+//! | `withdrawn`, `replaced` | with a mark | no | no |
 //! | `expired`, `erased` | no | no | no |
+//!
+//! * *Shown*: the node displays the copy, and reports the read to the owner.
+//! * *Matched*: the copy matches a filter of findings, and its files are served.
+//! * *Used*: the copy is counted, used for training and delivered.
 
 use crate::{names::named, records::WithdrawalReason};
 

@@ -1,4 +1,5 @@
-//! Orders to erase copies without a withdrawal of their record, and the declarations that follow.
+//! Orders to erase copies of a record that is not withdrawn, and the nodes' declarations that they
+//! have done so.
 
 use alloc::vec::Vec;
 
@@ -78,8 +79,8 @@ pub struct EraseCopies {
     /// The member that owns the records.
     #[n(0)]
     pub owner: MemberId,
-    /// One record, which the member never receives again. Without one, the order concerns all of
-    /// the owner's records, until the two members conclude a later agreement for their type.
+    /// The record to erase; the member never receives it again. If `None`, the order covers all of
+    /// the owner's records, until the two members conclude a new agreement for a record's type.
     #[n(1)]
     pub record: Option<(RecordType, RecordId)>,
     /// Ledger time of the order, Unix time in milliseconds; 0 in a call.

@@ -84,7 +84,7 @@ pub fn granted<'a>(
     at_ms: u64,
 ) -> Result<Grant<'a>, Obstacle> {
     let mut closest = Obstacle::NoAgreement;
-    let mut gave_for_longer = None;
+    let mut inactive_but_retaining = None;
     let mut best: Option<Grant<'a>> = None;
     for agreement in agreements {
         match agreement.grants(asked, at_ms) {
@@ -92,7 +92,7 @@ pub fn granted<'a>(
                 if !is_replaced(agreements, agreement, asked, at_ms)
                     && !agreement.ended_before(asked) =>
             {
-                gave_for_longer = gave_for_longer.max(Some(obstacle));
+                inactive_but_retaining = inactive_but_retaining.max(Some(obstacle));
                 closest = closest.max(obstacle);
             }
             Err(obstacle) => closest = closest.max(obstacle),
@@ -109,8 +109,9 @@ pub fn granted<'a>(
             }
         }
     }
-    // Copies end with their time, but not what another agreement has given for longer.
-    best.ok_or(match (closest, gave_for_longer) {
+    // `RetentionOver` makes the receiver erase its copy. Do not report it while a suspended or
+    // ended agreement still allows a longer retention.
+    best.ok_or(match (closest, inactive_but_retaining) {
         (Obstacle::RetentionOver, Some(obstacle)) => obstacle,
         _ => closest,
     })
@@ -274,9 +275,9 @@ impl Share {
     }
 }
 
-/// Whether `has` contains an item of `wanted`. An empty `wanted` matches everything.
-fn is_one_of<T: PartialEq>(wanted: &[T], has: &[T]) -> bool {
-    wanted.is_empty() || has.iter().any(|it| wanted.contains(it))
+/// Whether `actual` contains an item of `wanted`. An empty `wanted` matches everything.
+fn is_one_of<T: PartialEq>(wanted: &[T], actual: &[T]) -> bool {
+    wanted.is_empty() || actual.iter().any(|it| wanted.contains(it))
 }
 
 #[cfg(test)]
@@ -350,7 +351,7 @@ mod tests {
     }
 
     #[test]
-    fn it_is_in_force_while_both_want_it_within_its_days() {
+    fn an_agreement_needs_two_active_parties_and_a_valid_date() {
         let now_ms = FIRST.start_ms();
         let with = |change: &dyn Fn(&mut Agreement)| {
             let mut changed = agreement("a", &[]);
@@ -447,7 +448,7 @@ mod tests {
     }
 
     #[test]
-    fn of_several_the_one_that_shows_most_counts_unless_it_is_replaced() {
+    fn the_most_permissive_agreement_applies_unless_it_is_replaced() {
         let now_ms = FIRST.start_ms();
         let mut all = [agreement("a", &["/x", "/y"]), agreement("b", &[]), agreement("c", &["/x"])];
         assert_eq!(ask(&all, now_ms), Ok("b"));

@@ -7,16 +7,19 @@
 //! members which records one may receive from the other.
 //!
 //! # State
-//! | key | value |
-//! |---|---|
-//! | ([`AGREEMENT`], id) | the current state of the [`Agreement`] |
-//! | ([`HISTORY`], id) | record log of the agreement's states, one entry per change |
-//! | ([`INITIALS`], id, member) | the [`Person`](crate::aeo::Person) who last initialled the agreement |
-//! | ([`DESTROYED`], owner, record type, record id, holder, node) | [`Destruction`]; one prefix covers all holders |
-//! | ([`REPLACED`], owner, record type, record id) | the last [`EraseReplaced`] |
-//! | ([`REPLACED_DESTROYED`], owner, record type, record id, holder, node) | the node's last [`ReplacedDestroyed`] |
-//! | ([`COPIES`], holder, owner, record) | the last [`EraseCopies`]; `record` is the type and the id, or `*` |
-//! | ([`READING`], member, node) | record log of [`Reading`]s: one entry per period |
+//! The keys and their values:
+//! * ([`AGREEMENT`], id): the current state of the [`Agreement`].
+//! * ([`HISTORY`], id): record log of the agreement's states, one entry per change.
+//! * ([`INITIALS`], id, member): the [`Person`](crate::aeo::Person) who last initialled the
+//!   agreement.
+//! * ([`DESTROYED`], owner, record type, record id, holder, node): [`Destruction`]; one prefix
+//!   covers all holders.
+//! * ([`REPLACED`], owner, record type, record id): the last [`EraseReplaced`].
+//! * ([`REPLACED_DESTROYED`], owner, record type, record id, holder, node): the node's last
+//!   [`ReplacedDestroyed`].
+//! * ([`COPIES`], holder, owner, record): the last [`EraseCopies`]; `record` is the type and the
+//!   id, or `*`.
+//! * ([`READING`], member, node): record log of [`Reading`]s, one entry per period.
 
 pub mod copy;
 pub mod destruction;

@@ -131,7 +131,7 @@ impl ToldList {
     /// Verifies the proof for `owner` against `root` and decodes the list. Returns `None` if either
     /// step fails.
     pub fn open(&self, owner: &str, root: &Hash) -> Option<ReadingList> {
-        let notarized = self.proof.verify_key(root, &place(owner)?).ok()??;
+        let notarized = self.proof.verify_key(root, &list_key(owner)?).ok()??;
         if notarized != Entry::plain(&self.list) {
             return None;
         }
@@ -144,19 +144,19 @@ impl ToldList {
 /// # Panics
 /// If an owner's id is too long to be a member id.
 pub fn tell(lists: &BTreeMap<MemberId, ReadingList>) -> (Hash, Vec<(&MemberId, ToldList)>) {
-    let places = |owner: &str| place(owner).expect("ids of members are short");
+    let key_of = |owner: &str| list_key(owner).expect("ids of members are short");
     let encoded: Vec<_> = lists.iter().map(|(owner, list)| (owner, cbor::encode(list))).collect();
-    let entries = encoded.iter().map(|(owner, list)| (places(owner), Entry::plain(list)));
+    let entries = encoded.iter().map(|(owner, list)| (key_of(owner), Entry::plain(list)));
     let tree = Trie::from_sorted(entries).expect("keys are in the order of their components");
-    let told = encoded.into_iter().map(|(owner, list)| {
-        let proof = tree.prove(&places(owner));
+    let reports = encoded.into_iter().map(|(owner, list)| {
+        let proof = tree.prove(&key_of(owner));
         (owner, ToldList { list, proof })
     });
-    (tree.root(), told.collect())
+    (tree.root(), reports.collect())
 }
 
 /// Returns the key of an owner's list. The key belongs to no contract.
-fn place(owner: &str) -> Option<StateKey> {
+fn list_key(owner: &str) -> Option<StateKey> {
     StateKey::new(0).component(owner.as_bytes()).ok()
 }
 
@@ -190,29 +190,29 @@ mod tests {
     #[test]
     fn every_owner_can_open_its_own_list_and_no_other_one_under_the_root() {
         let lists = lists();
-        let (root, told) = tell(&lists);
-        for (owner, told) in &told {
-            assert_eq!(told.open(owner, &root).as_ref(), lists.get(*owner));
-            assert_eq!(told.open(owner, &Hash([9; 32])), None);
+        let (root, reports) = tell(&lists);
+        for (owner, report) in &reports {
+            assert_eq!(report.open(owner, &root).as_ref(), lists.get(*owner));
+            assert_eq!(report.open(owner, &Hash([9; 32])), None);
             for other in lists.keys().filter(|it| it != owner) {
-                assert_eq!(told.open(other, &root), None, "{owner}'s for {other}");
+                assert_eq!(report.open(other, &root), None, "{owner}'s for {other}");
             }
         }
-        assert_eq!(told[0].1.open("pe-sunat", &root), None, "who has no list is told none");
+        assert_eq!(reports[0].1.open("pe-sunat", &root), None, "who has no list is told none");
     }
 
     #[test]
     fn a_list_that_was_changed_afterwards_is_not_the_notarized_one() {
         let before = lists();
-        let (root, told) = tell(&before);
+        let (root, reports) = tell(&before);
         let fewer = ReadingList { salt: [2; 32], reads: vec![reads(2)] };
-        let changed = ToldList { list: cbor::encode(&fewer), ..told[1].1.clone() };
+        let changed = ToldList { list: cbor::encode(&fewer), ..reports[1].1.clone() };
         assert_eq!(changed.open("br-rfb", &root), None);
-        // Nor with the proof that it would have had.
+        // The changed list also fails with a proof that was generated for it.
         let after =
             BTreeMap::from_iter(before.clone().into_iter().chain([("br-rfb".into(), fewer)]));
-        let (other_root, told) = tell(&after);
-        assert!(told[1].1.open("br-rfb", &other_root).is_some());
-        assert_eq!(told[1].1.open("br-rfb", &root), None);
+        let (other_root, reports) = tell(&after);
+        assert!(reports[1].1.open("br-rfb", &other_root).is_some());
+        assert_eq!(reports[1].1.open("br-rfb", &root), None);
     }
 }

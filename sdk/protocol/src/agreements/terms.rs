@@ -108,9 +108,10 @@ pub struct Share {
 }
 
 impl Share {
-    /// The entry of `withheld` with which the parties choose to share the photos of control
-    /// results. It matches no field, so every contract module stores it, and a signer with an
-    /// earlier release can read what it means.
+    /// A marker in `withheld` by which the parties opt in to sharing the photos of control results.
+    ///
+    /// The marker is a valid pointer that matches no field. Every version of the contract therefore
+    /// stores it, and earlier releases show signers its self-explanatory text.
     #[doc(hidden)]
     pub const WITH_PHOTOS: &str = "/(photos are shared)";
 
@@ -146,7 +147,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_field_is_withheld_with_all_that_is_within() {
+    fn withholding_a_field_covers_its_nested_fields() {
         let share = Share {
             record_type: RecordType::ControlResult,
             withheld: ["/identifiers", "/lines/*/remarks"].map(String::from).into(),

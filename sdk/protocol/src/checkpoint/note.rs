@@ -67,7 +67,7 @@ impl Note {
         if note.chars().any(|c| c < '\u{20}' && c != '\n') {
             return Err(NoteError::Malformed);
         }
-        // The text may hold empty lines: the last one ends it.
+        // The text may contain empty lines, so the signatures start after the last empty line.
         let split = note.rfind("\n\n").ok_or(NoteError::Malformed)?;
         let text = &note[..=split];
         let lines = &note[split + 2..];

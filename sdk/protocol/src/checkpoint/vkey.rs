@@ -74,7 +74,7 @@ impl FromStr for VerifierKey {
         let key = key.try_into().map_err(|_| ParseKeyError)?;
         let parsed = VerifierKey { name: name.into(), kind, key };
         let named = !name.is_empty() && !name.contains(char::is_whitespace);
-        // Compares the id, too.
+        // The round trip also verifies the key id.
         if named && format!("{parsed}") == text { Ok(parsed) } else { Err(ParseKeyError) }
     }
 }

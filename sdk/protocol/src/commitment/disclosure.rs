@@ -88,7 +88,7 @@ impl Record {
         let problem = |pointer: &&str| Problem::at(pointer, Unfit::Missing);
         let mut problems: Vec<_> = pointers.iter().filter(missing).map(problem).collect();
         problems.extend(pointers.is_empty().then_some(Problem::at("", Unfit::Empty)));
-        RecordError::unless_none(problems)?;
+        RecordError::fail_if_any(problems)?;
         Ok(self.show(secret, |field| pointers.iter().any(|at| field.is_within(at))))
     }
 
@@ -108,7 +108,10 @@ impl Record {
             record_type: self.record_type,
             schema: self.schema,
             leaves: leaves.len() as u32,
-            hashes: beside(leaves, fields.iter().map(|shown| shown.index as usize).collect()),
+            hashes: sibling_hashes(
+                leaves,
+                fields.iter().map(|shown| shown.index as usize).collect(),
+            ),
             fields,
         }
     }
@@ -116,11 +119,11 @@ impl Record {
 
 /// Returns the sibling hashes that the root needs in addition to the leaves `known`, whose indices
 /// must ascend.
-fn beside(mut level: Vec<Hash>, mut known: Vec<usize>) -> Vec<Hash> {
+fn sibling_hashes(mut level: Vec<Hash>, mut known: Vec<usize>) -> Vec<Hash> {
     let mut hashes = Vec::new();
     while level.len() > 1 {
-        let alone = |at: &&usize| known.binary_search(&(**at ^ 1)).is_err();
-        hashes.extend(known.iter().filter(alone).map(|at| level[at ^ 1]));
+        let lacks_sibling = |at: &&usize| known.binary_search(&(**at ^ 1)).is_err();
+        hashes.extend(known.iter().filter(lacks_sibling).map(|at| level[at ^ 1]));
         known.iter_mut().for_each(|at| *at /= 2);
         known.dedup();
         level = parents(&level);
@@ -179,14 +182,14 @@ impl Disclosure {
         Ok(commitment(self.record_type, &self.schema, leaves, &root))
     }
 
-    /// Returns a disclosure of the chosen fields alone; `None` if there is none, or this disclosure
-    /// is malformed.
+    /// Returns a disclosure of only the chosen fields; `None` if no field is chosen, or this
+    /// disclosure is malformed.
     pub fn narrowed(&self, choose: impl Fn(&Field) -> bool) -> Option<Disclosure> {
         let fields: Vec<_> = self.fields.iter().filter(|it| choose(&it.field)).cloned().collect();
         let mut known: Vec<u32> = fields.iter().map(|it| it.index).collect();
         let mut hashes = Vec::new();
         let mut height = 0;
-        self.climb(|level, parent, children| {
+        self.compute_root(|level, parent, children| {
             if level > height {
                 known.iter_mut().for_each(|at| *at /= 2);
                 height = level;
@@ -200,14 +203,14 @@ impl Disclosure {
         (!fields.is_empty()).then_some(Disclosure { fields, hashes, ..*self })
     }
 
-    /// The root of the tree; none if there are not exactly the hashes that it needs.
+    /// Computes the root of the tree; `None` if the disclosure has too few or too many hashes.
     fn root(&self) -> Option<Hash> {
-        self.climb(|_, _, _| {})
+        self.compute_root(|_, _, _| {})
     }
 
-    /// Computes the root, and passes each computed node to `see`: its children's level, its index,
-    /// and its children.
-    fn climb(&self, mut see: impl FnMut(u32, u32, [Hash; 2])) -> Option<Hash> {
+    /// Computes the root, and calls `visit(level of the children, index, children)` for each
+    /// interior node on the way.
+    fn compute_root(&self, mut visit: impl FnMut(u32, u32, [Hash; 2])) -> Option<Hash> {
         let mut buffer = Vec::new();
         let leaf = |shown: &DisclosedField| {
             (shown.index, leaf_hash(shown.field.leaf(&shown.salt, &mut buffer).as_bytes()))
@@ -225,7 +228,7 @@ impl Disclosure {
                 } else {
                     (hash, hashes.next()?)
                 };
-                see(height, at / 2, [left, right]);
+                visit(height, at / 2, [left, right]);
                 above.push((at / 2, node_hash(&left, &right)));
             }
             level = above;

@@ -78,25 +78,25 @@ impl Field {
             }
             _ => None,
         };
-        unfit_pointer(&self.pointer).or(of_value)
+        pointer_error(&self.pointer).or(of_value)
     }
 
-    /// Bytes of its pointer and text.
+    /// Returns the combined length of the pointer and the text value, in bytes.
     fn size(&self) -> usize {
         let text = if let Value::Text(text) = &self.value { text.len() } else { 0 };
         self.pointer.len() + text
     }
 
-    /// Whether the field is at or below the pointer `place`.
-    pub(super) fn is_within(&self, place: &str) -> bool {
-        let rest = self.pointer.strip_prefix(place);
+    /// Whether the field is at or below the pointer `ancestor`.
+    pub(super) fn is_within(&self, ancestor: &str) -> bool {
+        let rest = self.pointer.strip_prefix(ancestor);
         rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
     }
 }
 
 /// Returns the reason why a pointer is invalid. A valid pointer is empty or a sequence of names
 /// that each follow a slash, with `~` only in `~0` and `~1`.
-pub(super) fn unfit_pointer(pointer: &str) -> Option<Unfit> {
+pub(super) fn pointer_error(pointer: &str) -> Option<Unfit> {
     if pointer.len() > MAX_POINTER_BYTES {
         return Some(Unfit::LongPointer);
     }
@@ -122,19 +122,19 @@ pub(super) fn check<'a>(
     problems: &mut Vec<Problem>,
 ) {
     let size = || fields.clone().map(Field::size).sum::<usize>();
-    let whole = match fields.len() {
+    let record_error = match fields.len() {
         0 => problems.is_empty().then_some(Unfit::Empty),
         1..=MAX_FIELDS => (size() > MAX_RECORD_BYTES).then_some(Unfit::Large),
         _ => Some(Unfit::ManyFields),
     };
-    problems.extend(whole.map(|unfit| Problem::at("", unfit)));
-    // Fields that this one's pointer begins with. If it is within any of them, it is within the
-    // last: each of them begins with those before.
-    let mut begun: Vec<&str> = Vec::new();
+    problems.extend(record_error.map(|unfit| Problem::at("", unfit)));
+    // A stack of the earlier pointers that are string prefixes of the current pointer. Each entry
+    // extends the entries below it, so the nesting check looks only at the top.
+    let mut prefixes: Vec<&str> = Vec::new();
     for field in fields {
-        while begun.pop_if(|last| !field.pointer.starts_with(*last)).is_some() {}
-        let repeated = begun.last().is_some_and(|last| field.is_within(last));
-        begun.push(&field.pointer);
+        while prefixes.pop_if(|last| !field.pointer.starts_with(*last)).is_some() {}
+        let repeated = prefixes.last().is_some_and(|last| field.is_within(last));
+        prefixes.push(&field.pointer);
         let unfit = field.unfit().or(repeated.then_some(Unfit::Repeated));
         problems.extend(unfit.map(|unfit| Problem::at(&field.pointer, unfit)));
     }

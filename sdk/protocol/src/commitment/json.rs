@@ -17,7 +17,7 @@ use serde_json::value::RawValue;
 
 use super::{
     Field, MAX_FIELDS, MAX_PROBLEMS, MAX_RECORD_BYTES, Problem, Record, RecordError, RecordType,
-    Unfit, Value, field::unfit_pointer,
+    Unfit, Value, field::pointer_error,
 };
 use crate::hash::Hash;
 
@@ -28,31 +28,31 @@ impl Record {
     /// [`RecordError`] with the validation errors; if the text is not JSON, with the position of
     /// the syntax error.
     pub fn read(record_type: RecordType, schema: Hash, text: &str) -> Result<Record, RecordError> {
-        let mut reader = Reader::default();
+        let mut collector = FieldCollector::default();
         if text.len() > MAX_RECORD_BYTES {
-            reader.problem(Unfit::Large);
+            collector.problem(Unfit::Large);
         } else {
             match serde_json::from_str(text) {
-                Ok(document) => reader.value(document),
-                Err(error) => reader.problem(error.into()),
+                Ok(document) => collector.value(document),
+                Err(error) => collector.problem(error.into()),
             }
         }
-        Record::checked(record_type, schema, reader.fields, reader.problems)
+        Record::checked(record_type, schema, collector.fields, collector.problems)
     }
 }
 
 /// A traversal of a JSON document that continues after a validation error.
 #[derive(Default)]
-struct Reader {
+struct FieldCollector {
     /// JSON pointer of the current position.
     pointer: String,
     fields: Vec<Field>,
     problems: Vec<Problem>,
 }
 
-impl Reader {
+impl FieldCollector {
     fn value(&mut self, raw: &RawValue) {
-        match self.parts(raw.get()) {
+        match self.parse_value(raw.get()) {
             Ok(Some(value)) => self.fields.push(Field { pointer: self.pointer.clone(), value }),
             Ok(None) => {}
             Err(unfit) => self.problem(unfit),
@@ -61,7 +61,7 @@ impl Reader {
 
     /// Returns the leaf value in `text`. For a non-empty object or list, reads its children and
     /// returns `None`.
-    fn parts(&mut self, text: &str) -> Result<Option<Value>, Unfit> {
+    fn parse_value(&mut self, text: &str) -> Result<Option<Value>, Unfit> {
         Ok(Some(match text.as_bytes() {
             [b'{', ..] => {
                 let Members(members) = serde_json::from_str(text)?;
@@ -93,9 +93,9 @@ impl Reader {
         for (name, value) in members {
             match decoded(name.get()) {
                 Ok(name) => {
-                    self.within(&name, |reader| match names.contains(&name) {
-                        true => reader.problem(Unfit::Repeated),
-                        false => reader.value(value),
+                    self.visit_child(&name, |collector| match names.contains(&name) {
+                        true => collector.problem(Unfit::Repeated),
+                        false => collector.value(value),
                     });
                     names.insert(name);
                 }
@@ -106,28 +106,28 @@ impl Reader {
 
     fn list(&mut self, elements: Vec<&RawValue>) {
         for (index, element) in elements.into_iter().enumerate() {
-            self.within(&format!("{index}"), |reader| reader.value(element));
+            self.visit_child(&format!("{index}"), |collector| collector.value(element));
         }
     }
 
     /// Calls `read` for the child `name`, unless the limit on fields or validation errors is
     /// reached.
-    fn within(&mut self, name: &str, read: impl FnOnce(&mut Reader)) {
+    fn visit_child(&mut self, name: &str, read: impl FnOnce(&mut FieldCollector)) {
         if self.fields.len() > MAX_FIELDS || self.problems.len() >= MAX_PROBLEMS {
             return;
         }
-        let outside = self.pointer.len();
+        let parent_len = self.pointer.len();
         self.pointer.push('/');
         if name.contains(['~', '/']) {
             self.pointer.push_str(&name.replace('~', "~0").replace('/', "~1"));
         } else {
             self.pointer.push_str(name);
         }
-        match unfit_pointer(&self.pointer) {
+        match pointer_error(&self.pointer) {
             Some(unfit) => self.problem(unfit),
             None => read(self),
         }
-        self.pointer.truncate(outside);
+        self.pointer.truncate(parent_len);
     }
 
     fn problem(&mut self, unfit: Unfit) {

@@ -109,7 +109,7 @@ impl Record {
     ) -> Result<Record, RecordError> {
         fields.sort_unstable_by(|a, b| a.pointer.cmp(&b.pointer));
         field::check(fields.iter(), &mut problems);
-        RecordError::unless_none(problems)?;
+        RecordError::fail_if_any(problems)?;
         Ok(Record { record_type, schema, fields })
     }
 
@@ -138,7 +138,8 @@ impl Record {
         commitment(self.record_type, &self.schema, count as u32, &level[0])
     }
 
-    /// Leaf hashes of the fields, then of the leaves that hide how many fields there are.
+    /// Returns the leaf hashes of the fields, followed by those of the padding that hides the
+    /// number of fields.
     fn leaves(&self, salts: &Salts) -> Vec<Hash> {
         let mut buffer = Vec::new();
         let fields =

@@ -98,7 +98,7 @@ impl Problem {
 }
 
 impl RecordError {
-    pub(super) fn unless_none(mut problems: Vec<Problem>) -> Result<(), RecordError> {
+    pub(super) fn fail_if_any(mut problems: Vec<Problem>) -> Result<(), RecordError> {
         problems.truncate(MAX_PROBLEMS);
         if problems.is_empty() { Ok(()) } else { Err(RecordError(problems)) }
     }

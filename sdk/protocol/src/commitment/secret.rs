@@ -40,7 +40,7 @@ impl fmt::Debug for Secret {
     }
 }
 
-/// The secret as HMAC uses it, prepared once for all fields.
+/// HMAC states that are keyed with the secret once, and reused for all leaves.
 pub(super) struct Salts {
     fields: Hmac<Sha256>,
     padding: Hmac<Sha256>,

@@ -7,16 +7,16 @@
 //! whether the file is unchanged, who issued it, whether it is still valid, and who holds it.
 //!
 //! # State
-//! | key | value |
-//! |---|---|
-//! | ([`DOCUMENT`], digest) | [`Document`] |
-//! | ([`HISTORY`], digest) | record log of [`DocumentChange`]s |
-//! | ([`ISSUED`], issuer, time u64, digest) | empty: a member's documents in order of issue |
-//! | ([`HELD`], holder's key, digest) | empty: one prefix proof covers all titles of a key |
-//! | ([`STOCK`], digest, place) | [`carnet::Stock`]: the goods of an ATA carnet by location |
-//! | ("c", digest, place, day u32) | net change in the number of pieces of each item in a location on a day |
-//! | ([`MOVEMENTS`], digest) | record log of [`carnet::Moved`] |
-//! | ([`MOVEMENTS`], digest, [`NOTES`]) | record log of [`MovementNote`]s |
+//! The keys and their values:
+//! * ([`DOCUMENT`], digest): [`Document`].
+//! * ([`HISTORY`], digest): record log of [`DocumentChange`]s.
+//! * ([`ISSUED`], issuer, time u64, digest): empty; a member's documents in order of issue.
+//! * ([`HELD`], holder's key, digest): empty; one prefix proof covers all titles of a key.
+//! * ([`STOCK`], digest, place): [`carnet::Stock`], the goods of an ATA carnet by location.
+//! * ("c", digest, place, day u32): net change in the number of pieces of each item in a location
+//!   on a day.
+//! * ([`MOVEMENTS`], digest): record log of [`carnet::Moved`].
+//! * ([`MOVEMENTS`], digest, [`NOTES`]): record log of [`MovementNote`]s.
 
 pub mod carnet;
 pub mod document;

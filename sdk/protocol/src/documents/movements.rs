@@ -15,7 +15,7 @@ use crate::{
     state::RecordLogEntry,
 };
 
-/// Method `move`: arguments. Without a voucher, the encoding is that of [`Move`].
+/// Arguments of the method `move`. Without a voucher, the encoding is that of [`Move`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub struct MoveWithVoucher {
@@ -45,7 +45,8 @@ impl MoveWithVoucher {
     }
 }
 
-/// Method `cancel-movement`: the caller's member cancels a movement that it recorded. Arguments.
+/// Arguments of the method `cancel-movement`: the caller's member cancels a movement that it
+/// recorded.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub struct CancelMovement {

@@ -164,7 +164,9 @@ impl Configuration {
             }
             Action::AddNode(new) => self.add_node(new)?,
             Action::RetireNode(id) => self.active_node(*id)?.retired_ms = Some(time_ms),
-            Action::SetRole { node, role } => self.active_node(*node)?.role = chosen(*role)?,
+            Action::SetRole { node, role } => {
+                self.active_node(*node)?.role = assignable_role(*role)?
+            }
             Action::SetParameter(it) if it.name == parameter::PROTOCOL_VERSION => {
                 return Err(Objection::invalid(
                     "protocol-version changes only by the activation of a version",
@@ -217,7 +219,7 @@ impl Configuration {
     }
 
     pub(super) fn add_node(&mut self, new: &NewNode) -> Result<(), Objection> {
-        let node = Node { role: chosen(new.role)?, ..new.node() };
+        let node = Node { role: assignable_role(new.role)?, ..new.node() };
         let id = node.id;
         let highest = self.nodes.last().map_or(0, |node| node.id);
         let problem = if self.member(&node.member).is_none() {
@@ -317,7 +319,7 @@ impl Configuration {
     }
 }
 
-fn chosen(role: NodeRole) -> Result<NodeRole, Objection> {
+fn assignable_role(role: NodeRole) -> Result<NodeRole, Objection> {
     match role {
         NodeRole::Joining => Err(Objection::invalid("a node's role must be voter or learner")),
         role => Ok(role),

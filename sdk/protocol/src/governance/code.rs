@@ -10,7 +10,7 @@ pub const NO_POSSESSION: &str = "no-possession";
 pub const PROTOCOL_TOO_OLD: &str = "protocol-too-old";
 /// No proposal has this number.
 pub const UNKNOWN_PROPOSAL: &str = "unknown-proposal";
-/// The member has cast its ballot.
+/// The member has already voted.
 pub const ALREADY_VOTED: &str = "already-voted";
 /// The member may not vote on this proposal, or withdraw it.
 pub const NOT_ENTITLED: &str = "not-entitled";
@@ -18,7 +18,7 @@ pub const NOT_ENTITLED: &str = "not-entitled";
 pub const PROPOSAL_EXPIRED: &str = "proposal-expired";
 /// The proposal is enacted, rejected, failed or withdrawn.
 pub const PROPOSAL_CLOSED: &str = "proposal-closed";
-/// Another change has overtaken the proposal.
+/// A later change conflicts with the proposal.
 pub const PROPOSAL_CONFLICT: &str = "proposal-conflict";
 /// The member has the maximum number of undecided proposals.
 pub const TOO_MANY_PROPOSALS: &str = "too-many-proposals";

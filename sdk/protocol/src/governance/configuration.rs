@@ -228,7 +228,8 @@ impl Configuration {
         self.parameters.iter().find(|it| it.name == name).map(|it| it.value)
     }
 
-    /// Returns how many of `members` members make a quorum: always more than half of them.
+    /// Returns the number of members that reach the quorum, out of a total of `members`. The result
+    /// is always a majority.
     pub fn needed(&self, quorum: Quorum, members: usize) -> usize {
         let needed = match self.parameter(quorum.name()) {
             Some(percent) => (members * percent.min(100) as usize).div_ceil(100),
@@ -237,9 +238,9 @@ impl Configuration {
         needed.max(members / 2 + 1)
     }
 
-    /// Whether the Raft group has taken over every registration, retirement and demotion. A
-    /// promotion does not count: it waits for its node to catch up, and must not let one member
-    /// block the others.
+    /// Whether the Raft group has applied every registration, retirement and demotion. A pending
+    /// promotion does not count: it depends on its node catching up, so one member could block the
+    /// others.
     pub fn is_settled(&self) -> bool {
         self.nodes.iter().all(|node| {
             let demoted =

@@ -65,13 +65,15 @@ pub struct Vote {
     pub approve: bool,
 }
 
-/// Method `installed`: the calling node reports whether it can execute what a proposal activates.
+/// Method `installed`: the calling node reports whether it can execute a proposal's modules and
+/// protocol version.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Installed {
     /// The proposal.
     #[n(0)]
     pub proposal: ProposalId,
-    /// The reason why the node cannot execute it; absent if the node can.
+    /// The reason why the node cannot execute the proposed module or protocol version; absent on
+    /// success.
     #[n(1)]
     pub problem: Option<String>,
 }
@@ -99,7 +101,8 @@ pub struct InstallReport {
     /// Ledger time of the report, Unix time in milliseconds.
     #[n(1)]
     pub time_ms: u64,
-    /// The reason why the node cannot execute what the proposal activates; absent if it can.
+    /// The reason why the node cannot execute the proposed module or protocol version; absent on
+    /// success.
     #[n(2)]
     pub problem: Option<String>,
 }
@@ -117,7 +120,7 @@ named! {
         Rejected = 3, "rejected";
         /// The proposal did not take effect before its expiry.
         Expired = 4, "expired";
-        /// The proposal was accepted, but another change overtook it.
+        /// The proposal was accepted, but conflicted with a later change.
         Failed = 5, "failed";
         /// The proposer withdrew it, or another proposal cancelled it.
         Withdrawn = 6, "withdrawn";

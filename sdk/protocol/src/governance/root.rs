@@ -30,7 +30,7 @@ pub const ROOT_STATEMENT: &str = "root-statement";
 /// Maximum time from the execution of a [`RootCall`] or a repair to its expiry, in milliseconds.
 pub const MAX_ROOT_CALL_MS: u64 = 31 * DAY_MS;
 
-/// A decision that the ledger cannot make.
+/// A decision that members sign with their root keys when they cannot use a proposal on the ledger.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct RootStatement {
     /// The channel, its epoch, and a state of its log. A recovery cuts the log here.
@@ -138,7 +138,8 @@ pub struct Recovery {
     /// Nodes that replace lost ones. The member of each must sign.
     #[n(3)]
     pub successors: Vec<NewNode>,
-    /// Number of transactions beyond the cut in the Raft log of the drafting node.
+    /// Number of transactions that the recovery discards from the Raft log of the node that drafted
+    /// the statement.
     #[n(4)]
     pub cut_off: u64,
 }
@@ -180,7 +181,7 @@ pub struct RootEvent {
     pub members: Vec<MemberId>,
 }
 
-fn unfit(message: impl Into<String>) -> Objection {
+fn bad_statement(message: impl Into<String>) -> Objection {
     Objection::new(code::BAD_ROOT_STATEMENT, message)
 }
 
@@ -215,13 +216,13 @@ impl RootStatement {
     ) -> Result<Configuration, Objection> {
         let governed = configuration.protocol >= GOVERNED_VERSION;
         match &self.action {
-            RootAction::Enable(_) if governed => Err(unfit(
+            RootAction::Enable(_) if governed => Err(bad_statement(
                 "governance is already enabled on this channel; `precinto root repair` replaces a broken module",
             )),
             RootAction::Enable(module) | RootAction::Repair { module, .. }
                 if module.name != CONTRACT =>
             {
-                Err(unfit("the statement must install the governance contract"))
+                Err(bad_statement("the statement must install the governance contract"))
             }
             RootAction::Enable(module) => {
                 let actions = [
@@ -244,7 +245,7 @@ impl RootStatement {
             }
             RootAction::Repair { module, replaces, expires_ms } => {
                 if configuration.contract(CONTRACT).map(|it| it.version) != Some(*replaces) {
-                    return Err(unfit("the governance module has changed since the draft"));
+                    return Err(bad_statement("the governance module has changed since the draft"));
                 }
                 let install = [Action::InstallContract(module.clone())];
                 repairable(configuration, time_ms, *expires_ms)?.after(&install, time_ms)
@@ -253,8 +254,9 @@ impl RootStatement {
                 let mut after = repairable(configuration, time_ms, *expires_ms)?;
                 let is_owner = |it: &&mut Member| it.id == *member && it.root_key == *lost;
                 let owner = after.members.iter_mut().find(is_owner).filter(|_| key != lost);
-                let changed =
-                    || unfit(format!("the root key of {member} has changed since the draft"));
+                let changed = || {
+                    bad_statement(format!("the root key of {member} has changed since the draft"))
+                };
                 owner.ok_or_else(changed)?.root_key = *key;
                 configuration.check_change(&after)?;
                 Ok(after)
@@ -287,7 +289,9 @@ fn repairable(
     expires_ms: u64,
 ) -> Result<Configuration, Objection> {
     if expires_ms <= time_ms || expires_ms - time_ms > MAX_ROOT_CALL_MS {
-        return Err(unfit("the statement has expired, or expires more than 31 days from now"));
+        return Err(bad_statement(
+            "the statement has expired, or expires more than 31 days from now",
+        ));
     }
     match before.protocol {
         ..GOVERNED_VERSION => {
@@ -302,7 +306,7 @@ impl Recovery {
     fn effect(&self, before: &Configuration, time_ms: u64) -> Result<Configuration, Objection> {
         let Membership { voters, learners } = &self.survivors;
         if voters.is_empty() || !voters.is_disjoint(learners) {
-            return Err(unfit(
+            return Err(bad_statement(
                 "at least one surviving node must be a voter, and no node can have two roles",
             ));
         }
@@ -402,7 +406,9 @@ impl SignedStatement {
                     }
                 }
             }
-            _ => Err(unfit("a recovery must have a seal, and no other statement may have one")),
+            _ => Err(bad_statement(
+                "a recovery must have a seal, and no other statement may have one",
+            )),
         }
     }
 }

@@ -59,7 +59,7 @@ pub fn address_problem(address: &str) -> Option<&'static str> {
 }
 
 impl Configuration {
-    /// Returns everything that would keep the channel from working, in words.
+    /// Returns a message for each problem that would keep the channel from working.
     pub fn problems(&self) -> Vec<String> {
         let mut problems = Vec::new();
         self.check_members(&mut problems);
@@ -105,8 +105,8 @@ impl Configuration {
     fn range(&self, name: &str) -> Option<(u64, u64)> {
         Some(match name {
             parameter::ATTEST_MEMBERS => (1, self.members.len() as u64),
-            // Below this, the governance contract could not undo the change. Above it, one call
-            // takes a second.
+            // With less than the minimum, the governance contract could not undo the change. At the
+            // maximum, one call takes about a second.
             parameter::CALL_FUEL => (10_000_000, 2_000_000_000),
             // Nodes sign calls that expire after five minutes, and clocks may differ.
             parameter::MAX_EXPIRY_MS => (360_000, 86_400_000),

@@ -123,15 +123,15 @@ pub fn root_from_inclusion(
     if index >= size {
         return Err(LogProofError::OutOfRange);
     }
-    let mut climb = Climb { position: index, last: size - 1 };
+    let mut cursor = PathCursor { position: index, last: size - 1 };
     let mut root = *leaf;
     for sibling in proof {
-        root = match climb.step()? {
+        root = match cursor.step()? {
             Side::Left => node_hash(sibling, &root),
             Side::Right => node_hash(&root, sibling),
         };
     }
-    climb.finish()?;
+    cursor.finish()?;
     Ok(root)
 }
 
@@ -175,20 +175,20 @@ pub fn roots_from_consistency(
     }
     let (seed, path) = path.split_first().ok_or(LogProofError::WrongLength)?;
     let skipped = (old - 1).trailing_ones();
-    let mut climb = Climb { position: (old - 1) >> skipped, last: (new - 1) >> skipped };
+    let mut cursor = PathCursor { position: (old - 1) >> skipped, last: (new - 1) >> skipped };
     let mut old_root = *seed;
     let mut new_root = *seed;
     for sibling in path {
-        match climb.step()? {
+        match cursor.step()? {
             Side::Left => {
                 old_root = node_hash(sibling, &old_root);
                 new_root = node_hash(sibling, &new_root);
             }
-            // What lies to the right came after the old log.
+            // A right sibling covers only leaves that were appended after the old log.
             Side::Right => new_root = node_hash(&new_root, sibling),
         }
     }
-    climb.finish()?;
+    cursor.finish()?;
     Ok((old_root, new_root))
 }
 
@@ -223,16 +223,17 @@ enum Side {
     Right,
 }
 
-/// The way from a node up to the root (RFC 9162 sections 2.1.3.2 and 2.1.4.2).
-struct Climb {
+/// A position on the path from a node up to the root (RFC 9162 sections 2.1.3.2 and 2.1.4.2).
+struct PathCursor {
     /// Position of the current node within its level.
     position: u64,
     /// Position of the level's last node.
     last: u64,
 }
 
-impl Climb {
-    /// Climbs one level, and on the right edge past the levels where the node has no sibling.
+impl PathCursor {
+    /// Moves up one level, and returns the side of the sibling. On the right edge, also skips the
+    /// levels where the node has no sibling.
     fn step(&mut self) -> Result<Side, LogProofError> {
         if self.last == 0 {
             return Err(LogProofError::WrongLength);
@@ -242,7 +243,8 @@ impl Climb {
         } else {
             (Side::Right, 1)
         };
-        // The position is not zero where zeros are skipped, so at most 63 are.
+        // Trailing zeros are counted only for a non-zero position, so the first shift is at most 63
+        // bits.
         self.position = self.position >> (levels - 1) >> 1;
         self.last = self.last >> (levels - 1) >> 1;
         Ok(side)
@@ -257,7 +259,8 @@ fn expect_root(found: Hash, expected: &Hash) -> Result<(), LogProofError> {
     if found == *expected { Ok(()) } else { Err(LogProofError::WrongRoot) }
 }
 
-/// The largest power of two below `size`, which is at least 2: where RFC 6962 splits a tree.
+/// Returns the point at which RFC 6962 splits a tree: the largest power of two below `size`. `size`
+/// must be at least 2.
 fn split(size: u64) -> u64 {
     1 << (size - 1).ilog2()
 }

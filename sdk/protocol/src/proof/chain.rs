@@ -103,8 +103,8 @@ impl Verifier {
         Ok(self.chain(&[], &crate::keys::verify_signature)?.sets)
     }
 
-    /// Verifies a whole or a short proof. See [`Verifier::replacement`] for whether its signers are
-    /// still in force.
+    /// Verifies a bundle with or without seals. [`Verifier::replacement`] shows whether its signers
+    /// are still in force.
     ///
     /// # Errors
     /// See [`ChainError`].
@@ -145,7 +145,8 @@ impl Verifier {
         Ok(Proven { checkpoint, signers: signers.clone() })
     }
 
-    /// Whether the pin refuses this log for its size and root.
+    /// Whether the checkpoint is older than the pin or conflicts with it, and is not a known prefix
+    /// of the pinned log.
     pub(super) fn precedes_pin(&self, checkpoint: &Checkpoint) -> bool {
         !self.is_linked(checkpoint) && self.trust.pin.is_some_and(|pin| pin.refuses(checkpoint))
     }
@@ -168,8 +169,8 @@ impl Verifier {
         let mut signers = &self.trust.signers;
         let mut sets = Vec::from([signers]);
         for seal in &seals {
-            // A higher requirement concerns only the seals before the set that signed: see
-            // `Chain::usable`.
+            // Require at most a majority here. `Chain::usable` applies a stricter requirement, but
+            // only to the seals that lead to the set that signed the file.
             let needed = self.trust.needed(signers).min(signers.majority());
             signers = seal.verify(&self.trust.channel, signers, needed, check)?;
             sets.push(signers);

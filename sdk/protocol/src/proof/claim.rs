@@ -121,16 +121,16 @@ pub enum RecordValue {
 
 /// The sort key of a claim within a bundle.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Place<'a> {
+pub(super) enum SortKey<'a> {
     Log(u64),
     State(&'a StateKey),
 }
 
 impl Claim {
-    pub(super) fn place(&self) -> Place<'_> {
+    pub(super) fn sort_key(&self) -> SortKey<'_> {
         match self {
-            Claim::Transaction(claim) => Place::Log(claim.index),
-            Claim::Listing(listing) => Place::State(&listing.prefix),
+            Claim::Transaction(claim) => SortKey::Log(claim.index),
+            Claim::Listing(listing) => SortKey::State(&listing.prefix),
         }
     }
 

@@ -35,7 +35,8 @@ pub struct Holder {
 #[non_exhaustive]
 pub struct Details(BTreeMap<(MemberId, String), Holder>);
 
-/// Returns the newest version of an `aeo` record, if a listing has exactly that.
+/// Decodes a listing whose only entry is the newest version of an `aeo` record; `None` for any
+/// other listing.
 fn newest(listing: &Listing) -> Option<Version<DetailFacts>> {
     let is_of_records = listing.prefix.components().next()? == RECORD;
     match listing.records() {
@@ -51,9 +52,9 @@ pub(super) fn is_details(listing: &Listing) -> bool {
     newest(listing).is_some()
 }
 
-/// Returns the versions that a bundle lists and that are not withdrawn, by commitment, each with
-/// its contract. Any member can notarize the commitment of another member's record, so a commitment
-/// may have several.
+/// Groups the listed versions that are not withdrawn by commitment, each with its contract id.
+/// Several versions may share a commitment, because any member can notarize the commitment of
+/// another member's record.
 fn versions(bundle: &ProofBundle) -> BTreeMap<Hash, Vec<(u32, Version<DetailFacts>)>> {
     let mut all = BTreeMap::<_, Vec<_>>::new();
     for listing in bundle.listings() {
@@ -105,9 +106,10 @@ impl Details {
         self.0.get(&(issuer.into(), number.into()))
     }
 
-    /// Returns the identifier in an authorization's record that an entry spells.
+    /// Returns the disclosed identifier of the authorization's holder that matches the text
+    /// `entry`.
     #[cfg(feature = "signatures")]
-    pub(super) fn listing(
+    pub(super) fn matching_identifier(
         &self,
         of: &crate::aeo::Authorization,
         entry: &str,

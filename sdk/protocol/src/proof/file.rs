@@ -20,7 +20,7 @@ pub(crate) struct FileFormat {
 }
 
 #[derive(Encode, Decode)]
-struct Wrapped {
+struct Envelope {
     #[n(0)]
     label: String,
     #[cbor(n(1), with = "minicbor::bytes")]
@@ -34,7 +34,7 @@ impl FileFormat {
     pub(crate) fn encode<T: Encode<()>>(&self, content: &T) -> Vec<u8> {
         let body = cbor::encode(content);
         let digest = tagged(self.tag, &[&body]);
-        cbor::encode(&Wrapped { label: self.label.into(), body, digest })
+        cbor::encode(&Envelope { label: self.label.into(), body, digest })
     }
 
     /// Decodes the content of a file of this kind.
@@ -67,7 +67,7 @@ impl FileFormat {
         if start.array().is_err() || !start.str().is_ok_and(|label| label == self.label) {
             return Err(ProofError::UnknownFormat);
         }
-        let Wrapped { body, digest, .. } = cbor::decode(bytes)?;
+        let Envelope { body, digest, .. } = cbor::decode(bytes)?;
         if tagged(self.tag, &[&body]) != digest {
             return Err(ProofError::Damaged);
         }

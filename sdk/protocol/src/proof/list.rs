@@ -86,11 +86,12 @@ pub struct ListRow {
     /// The value of `match` in the check's response.
     #[n(1)]
     pub matched: String,
-    /// The lookup tags; empty if the entry names no single operator or identifier, and then nothing
-    /// is proven of it.
+    /// The lookup tags. Empty if the entry matches no single operator or identifier; the file then
+    /// proves nothing about the entry.
     #[n(2)]
     pub subjects: Vec<ListSubject>,
-    /// The issuer and the number of the only authorization that counts.
+    /// If the entry is an authorization number: the issuer and that number. Other authorizations of
+    /// the operator are ignored.
     #[n(3)]
     pub only: Option<(MemberId, String)>,
 }

@@ -33,9 +33,9 @@ mod contents;
 pub mod details;
 mod disclosed;
 mod file;
-mod former;
 mod head;
 pub mod list;
+mod overrides;
 pub mod question;
 mod seal;
 pub mod trace;
@@ -45,9 +45,9 @@ pub use attested::Attested;
 pub use chain::{ChainError, DatedSeal, Verifier};
 pub use claim::{BlockInclusion, Claim, Found, Listing, Record, RecordValue, TransactionClaim};
 pub(crate) use file::FileFormat;
-pub use former::{ISSUER_LEFT, ISSUER_UNPROVEN, Removals};
 pub(crate) use head::count_members;
 pub use head::{Cosignature, Head};
+pub use overrides::{ISSUER_LEFT, ISSUER_UNPROVEN, Removals};
 pub use seal::Seal;
 
 use alloc::vec::Vec;
@@ -77,7 +77,8 @@ const FORMAT: FileFormat = FileFormat { label: "precinto/proof/1", tag: "precint
 /// so it must refuse the whole file.
 const CORRECTED: FileFormat = FileFormat { label: "precinto/proof/2", tag: "precinto/proof/2" };
 
-/// The same for a bundle that lists a withholding, and a verifier before release 0.5.
+/// The format of a bundle that lists a withholding; the body is unchanged. A verifier before
+/// release 0.5 does not understand withholdings, so it must refuse the whole file.
 const WITHHOLDING: FileFormat = FileFormat { label: "precinto/proof/3", tag: "precinto/proof/3" };
 
 /// A function that returns whether a public key signed a message, under strict Ed25519:
@@ -248,7 +249,7 @@ pub enum ProofError {
 impl ProofBundle {
     /// Creates a bundle, and sorts its claims.
     pub fn new(seals: Vec<Seal>, head: Head, mut claims: Vec<Claim>) -> ProofBundle {
-        claims.sort_by(|a, b| a.place().cmp(&b.place()));
+        claims.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));
         ProofBundle { seals, head, claims, disclosure: None }
     }
 
@@ -350,7 +351,7 @@ impl ProofBundle {
                 (Claim::Listing(a), Claim::Listing(b)) => a.prefix.is_prefix_of(&b.prefix),
                 _ => false,
             };
-            pair[0].place() < pair[1].place() && !contained
+            pair[0].sort_key() < pair[1].sort_key() && !contained
         };
         if self.claims.windows(2).all(apart) { Ok(()) } else { Err(ProofError::Unneeded) }
     }

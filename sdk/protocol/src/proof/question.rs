@@ -27,7 +27,7 @@ const FORMAT: FileFormat = FileFormat { label: "precinto/answer/1", tag: "precin
 /// report the operator as unknown, so it must refuse the whole file.
 const WITHHOLDING: FileFormat = FileFormat { label: "precinto/answer/2", tag: "precinto/answer/2" };
 
-/// An operator as an officer named it. CBOR `[tag, [scheme, value]]`.
+/// An operator, with the identifier that the officer queried. CBOR `[tag, [scheme, value]]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub struct Named {
@@ -111,7 +111,8 @@ pub enum Subject {
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub struct Question {
-    /// The times. The recorded time is not after the proof.
+    /// The effective and recorded times. The recorded time is never later than the time of the
+    /// proof's head.
     #[n(0)]
     pub as_of: AsOf,
     /// The subject of the query.
@@ -183,7 +184,8 @@ impl ProofFile {
         Ok(ProofFile { question: Some(question), bundle, details })
     }
 
-    /// Returns the file without the issuers' details, and without the listings that only they need.
+    /// Returns the file without the issuers' details, and without the listings that only prove
+    /// those details.
     #[must_use]
     pub fn without_details(mut self) -> ProofFile {
         if self.question.is_some() {

@@ -198,7 +198,8 @@ mod tests {
 
     #[test]
     fn listed_and_unlisted_records_are_proven() {
-        let (manifest, root) = (manifest(), manifest().root().unwrap());
+        let manifest = manifest();
+        let root = manifest.root().unwrap();
         for (owner, id, listed) in [("br", 9, true), ("uy", 2, true), ("uy", 9, false)] {
             let proof = manifest.prove(owner, &RecordId([id; 16])).unwrap();
             assert_eq!((proof.verify(&root), proof.leaf.is_some()), (Ok(()), listed));
@@ -207,7 +208,8 @@ mod tests {
 
     #[test]
     fn the_opposite_cannot_be_proven() {
-        let (manifest, root) = (manifest(), manifest().root().unwrap());
+        let manifest = manifest();
+        let root = manifest.root().unwrap();
         let listed = manifest.prove("uy", &RecordId([2; 16])).unwrap();
         let unlisted = manifest.prove("uy", &RecordId([3; 16])).unwrap();
         let other_version = listed.leaf.clone().map(|leaf| Leaf { version: 2, ..leaf });

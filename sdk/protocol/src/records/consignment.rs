@@ -50,14 +50,15 @@ impl ConsignmentScheme {
     pub fn normalize(self, text: &str) -> Result<String, IdentifierError> {
         let scheme = self.name();
         let expected = self.expected();
-        // One more than the longest, so that a longer one is refused.
+        // Take one character more than the maximum of 35, so that an overlong identifier is
+        // refused.
         let significant =
             text.chars().filter_map(plain).filter(|c| !matches!(c, ' ' | '-' | '.' | '/')).take(36);
         let identifier: String = significant.map(|c| c.to_ascii_uppercase()).collect();
         if !self.has_shape(&identifier) {
             return Err(IdentifierError::Shape { text: text.into(), scheme, expected });
         }
-        if !self.check_fits(identifier.as_bytes()) {
+        if !self.has_valid_check_digit(identifier.as_bytes()) {
             return Err(IdentifierError::CheckDigit { text: text.into(), scheme });
         }
         Ok(identifier)
@@ -69,7 +70,8 @@ impl ConsignmentScheme {
     }
 
     fn has_shape(self, identifier: &str) -> bool {
-        // 9 is a digit, A a letter, X either, U a category of containers.
+        // In a pattern, `9` is a digit, `A` a letter, `X` a letter or digit, and `U` a container's
+        // category letter.
         let shape = match self {
             ConsignmentScheme::Ucr => {
                 let length = (1..=35).contains(&identifier.len());
@@ -88,7 +90,7 @@ impl ConsignmentScheme {
         identifier.len() == shape.len() && identifier.bytes().zip(shape.bytes()).all(fits)
     }
 
-    fn check_fits(self, identifier: &[u8]) -> bool {
+    fn has_valid_check_digit(self, identifier: &[u8]) -> bool {
         match self {
             ConsignmentScheme::Ucr => true,
             ConsignmentScheme::Mrn => identifier[17] == freight_digit(&identifier[..17]),
@@ -131,7 +133,7 @@ mod tests {
     use alloc::string::ToString;
 
     #[test]
-    fn people_write_them_differently() {
+    fn different_spellings_have_one_normal_form() {
         for (scheme, written, normalized) in [
             (ConsignmentScheme::Container, "csqu 305438-3", "CSQU3054383"),
             (ConsignmentScheme::Parcel, "RR 4731 2482 9 GB", "RR473124829GB"),
@@ -177,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn no_name_is_one_of_operators() {
+    fn scheme_names_differ_from_operator_scheme_names() {
         for scheme in ConsignmentScheme::ALL {
             assert!(scheme.name().parse::<Scheme>().is_err(), "{scheme}");
         }

@@ -34,8 +34,8 @@ named! {
 }
 
 impl ModelStatus {
-    /// Returns the name of this status in a version. A later version that is still a candidate is
-    /// `approved`: only an approval or a withdrawal writes one.
+    /// Returns the status name to display for `version`. A candidate is displayed as `approved`
+    /// after its first version, unless it is withdrawn: only an approval adds such a version.
     #[doc(hidden)]
     pub fn name_in<F>(self, version: &Version<F>) -> &'static str {
         let is_later = version.number > 1 && version.withdrawn.is_none();

@@ -6,7 +6,7 @@
 //! | Bytes | Content |
 //! |---|---|
 //! | 3 | *n*, length of the prefix, length of the dictionary |
-//! | 16 | mask: bit *i* is set if the hash of node *i* (leaves and branches in post-order) is stored |
+//! | 16 | mask: bit *i* is set if the hash of the *i*-th leaf or branch in post-order is stored |
 //! | 2 (*n* - 1) | branches in post-order: bit index (10 bits), leaves on the left (6 bits) |
 //! | 2 (*n* + 1) | bounds of the records, relative to the first record |
 //! | up to 128 | prefix of all keys |
@@ -111,7 +111,7 @@ impl<'t> Span<'t> {
     }
 
     /// Returns the bucket if the span covers all of it.
-    pub(super) fn whole(self) -> Option<&'t Bucket> {
+    pub(super) fn as_full_bucket(self) -> Option<&'t Bucket> {
         (self.count == self.bucket.0[0]).then_some(self.bucket)
     }
 
@@ -199,7 +199,8 @@ impl<'t> Leaf<'t> {
 /// Writes buckets from their leaves and branches in post-order. Its buffers are reused.
 #[derive(Default)]
 pub(super) struct Packer<'t> {
-    /// Bucket with the same prefix whose dictionary was adopted: its records stay valid.
+    /// The old bucket whose prefix and dictionary the new bucket reuses. Its records can be copied
+    /// unchanged.
     source: Option<&'t Bucket>,
     prefix: Vec<u8>,
     dictionary: Vec<u8>,
@@ -212,7 +213,8 @@ pub(super) struct Packer<'t> {
 }
 
 impl<'t> Packer<'t> {
-    /// Starts a bucket of keys that begin with `prefix`; `old` is one of the spans it will get.
+    /// Starts a bucket of keys that begin with `prefix`. `old` is any existing span that will be
+    /// added; its dictionary is reused if the prefix is the same.
     pub(super) fn start(&mut self, prefix: &[u8], old: Option<Span<'t>>) {
         prefix.clone_into(&mut self.prefix);
         self.source = old.map(|span| span.bucket).filter(|old| old.sections()[0] == prefix);
@@ -240,8 +242,9 @@ impl<'t> Packer<'t> {
         self.ends.push((self.records.len() as u16).to_le_bytes());
     }
 
-    /// Returns offset and length of the longest start of `bytes` in the dictionary. If that is
-    /// less than half of `bytes`, they are added to the dictionary while it has space.
+    /// Returns the offset and length of the longest prefix of `bytes` in the dictionary. If that
+    /// prefix is shorter than half of `bytes`, appends `bytes` to the dictionary instead, provided
+    /// that they fit.
     fn fragment(&mut self, bytes: &[u8]) -> (usize, usize) {
         let end = self.dictionary.len();
         let shared = |at| self.dictionary[at..].iter().zip(bytes).take_while(|(a, b)| a == b);

@@ -16,8 +16,8 @@ use crate::hash::Hash;
 struct Packing {
     /// Maximum number of leaves in a new bucket. Every change copies a bucket.
     max_leaves: u64,
-    /// Number of leaves from which a subtree within a bucket has its hash stored. Other hashes are
-    /// recomputed by each update or proof that passes next to them. With random keys, the hashes
+    /// Minimum number of leaves for which a subtree within a bucket has its hash stored. Updates
+    /// and proofs recompute the hashes of smaller subtrees. With random keys, the stored hashes
     /// take 64, 32, 23, 15 and 12 bytes per key for the values 1 to 5.
     min_hashed: u8,
 }
@@ -48,7 +48,8 @@ enum Piece<'t> {
     Branch(Arc<Branch>),
 }
 
-/// A complete subtree. It stays in pieces until its parent is known to exceed a bucket.
+/// A complete subtree. Its [`Piece`]s are packed only once its parent is known to be too large for
+/// a bucket.
 struct Part {
     first_piece: usize,
     /// Whether the only piece is a [`Piece::Branch`].
@@ -64,19 +65,20 @@ struct Part {
 pub(super) struct Builder<'t> {
     /// Size of the tree, as far as it is known.
     pub(super) keys: u64,
-    /// Bit and left side of each branch that is open to the right; the bits rise.
+    /// The branches that still lack their right child, each as (bit index, left child), in
+    /// ascending order of bit index.
     open: Vec<(u16, Part)>,
-    /// The last addition.
+    /// The most recently added leaf or subtree.
     last: Option<Part>,
-    /// First bit at which the next addition differs from the last.
+    /// First bit at which the next key to be added differs from the last added key.
     gap: u16,
     pieces: Vec<Piece<'t>>,
     packer: Packer<'t>,
 }
 
 impl<'t> Builder<'t> {
-    /// States the first bit at which two neighbouring keys differ. If keys between two additions
-    /// are left out, the least of the stated bits separates the additions.
+    /// Records the first bit at which two neighbouring keys differ. When keys are skipped, this
+    /// method is called several times between two additions, and the lowest bit applies.
     pub(super) fn separate(&mut self, bit: u16) {
         self.gap = self.gap.min(bit);
     }
@@ -105,7 +107,8 @@ impl<'t> Builder<'t> {
 
     fn add(&mut self, piece: Piece<'t>, bit: u16, count: u64, hash: Hash) {
         if let Some(last) = self.last.take() {
-            // Branches beyond the gap do not hold the addition: they are complete.
+            // Open branches whose bit is at or after `gap` cannot contain the new piece, so they
+            // are complete.
             let left = self.close(last, self.gap);
             self.open.push((self.gap, left));
         }
@@ -115,8 +118,8 @@ impl<'t> Builder<'t> {
         self.gap = u16::MAX;
     }
 
-    /// Completes the open branches whose bit is `from` or later; `right` is the right side of the
-    /// deepest.
+    /// Completes the open branches whose bit is `from` or later. `right` is the right child of the
+    /// deepest open branch.
     fn close(&mut self, mut right: Part, from: u16) -> Part {
         let max_leaves = Packing::of(self.keys).max_leaves;
         while let Some((bit, left)) = self.open.pop_if(|(bit, _)| *bit >= from) {
@@ -143,7 +146,7 @@ impl<'t> Builder<'t> {
         }
         let pieces = self.pieces.drain(part.first_piece..);
         if let [Piece::Span(span)] = pieces.as_slice()
-            && let Some(bucket) = span.whole()
+            && let Some(bucket) = span.as_full_bucket()
         {
             return Node::Bucket(bucket.clone());
         }
@@ -157,7 +160,8 @@ impl<'t> Builder<'t> {
             Piece::Span(span) => Some(*span),
             _ => None,
         });
-        // Only the first key can end before the top branch's bit.
+        // The common prefix ends at the top branch's bit. Only the first key can be shorter than
+        // that.
         self.packer.start(&first_key[..first_key.len().min(usize::from(part.bit / 8))], old);
         let min_hashed = Packing::of(self.keys).min_hashed;
         for piece in pieces {

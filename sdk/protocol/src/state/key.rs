@@ -76,7 +76,7 @@ impl StateKey {
         Ok(StateKey(bytes))
     }
 
-    /// The bytes of a key that was checked before.
+    /// Creates a key from bytes that were already validated.
     pub(super) fn trusted(bytes: &[u8]) -> StateKey {
         StateKey(bytes.to_vec())
     }
@@ -182,7 +182,8 @@ pub(super) fn first_difference(a: &[u8], b: &[u8]) -> Option<u16> {
     })
 }
 
-/// Bits in a prefix: branches at or beyond this index separate keys that share it.
+/// Returns the length of a prefix in bits. Keys with this prefix differ only at this bit index or
+/// later.
 pub(super) fn bit_length(prefix: &StateKey) -> u16 {
     prefix.0.len() as u16 * 8
 }

@@ -15,10 +15,11 @@ pub(super) enum Node {
     Branch(Arc<Branch>),
 }
 
-/// A branch: the keys on the left have a 0 at `bit`, those on the right a 1, and all agree before.
+/// A branch. The keys on the left have a 0 at `bit`, and those on the right a 1. All earlier bits
+/// are equal.
 pub(super) struct Branch {
     pub(super) bit: u16,
-    /// Leaves below.
+    /// Number of leaves below the branch.
     pub(super) count: u64,
     pub(super) hash: Hash,
     pub(super) children: [Node; 2],

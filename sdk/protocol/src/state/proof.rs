@@ -138,11 +138,11 @@ impl StateProof {
         let StateProof::Path(path) = self else {
             return if *root == empty_root() { Ok(None) } else { Err(StateProofError::WrongRoot) };
         };
-        let shown = path.leaf.key.as_bytes();
-        if path.steps.iter().any(|step| bit(shown, step.bit) != bit(key.as_bytes(), step.bit)) {
+        let leaf_key = path.leaf.key.as_bytes();
+        if path.steps.iter().any(|step| bit(leaf_key, step.bit) != bit(key.as_bytes(), step.bit)) {
             return Err(StateProofError::WrongDirection);
         }
-        climb(leaf_hash(shown, &path.leaf.entry), &path.steps, key, root)?;
+        verify_steps(leaf_hash(leaf_key, &path.leaf.entry), &path.steps, key, root)?;
         Ok(Some(path))
     }
 }
@@ -171,13 +171,18 @@ impl PrefixProof {
         }
         let subtree = Trie::from_sorted(leaves.iter().map(|leaf| (&leaf.key, leaf.entry)))
             .map_err(|_| StateProofError::BadListing)?;
-        climb(subtree.root(), steps, prefix, root)?;
+        verify_steps(subtree.root(), steps, prefix, root)?;
         Ok(leaves)
     }
 }
 
 /// Folds `steps` onto the hash below them, in the directions of `key`, and compares with `root`.
-fn climb(below: Hash, steps: &[Step], key: &StateKey, root: &Hash) -> Result<(), StateProofError> {
+fn verify_steps(
+    below: Hash,
+    steps: &[Step],
+    key: &StateKey,
+    root: &Hash,
+) -> Result<(), StateProofError> {
     if !steps.is_sorted_by(|above, below| above.bit < below.bit) {
         return Err(StateProofError::BadBits);
     }

@@ -13,13 +13,15 @@ use super::{
 };
 use crate::hash::Hash;
 
-/// A version of the state tree. Cloning costs one reference count; versions share what they have in
-/// common. Its hashes are always up to date.
+/// A version of the state tree. Cloning only increments a reference count, and versions share their
+/// unchanged subtrees. The hashes are always up to date.
 ///
 /// The lowest levels are packed into buckets of some tens of leaves. In a large tree, a key takes
 /// about 65 bytes, or 33 if its value is empty, plus the bytes that it does not share with its
-/// neighbours. The depth is at most the bits of a key (1,024), because bit indices rise on the way
-/// down; above the buckets nothing recurses but the compiler's own drop code.
+/// neighbours.
+///
+/// Bit indices rise along a path, so the depth is at most the number of bits in a key (1,024).
+/// Above the buckets, only dropping the tree is recursive.
 #[derive(Clone, Default)]
 pub struct Trie {
     pub(super) root: Option<Node>,
@@ -79,7 +81,7 @@ impl Trie {
         prefix: &StateKey,
         after: &StateKey,
     ) -> impl Iterator<Item = (StateKey, Entry)> + '_ {
-        let pending = self.subtree(prefix).map(|subtree| beyond(subtree, after.as_bytes()));
+        let pending = self.subtree(prefix).map(|subtree| subtrees_after(subtree, after.as_bytes()));
         leaves(pending.unwrap_or_default()).map(unpack)
     }
 
@@ -92,7 +94,7 @@ impl Trie {
         };
         let key = key.as_bytes();
         let steps = steps(root, key, u16::MAX);
-        StateProof::Path(StatePath { leaf: shown(root.closest(key)), steps })
+        StateProof::Path(StatePath { leaf: proof_leaf(root.closest(key)), steps })
     }
 
     /// Proves the complete list of entries whose keys begin with `prefix`
@@ -102,7 +104,7 @@ impl Trie {
             return PrefixProof::Nothing(self.prove(prefix));
         };
         let steps = steps(root, prefix.as_bytes(), bit_length(prefix));
-        PrefixProof::All { leaves: leaves(vec![subtree]).map(shown).collect(), steps }
+        PrefixProof::All { leaves: leaves(vec![subtree]).map(proof_leaf).collect(), steps }
     }
 
     /// Returns the subtree of all keys, if there are any.
@@ -114,7 +116,8 @@ impl Trie {
     fn subtree(&self, prefix: &StateKey) -> Option<Subtree<'_>> {
         let key = prefix.as_bytes();
         let node = self.top()?.descend(key, bit_length(prefix), |_, _| {});
-        // All keys below agree up to the prefix's end, but perhaps not with the prefix.
+        // The keys of this subtree share their first bits, but the descent skipped some of those
+        // bits. Compare one key with the prefix.
         node.closest(key).key(&mut [0; _]).starts_with(key).then_some(node)
     }
 }
@@ -129,7 +132,7 @@ fn unpack(leaf: Leaf<'_>) -> (StateKey, Entry) {
     (StateKey::trusted(leaf.key(&mut [0; _])), leaf.entry())
 }
 
-fn shown(leaf: Leaf<'_>) -> StateLeaf {
+fn proof_leaf(leaf: Leaf<'_>) -> StateLeaf {
     let (key, entry) = unpack(leaf);
     StateLeaf { key, entry }
 }
@@ -158,16 +161,18 @@ fn leaves(mut pending: Vec<Subtree<'_>>) -> impl Iterator<Item = Leaf<'_>> {
 }
 
 /// Returns the stack of subtrees that hold the keys of `subtree` greater than `after`.
-fn beyond<'t>(subtree: Subtree<'t>, after: &[u8]) -> Vec<Subtree<'t>> {
+fn subtrees_after<'t>(subtree: Subtree<'t>, after: &[u8]) -> Vec<Subtree<'t>> {
     let mut pending = Vec::new();
     let difference = first_difference(subtree.closest(after).key(&mut [0; _]), after);
-    // Down to the difference the way is that of `after`: what branches off to the right is greater.
+    // Follow the path of `after` down to the first differing bit. Every right sibling on that path
+    // holds only greater keys.
     let rest = subtree.descend(after, difference.unwrap_or(u16::MAX), |branch, direction| {
         if direction == 0 {
             pending.push(branch.child(1));
         }
     });
-    // All that is left agrees in the bit of the difference; without one, it is `after` itself.
+    // All keys in `rest` have the opposite value of `after` at the differing bit, so they are
+    // greater if `after` has a 0 there. If no bit differs, `rest` is the leaf of `after` itself.
     if difference.is_some_and(|difference| bit(after, difference) == 0) {
         pending.push(rest);
     }

@@ -87,7 +87,8 @@ impl Trie {
             while let Some((subtree, left, right)) = pending.pop() {
                 let bit = subtree.bit();
                 if bit < left.max(right) {
-                    // A neighbour belongs below this branch.
+                    // A neighbouring part's keys belong below this branch, so add the children
+                    // separately.
                     pending.extend([(subtree.child(1), bit, right), (subtree.child(0), left, bit)]);
                 } else {
                     builder.separate(left);
@@ -98,7 +99,7 @@ impl Trie {
         Ok(Trie { root: builder.finish() })
     }
 
-    /// Applies changes, and packs new buckets as suits a tree of `keys` keys.
+    /// Applies changes. `keys` is the tree size for which new buckets are packed.
     fn apply(&mut self, mut changes: Vec<(&StateKey, Option<Entry>)>, keys: u64) {
         // The sort is stable, so the last change of a key comes first and survives.
         changes.reverse();
@@ -185,8 +186,9 @@ impl<'k> Edit<'k> {
         Some(Edit { key, entry, leaf, side, depth })
     }
 
-    /// Returns the first bit at which the key differs from the next key in the direction of its
-    /// leaf: that of `neighbour` if it lies in between, otherwise the leaf's.
+    /// Returns the first bit at which this key differs from the adjacent key on the side of
+    /// `self.leaf`. The adjacent key is that of `neighbour` if that edit lies in between, and
+    /// otherwise the leaf's key.
     fn gap(&self, neighbour: Option<&Edit<'_>>) -> u16 {
         let between = neighbour.filter(|other| (other.leaf, other.side) == (self.leaf, self.side));
         let gap = between.and_then(|it| first_difference(self.key.as_bytes(), it.key.as_bytes()));
@@ -207,26 +209,26 @@ fn merge(root: Subtree<'_>, edits: &[Edit<'_>], keys: u64) -> Option<Node> {
     builder.keys = keys;
     // Subtrees to visit, each with the bit that separates it from its left neighbour.
     let mut pending = vec![(root, u16::MAX)];
-    // Numbers of old leaves and of edits that are done.
-    let mut passed = 0;
-    let mut done = 0;
+    // The numbers of old leaves and of edits that have been processed.
+    let mut leaves_done = 0;
+    let mut edits_done = 0;
     while let Some((subtree, gap)) = pending.pop() {
         builder.separate(gap);
         let bit = subtree.bit();
-        let end = passed + subtree.count();
+        let end = leaves_done + subtree.count();
         // New keys directly before the subtree.
-        while let Some(edit) = edits.get(done)
-            && (edit.leaf, edit.side) == (passed, Ordering::Less)
+        while let Some(edit) = edits.get(edits_done)
+            && (edit.leaf, edit.side) == (leaves_done, Ordering::Less)
             && edit.depth < bit
         {
-            done += 1;
+            edits_done += 1;
             edit.write(&mut builder);
-            builder.separate(edit.gap(edits.get(done)));
+            builder.separate(edit.gap(edits.get(edits_done)));
         }
-        match edits.get(done).filter(|edit| edit.leaf < end && edit.depth >= bit) {
+        match edits.get(edits_done).filter(|edit| edit.leaf < end && edit.depth >= bit) {
             None => builder.subtree(subtree),
             Some(edit) if subtree.count() == 1 => {
-                done += 1;
+                edits_done += 1;
                 edit.write(&mut builder);
             }
             Some(_) => {
@@ -234,14 +236,14 @@ fn merge(root: Subtree<'_>, edits: &[Edit<'_>], keys: u64) -> Option<Node> {
                 continue;
             }
         }
-        passed = end;
+        leaves_done = end;
         // New keys directly after the subtree.
-        while let Some(edit) = edits.get(done)
+        while let Some(edit) = edits.get(edits_done)
             && edit.leaf < end
         {
-            builder.separate(edit.gap(edits[..done].last()));
+            builder.separate(edit.gap(edits[..edits_done].last()));
             edit.write(&mut builder);
-            done += 1;
+            edits_done += 1;
         }
     }
     builder.finish()

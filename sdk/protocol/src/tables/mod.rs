@@ -10,12 +10,13 @@
 //! The owner of a common table is the empty string ([`COMMON`]). In a version's key, the day and
 //! the number are big-endian complements, so that the version in force comes first.
 //!
-//! | key | value |
-//! |---|---|
-//! | ([`TABLE`], owner, name) | [`Table`] |
-//! | ([`VERSION`], owner, name, day, number) | [`TableVersion`] |
-//! | ([`HISTORY`], owner, name) | record log of [`TableVersion`]s: one entry per publication or withdrawal |
-//! | ([`DIGEST`], digest, owner, name) | day and number of the table's newest version with this digest |
+//! The keys and their values:
+//! * ([`TABLE`], owner, name): [`Table`].
+//! * ([`VERSION`], owner, name, day, number): [`TableVersion`].
+//! * ([`HISTORY`], owner, name): record log of [`TableVersion`]s, one entry per publication or
+//!   withdrawal.
+//! * ([`DIGEST`], digest, owner, name): day and number of the table's newest version with this
+//!   digest.
 
 pub mod query;
 

@@ -1,4 +1,4 @@
-//! What a disclosure shows.
+//! The information that a disclosure reveals.
 
 use precinto_protocol::{
     commitment::{Disclosure, Record, RecordType, Secret},
@@ -25,7 +25,7 @@ fn chosen_fields_are_shown_and_no_others() {
 }
 
 #[test]
-fn what_is_not_there_cannot_be_chosen() {
+fn a_missing_field_cannot_be_disclosed() {
     let refused = |pointers: &[&str]| {
         let error = record(CONTROL).disclose(&secret(), pointers).unwrap_err();
         error.0.into_iter().map(|it| (it.pointer, it.unfit.code())).collect::<Vec<_>>()
@@ -56,12 +56,12 @@ fn every_size_of_record_can_be_shown_whole() {
         assert_eq!(disclosure.fields.len(), count as usize);
         assert_eq!(disclosure.leaves, count.next_power_of_two());
         assert_eq!(disclosure.verify(&record.commit(&secret())), Ok(()));
-        // Beside all leaves of a tree there is nothing else.
+        // A disclosure of all leaves needs no sibling hashes.
         assert_eq!(disclosure.hashes.is_empty(), count.is_power_of_two());
     }
 }
 
-/// Otherwise whoever is shown one field could tell how many there are.
+/// Recognizable padding would reveal the number of fields to the recipient of a disclosure.
 #[test]
 fn padding_differs_from_leaf_to_leaf_and_record_to_record() {
     let beside = |secret| record("[0,1,2,3,4]").disclose(secret, &["/4"]).unwrap().hashes;

@@ -1,4 +1,4 @@
-//! Documents that can be committed to, and what is said of others.
+//! Valid documents, and the validation errors of invalid ones.
 
 use precinto_protocol::commitment::{
     Field, MAX_DEPTH, MAX_FIELDS, MAX_PROBLEMS, MAX_RECORD_BYTES, MAX_TEXT_BYTES, Record,
@@ -11,7 +11,7 @@ fn field(pointer: &str, value: Value) -> Field {
     Field { pointer: pointer.into(), value }
 }
 
-/// Codes of what is wrong with these fields.
+/// Returns the codes of the validation errors of these fields.
 fn refused(fields: Vec<Field>) -> Vec<&'static str> {
     let error = Record::new(RecordType::Aeo, schema(), fields).unwrap_err();
     error.0.iter().map(|problem| problem.unfit.code()).collect()
@@ -46,7 +46,7 @@ fn every_field_is_found_at_its_pointer() {
 }
 
 #[test]
-fn everything_that_is_wrong_is_told_at_once() {
+fn all_validation_errors_are_reported_together() {
     let document = r#"{ "value": 12.5, "weight": 1e3, "value": 3, "goods": [{ "id": 9007199254740992 }],
         "name": "\ud800", "a": { "x": 1 }, "a": { "y": 1 }, "\udc00": 1 }"#;
     let found = [
@@ -62,7 +62,7 @@ fn everything_that_is_wrong_is_told_at_once() {
 }
 
 #[test]
-fn a_message_says_where_and_what_to_do_and_steers_no_terminal() {
+fn a_message_has_a_pointer_and_a_hint_and_no_control_characters() {
     let error = Record::read(RecordType::Aeo, schema(), r#"{"a\u001b[2J": 1.0}"#).unwrap_err();
     let text = error.to_string();
     assert_eq!(
@@ -72,7 +72,7 @@ fn a_message_says_where_and_what_to_do_and_steers_no_terminal() {
 }
 
 #[test]
-fn what_is_too_large_is_refused_before_it_is_read() {
+fn oversized_input_is_refused_early() {
     let large = "[".repeat(MAX_RECORD_BYTES + 1);
     assert_eq!(problems(&large), [(String::new(), "large")]);
     let many = format!("[{}0]", "0,".repeat(MAX_FIELDS));
@@ -90,7 +90,8 @@ fn hostile_documents_end_in_a_refusal() {
     assert_eq!(problems(&nested(MAX_DEPTH + 1)), [("/0".repeat(MAX_DEPTH + 1), "deep")]);
     assert_eq!(problems(&nested(MAX_RECORD_BYTES / 2)).len(), 1);
     assert_eq!(problems(&"[".repeat(MAX_RECORD_BYTES)).len(), 1);
-    // Each of many fields under a long name would have a pointer as long.
+    // Parsing must stop at an overlong name, or each field below it would copy the name into its
+    // pointer.
     let fields = vec!["0"; 60_000].join(",");
     let long = format!("{{\"{}\":[{fields}]}}", "a".repeat(3_000_000));
     assert_eq!(problems(&long).len(), 1);
@@ -100,7 +101,7 @@ fn hostile_documents_end_in_a_refusal() {
 }
 
 #[test]
-fn fields_that_no_document_has_together() {
+fn impossible_sets_of_fields_are_refused() {
     let text = |text: &str| Value::Text(text.into());
     assert_eq!(refused(vec![]), ["empty"]);
     assert_eq!(refused(vec![field("/a", Value::Null), field("/a", text("x"))]), ["repeated"]);

@@ -1,4 +1,4 @@
-//! Disclosures that show nothing.
+//! Forged disclosures, which verification must refuse.
 
 use precinto_protocol::{
     commitment::{Disclosure, Field, RecordType, Value},
@@ -11,17 +11,17 @@ use crate::samples::{CONTROL, record, secret};
 /// A disclosure that must be refused.
 pub(crate) struct Forgery {
     pub(crate) why: &'static str,
-    /// What it would have to be of.
+    /// The commitment against which the forgery is verified.
     pub(crate) commitment: Hash,
     pub(crate) bytes: Vec<u8>,
-    /// Why it is refused.
+    /// The expected error code.
     pub(crate) code: &'static str,
 }
 
-/// What is changed, why that is refused, and the change.
+/// A description, the expected error code, and the function that alters a disclosure.
 type Change = (&'static str, &'static str, fn(&mut Disclosure));
 
-/// What can be done to a disclosure of four fields, `/finding` and `/goods/0/declared` among them.
+/// Alterations of a disclosure of four fields, which include `/finding` and `/goods/0/declared`.
 const CHANGES: &[Change] = &[
     ("another value", "wrong-commitment", |it| {
         it.fields[0].field.value = Value::Text("conforming".into());
@@ -65,7 +65,7 @@ const CHANGES: &[Change] = &[
     }),
 ];
 
-/// The disclosure that is changed.
+/// Returns the valid disclosure from which the forgeries are derived.
 pub(crate) fn disclosure() -> Disclosure {
     let chosen = ["/finding", "/goods/0/declared", "/goods/0/found", "/seized"];
     record(CONTROL).disclose(&secret(), &chosen).unwrap()
@@ -110,12 +110,12 @@ pub(crate) fn forgeries() -> Vec<Forgery> {
     forgeries
 }
 
-/// The lowest two leaves joined, in a tree of half the height: as if their node were a leaf.
+/// Forges a disclosure that presents the parent of two leaves as a leaf of a smaller tree.
 fn node_as_leaf() -> Vec<u8> {
     let Disclosure { record_type, schema, leaves, mut fields, hashes } =
         record(CONTROL).disclose(&secret(), &["/finding"]).unwrap();
     let [shown] = &mut fields[..] else { panic!("one field") };
-    // All that a leaf of a field can hold is a pointer and a value.
+    // A leaf holds only a pointer and a value, so the node must be disguised as a field.
     let joined = node_hash(&shown.salt, &hashes[0]);
     shown.index /= 2;
     shown.field =
@@ -133,7 +133,7 @@ fn each_is_refused_for_its_reason() {
 }
 
 #[test]
-fn no_byte_can_be_another() {
+fn every_changed_byte_is_refused() {
     let commitment = record(CONTROL).commit(&secret());
     let bytes = disclosure().encode();
     Disclosure::decode(&bytes).unwrap().verify(&commitment).unwrap();

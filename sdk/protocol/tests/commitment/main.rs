@@ -1,12 +1,12 @@
-//! Commitments of records: what can be committed to, what a disclosure shows, and what it cannot.
+//! Commitments of records: valid documents, disclosures and forgeries.
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 #![cfg(feature = "json")]
 
 mod disclosures;
 mod documents;
 mod forgeries;
-#[path = "../kept/mod.rs"]
-mod kept;
+#[path = "../golden/mod.rs"]
+mod golden;
 mod properties;
 mod samples;
 mod vectors;

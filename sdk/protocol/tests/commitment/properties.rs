@@ -1,4 +1,4 @@
-//! Any record, any choice of its fields.
+//! Property tests with arbitrary records and selections of fields.
 
 use precinto_protocol::commitment::{Disclosure, Record, RecordType, Secret, Unfit};
 use proptest::prelude::*;
@@ -53,10 +53,10 @@ proptest! {
         prop_assert_eq!(a.fields() == b.fields(), a.commit(&secret) == b.commit(&secret));
     }
 
-    /// Texts near JSON: whatever the reader accepts or refuses, serde_json does too, except for
-    /// what only records refuse.
+    /// On JSON-like texts, the parser agrees with serde_json, apart from the additional rules for
+    /// records.
     #[test]
-    fn no_text_is_taken_for_json_that_is_none(text in r#"([\[\]{},:]|"[a\\"]?"?|-?[01]\.?|true|null| ){0,12}"#) {
+    fn invalid_json_is_never_accepted(text in r#"([\[\]{},:]|"[a\\"]?"?|-?[01]\.?|true|null| ){0,12}"#) {
         let json = serde_json::from_str::<Value>(&text).is_ok();
         match Record::read(RecordType::Document, schema(), &text) {
             Ok(_) => prop_assert!(json),

@@ -22,8 +22,8 @@ pub(crate) const CONTROL: &str = r#"{
   "remarks": []
 }"#;
 
-/// What JSON allows and implementations read differently: names that need escapes, an order of
-/// bytes that is none of UTF-16, the largest integers, texts with control characters.
+/// Valid JSON that implementations may read differently: names that need escapes, names that sort
+/// differently in UTF-8 and UTF-16, the largest integers, and strings with control characters.
 pub(crate) const TRAPS: &str = r#" {
   "": "an empty name", "a/b": 1, "a~b": 2, "~1": 3, "a": { "b": -0 }, "a-b": {}, "A": [ [ ], { } ],
   "～": 9007199254740991, "\ud83d\ude00": -9007199254740991, "😁": "\ud83d\ude00",
@@ -43,7 +43,7 @@ pub(crate) fn record(document: &str) -> Record {
     Record::read(RecordType::ControlResult, schema(), document).unwrap()
 }
 
-/// What is wrong with a document: pointers and codes, in the order of the pointers.
+/// Returns a document's validation errors as (pointer, code), sorted by pointer.
 pub(crate) fn problems(document: &str) -> Vec<(String, &'static str)> {
     let error = Record::read(RecordType::ControlResult, schema(), document).unwrap_err();
     let problem = |it: precinto_protocol::commitment::Problem| (it.pointer, Unfit::code(&it.unfit));

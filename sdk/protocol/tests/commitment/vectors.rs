@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::{
     forgeries::{Forgery, forgeries},
-    kept::assert_kept,
+    golden::assert_golden,
     samples::{CONTROL, TRAPS, problems, record, schema, secret},
 };
 
@@ -23,7 +23,7 @@ fn the_vectors_are_those_of_this_implementation() {
         ("a full tree", "[true, false, null, -1]", &["/1", "/2"]),
     ];
     let records = records.map(|(name, document, chosen)| committed(name, document, chosen));
-    assert_kept(
+    assert_golden(
         "commitment.json",
         &json!({
             "record_type": 1,
@@ -36,7 +36,7 @@ fn the_vectors_are_those_of_this_implementation() {
     );
 }
 
-/// A record with its commitment, and a disclosure of what stands at or within the chosen pointers.
+/// A record with its commitment, and a disclosure of the fields at or below the chosen pointers.
 fn committed(name: &str, document: &str, chosen: &[&str]) -> Value {
     let record = record(document);
     let whole = record.disclose(&secret(), &[""]).unwrap();

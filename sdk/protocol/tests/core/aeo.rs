@@ -1,4 +1,4 @@
-//! Authorizations and what follows from them.
+//! Authorizations, and the results that are derived from them.
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::{
@@ -53,7 +53,7 @@ fn transitions_declarations_and_arrangements_have_the_encoding_of_the_vectors() 
 }
 
 #[test]
-fn an_authorization_stood_as_the_vectors_say() {
+fn statuses_match_the_vectors() {
     let vectors = vectors!("aeo");
     let history = history(&vectors);
     let moments: Vec<_> = history.iter().map(Moment::of).collect();
@@ -74,7 +74,7 @@ fn an_authorization_stood_as_the_vectors_say() {
 }
 
 #[test]
-fn what_is_recorded_alone_decides_once_it_is_settled() {
+fn a_settled_authorization_needs_no_history() {
     let vectors = vectors!("aeo");
     let history = history(&vectors);
     for known in 1..=history.len() {

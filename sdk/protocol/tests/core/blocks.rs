@@ -68,10 +68,10 @@ fn the_largest_block_is_accepted_and_a_byte_more_is_not() {
     let of = |bytes: usize| {
         Block::sign(&BlockContent::new(1, vec![vec![0; bytes]]), place, &leader).encode()
     };
-    // Lengths above 65,535 take five bytes, whatever they are: one try tells how much is around.
-    let around = of(100_000).len() - 100_000;
-    let largest = of(MAX_BLOCK_BYTES - around);
+    // Every length above 65,535 takes five bytes, so one trial measures the overhead.
+    let overhead = of(100_000).len() - 100_000;
+    let largest = of(MAX_BLOCK_BYTES - overhead);
     assert_eq!(largest.len(), MAX_BLOCK_BYTES);
     assert!(Block::decode(&largest).is_ok());
-    assert_eq!(Block::decode(&of(MAX_BLOCK_BYTES - around + 1)), Err(BlockError::TooLarge));
+    assert_eq!(Block::decode(&of(MAX_BLOCK_BYTES - overhead + 1)), Err(BlockError::TooLarge));
 }

@@ -1,4 +1,4 @@
-//! Documents and reference tables: the encodings, and what both sides of a hand-over sign.
+//! Documents and reference tables: the encodings, and the signed message of a title transfer.
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::{

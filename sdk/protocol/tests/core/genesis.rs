@@ -27,7 +27,7 @@ fn genesis_names_the_channel_and_gives_the_first_state() {
         let set = SignerSet::of(1, vector["attest_members"].as_u64(), &genesis.nodes);
         assert_eq!(set.digest().to_hex(), vector["digest"]);
     }
-    // What execution adds of its own.
+    // Execution adds its own state to the entries of the genesis.
     let mut entries = genesis.entries();
     entries.insert(SystemKey::time(), cbor::encode(&genesis.created_ms));
 
@@ -55,7 +55,7 @@ fn a_retired_node_says_when_and_its_signature_no_longer_counts() {
 }
 
 #[test]
-fn who_enrols_a_key_shows_that_he_holds_it() {
+fn enrolment_includes_a_proof_of_possession() {
     let vectors = vectors!("genesis");
     let vector = &vectors["possession"];
     let verify = |key: &[u8; 32], message: &Hash, signature: &Value| {

@@ -34,7 +34,8 @@ macro_rules! vectors {
 }
 pub(crate) use vectors;
 
-/// A list that is not empty: a misspelt name checks nothing, and must not pass.
+/// Returns a list of vectors. Panics if the list is missing or empty, so that a misspelt name
+/// cannot pass without checking anything.
 fn list(value: &Value) -> &[Value] {
     let list = value.as_array().unwrap();
     assert!(!list.is_empty());

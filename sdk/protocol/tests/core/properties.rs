@@ -1,4 +1,4 @@
-//! What holds for every value and all bytes.
+//! Property tests of the encodings, with arbitrary values and bytes.
 
 use std::fmt::Debug;
 
@@ -18,7 +18,8 @@ use crate::strategies::{
     Change, block_leaves, blocks, changes, geneses, leader, outcome_leaves, signed,
 };
 
-/// Decodes `bytes` as everything: nothing panics, and what is accepted has this one encoding.
+/// Decodes `bytes` in every format. No decoder may panic, and an accepted value must re-encode to
+/// the same bytes.
 fn decode_as_everything(bytes: &[u8]) {
     fn accepted<T, E>(bytes: &[u8], decoded: Result<T, E>, encode: impl Fn(&T) -> Vec<u8>) {
         if let Ok(value) = decoded {
@@ -42,7 +43,7 @@ where
     Ok(())
 }
 
-/// Which of the leaf kinds `bytes` can be decoded as.
+/// Returns, for each kind of leaf, whether `bytes` decode as that kind.
 fn kinds(bytes: &[u8]) -> [bool; 3] {
     [
         Statement::decode(bytes).is_ok(),
@@ -114,7 +115,7 @@ proptest! {
         for (kind, leaf) in leaves.iter().enumerate() {
             let itself = [0, 1, 2].map(|other| other == kind);
             prop_assert_eq!(kinds(leaf), itself);
-            // Nor does one changed byte make it one.
+            // Changing one byte never turns a leaf into another kind of leaf.
             let changed = kinds(&change.of(leaf));
             prop_assert!(changed == itself || changed == [false; 3]);
         }

@@ -1,4 +1,4 @@
-//! Who reads the records of others: what is notarized, and what each owner is told.
+//! Access reports: the notarized root, and the list that each owner receives.
 
 use std::collections::BTreeMap;
 

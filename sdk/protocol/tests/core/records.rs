@@ -1,4 +1,4 @@
-//! Notarized records: what calls state, and versions.
+//! Notarized records: the arguments of calls, and versions.
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::{

@@ -1,4 +1,5 @@
-//! The strict rule: what lax verifiers accept is refused, what only over-strict ones refuse is not.
+//! Strict Ed25519 verification, on edge cases that lax verifiers wrongly accept or over-strict
+//! verifiers wrongly refuse.
 
 use precinto_protocol::keys::PublicKey;
 use serde_json::Value;

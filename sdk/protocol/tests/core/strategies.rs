@@ -1,4 +1,4 @@
-//! Arbitrary values of the core formats, and what may happen to their bytes.
+//! Arbitrary values of the core formats, and arbitrary corruptions of their encodings.
 
 use std::collections::BTreeMap;
 
@@ -52,7 +52,7 @@ pub(crate) fn calls() -> impl Strategy<Value = Call> {
         })
 }
 
-/// A transaction that everybody concerned has signed, and their keys.
+/// A transaction that its author and endorsers have signed, with their keys.
 #[derive(Debug)]
 pub(crate) struct Signed {
     pub(crate) transaction: Transaction,
@@ -74,7 +74,8 @@ impl Signed {
         Signed { transaction: Transaction { statement, endorsements }, keys }
     }
 
-    /// Whether everybody whom `transaction` names is one of the signers and signed it.
+    /// Whether the author and all endorsers of `transaction` have one of these keys and a valid
+    /// signature.
     pub(crate) fn authenticates(&self, transaction: &Transaction) -> bool {
         let statement = &transaction.statement;
         let digest = endorsement_digest(&statement.id(), statement.call().contract_version);
@@ -228,7 +229,7 @@ pub(crate) fn geneses() -> impl Strategy<Value = Genesis> {
         })
 }
 
-/// What an attacker may do to bytes on their way.
+/// A corruption of bytes in transit.
 #[derive(Debug, Clone)]
 pub(crate) enum Change {
     Flip(sample::Index, u8),
@@ -237,7 +238,7 @@ pub(crate) enum Change {
 }
 
 impl Change {
-    /// The changed bytes: never the same.
+    /// Returns the corrupted bytes, which always differ from the input.
     pub(crate) fn of(&self, bytes: &[u8]) -> Vec<u8> {
         let mut changed = bytes.to_vec();
         match self {

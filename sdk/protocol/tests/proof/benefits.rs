@@ -21,7 +21,7 @@ use precinto_protocol::{
 use serde_json::{Value, json};
 
 use crate::{
-    kept::assert_kept,
+    golden::assert_golden,
     vectors::trusted,
     world::{AEO, START_MS, World, of_operator, operator},
 };
@@ -168,7 +168,7 @@ pub(crate) fn world() -> World {
     for (member, target, mode, from, until) in [
         ("br-rfb", "valid", AliasMode::Receiver, 18, Some(20)),
         ("uy-dna", "silent", AliasMode::Common, 19, None),
-        // These lead no party to an authorization of uy-dna.
+        // These aliases resolve to no authorization of uy-dna, for any party.
         ("cl-sna", "valid", AliasMode::Sender, 1, None),
         ("mx-anam", "brief", AliasMode::Receiver, 1, None),
     ] {
@@ -225,7 +225,7 @@ fn a_refusal_of_the_authorizations_own_type_or_role_is_no_older_than_its_terms()
     };
     assert_eq!([since("m/open", ""), since("m/south", "")], [Some(day(10)); 2]);
     assert_eq!(since("m/open", "effective=9"), None);
-    // An arrangement has refused a type or role that the question names from its start.
+    // If the query names the type or role, the refusal dates from the start of the arrangement.
     assert_eq!([since("m/open", "role=broker"), since("m/south", "type=AEOC")], [Some(day(2)); 2]);
 }
 
@@ -264,7 +264,7 @@ fn proofs_decide_benefits_with_every_reason() {
     }
     assert_eq!(reasons.len(), BenefitReason::ALL.len());
     let trust = trusted(&Trust::in_genesis(&world.genesis));
-    assert_kept("benefit.json", &json!({ "trust": trust, "proofs": proofs }));
+    assert_golden("benefit.json", &json!({ "trust": trust, "proofs": proofs }));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! What a bundle proves.
+//! Valid bundles, and the facts that they prove.
 
 use precinto_protocol::{
     aeo::{self, AsOf, DAY_MS, Standing, standing::Recorded},
@@ -16,7 +16,7 @@ fn accepted(world: &World, bundle: &ProofBundle) -> Proven {
     read.verify(&Trust::in_genesis(&world.genesis)).unwrap()
 }
 
-/// How the operator's only authorization stood, by what the claim shows.
+/// Returns the status of the operator's only authorization, according to the claim.
 fn stood(claim: &Claim, as_of: AsOf) -> Option<Standing> {
     let Claim::Listing(listing) = claim else { panic!("no listing") };
     let [record] = listing.records() else { return None };
@@ -29,7 +29,7 @@ fn stood(claim: &Claim, as_of: AsOf) -> Option<Standing> {
 }
 
 #[test]
-fn a_history_tells_the_present_and_every_past() {
+fn a_history_proves_the_status_at_every_time() {
     let world = World::with_operators();
     let bundle = world.bundle(&[1, 2, 3], vec![world.operator("revoked")]);
     let proven = accepted(&world, &bundle);
@@ -45,7 +45,7 @@ fn a_history_tells_the_present_and_every_past() {
 }
 
 #[test]
-fn that_there_is_nothing_is_proven_too() {
+fn absence_is_proven() {
     let world = World::with_operators();
     let bundle = world.bundle(&[1, 2, 3], vec![world.operator("unknown")]);
     accepted(&world, &bundle);
@@ -86,7 +86,7 @@ fn new_signers_count_when_the_old_ones_sealed_them() {
 }
 
 #[test]
-fn a_verifier_demands_as_many_members_as_he_likes() {
+fn a_verifier_chooses_the_required_number_of_members() {
     let world = World::with_operators();
     let verify = |nodes: &[u64], members| {
         let trust = Trust { members, ..Trust::in_genesis(&world.genesis) };
@@ -100,7 +100,7 @@ fn a_verifier_demands_as_many_members_as_he_likes() {
 }
 
 #[test]
-fn whoever_demands_more_members_demands_them_of_every_change_of_the_signers() {
+fn the_required_number_of_members_applies_to_every_seal() {
     let mut world = World::with_operators();
     world.replace(5, 6, &[1, 2, 3, 4]);
     world.replace(1, 7, &[2, 3, 6]);
@@ -113,7 +113,7 @@ fn whoever_demands_more_members_demands_them_of_every_change_of_the_signers() {
 }
 
 #[test]
-fn what_is_known_already_cannot_be_contradicted() {
+fn a_proof_cannot_contradict_the_pin() {
     let mut world = World::with_operators();
     let before = world.clone();
     world.replace(5, 6, &[1, 2, 3]);

@@ -15,8 +15,8 @@ use serde_json::{Map, Value, json};
 
 use crate::{
     former,
+    golden::assert_golden,
     governance::{History, bundle, genesis, pin_of, trust},
-    kept::assert_kept,
     vectors::trusted,
     world::{World, attestation_key},
 };
@@ -207,7 +207,7 @@ fn proofs_and_receipts_verify_at_any_age() {
         "trusts": trusts, "bundles": of_bundles, "receipts": of_receipts, "former": former::vectors(),
         "genesis_of_version_3": Base64::encode_string(&cbor::encode(&version_3().genesis)),
     });
-    assert_kept("chain.json", &vectors);
+    assert_golden("chain.json", &vectors);
 }
 
 #[test]

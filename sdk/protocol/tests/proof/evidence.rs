@@ -1,4 +1,4 @@
-//! Whom evidence convicts, and whom not.
+//! Evidence proves misconduct by a malicious node, and never by an honest one.
 
 use base64ct::{Base64, Encoding};
 use minicbor::bytes::{ByteArray, ByteVec};
@@ -21,22 +21,22 @@ use precinto_protocol::{
 use serde_json::json;
 
 use crate::{
-    kept::assert_kept,
+    golden::assert_golden,
     world::{World, attestation_key, key, officer},
 };
 
 const ACCUSED: NodeId = 2;
 
 /// The channel, and a log of three leaves.
-struct Court {
+struct Fixture {
     channel: Hash,
     nodes: Vec<Node>,
 }
 
-impl Court {
-    fn new() -> Court {
+impl Fixture {
+    fn new() -> Fixture {
         let genesis = World::new().genesis;
-        Court { channel: genesis.hash(), nodes: genesis.nodes }
+        Fixture { channel: genesis.hash(), nodes: genesis.nodes }
     }
 
     /// The true checkpoint.
@@ -77,7 +77,7 @@ impl Court {
     /// An item that names the officer as its author, who did not sign it.
     fn forged(&self) -> Vec<u8> {
         let mut item = self.item(self.channel, &officer()).encode();
-        // Behind the statement, which ends in its signature, comes the empty list of endorsements.
+        // The last byte is the empty list of endorsements; the byte before it ends the signature.
         let last = item.len() - 2;
         item[last] ^= 1;
         item
@@ -89,21 +89,22 @@ impl Court {
         by_checkpoints(Misconduct::TwoHistories { first, second, path: self.path(2, 3) })
     }
 
-    /// That the log of `new` leaves begins with that of `old` leaves.
+    /// Returns the consistency path from the log of `old` leaves to the log of `new` leaves.
     fn path(&self, old: u64, new: u64) -> Vec<Hash> {
         let leaf = |level, index: u64| (level == 0).then(|| leaf_hash(&[index as u8]));
         let proof = consistency_proof(old, new, leaf).unwrap();
         consistency_path(old, &self.history(old).root, &proof)
     }
 
-    /// The accused signed `told`, others the true history of this size.
-    fn outvoted(&self, told: Checkpoint, size: u64, others: &[NodeId]) -> Evidence {
+    /// Creates evidence in which the accused signed `claimed`, and `others` signed the true log of
+    /// `size` leaves.
+    fn outvoted(&self, claimed: Checkpoint, size: u64, others: &[NodeId]) -> Evidence {
         let other = self.history(size);
         let cosignatures = others.iter().map(|node| Cosignature::from(&signed(*node, other)));
         by_checkpoints(Misconduct::Outvoted {
-            checkpoint: signed(ACCUSED, told),
+            checkpoint: signed(ACCUSED, claimed),
             other,
-            path: if size == told.size { Vec::new() } else { self.path(told.size, size) },
+            path: if size == claimed.size { Vec::new() } else { self.path(claimed.size, size) },
             cosignatures: cosignatures.collect(),
         })
     }
@@ -121,7 +122,7 @@ impl Court {
         by_blocks(Misconduct::TwoBlocks { first, second })
     }
 
-    /// One of each kind, in every form.
+    /// Returns valid evidence for every kind and variant of misconduct.
     fn guilty(&self) -> Vec<Evidence> {
         let mut same_size = self.two_histories(self.history(2), self.false_history(2));
         if let Misconduct::TwoHistories { path, .. } = &mut same_size.misconduct {
@@ -140,7 +141,7 @@ impl Court {
         ]
     }
 
-    /// What an honest node may have signed, as if it were evidence.
+    /// Returns invalid evidence, built from messages that an honest node may have signed.
     fn innocent(&self) -> Vec<Evidence> {
         let block = self.block(&[]);
         let origin = Origin { channel: self.channel, epoch: 0 };
@@ -148,7 +149,7 @@ impl Court {
         let later = Block::sign(&BlockContent::new(6, vec![]), place, &identity_key(ACCUSED));
         let good = self.item(self.channel, &officer()).encode();
         vec![
-            // Its log grew; and a path that fails shows nothing.
+            // A growing log is not misconduct, and an invalid path proves nothing.
             self.two_histories(self.history(2), self.history(3)),
             self.two_histories(self.history(2), self.false_history(3)),
             self.two_histories(self.history(2), self.history(2)),
@@ -157,7 +158,7 @@ impl Court {
             self.two_blocks(&block, &later),
             self.bad_item(good.clone(), None),
             self.bad_item(good, Some(&officer())),
-            // With another's key every signature fails.
+            // A signature that fails under a key other than the author's proves nothing.
             self.bad_item(self.forged(), Some(&key(8))),
             self.outvoted(self.history(2), 2, &[1, 3, 4]),
             self.outvoted(self.history(2), 3, &[1, 3, 4]),
@@ -187,34 +188,34 @@ fn by_blocks(misconduct: Misconduct) -> Evidence {
 }
 
 #[test]
-fn who_lied_is_convicted() {
-    let court = Court::new();
-    for evidence in court.guilty() {
-        assert_eq!(court.verdict(&evidence), Ok(Some(ACCUSED)), "{:?}", evidence.misconduct);
+fn valid_evidence_identifies_the_malicious_node() {
+    let fixture = Fixture::new();
+    for evidence in fixture.guilty() {
+        assert_eq!(fixture.verdict(&evidence), Ok(Some(ACCUSED)), "{:?}", evidence.misconduct);
     }
 }
 
 #[test]
 fn a_node_that_the_verifier_does_not_know_is_convicted_by_its_key_alone() {
-    let mut court = Court::new();
-    court.nodes.retain(|node| node.id != ACCUSED);
-    let evidence = court.guilty();
-    assert_eq!(court.verdict(&evidence[0]), Ok(None));
-    court.nodes[0].attestation_key = evidence[0].key;
-    assert_eq!(court.verdict(&evidence[0]), Err(ProofError::UnknownSigner(ACCUSED)));
+    let mut fixture = Fixture::new();
+    fixture.nodes.retain(|node| node.id != ACCUSED);
+    let evidence = fixture.guilty();
+    assert_eq!(fixture.verdict(&evidence[0]), Ok(None));
+    fixture.nodes[0].attestation_key = evidence[0].key;
+    assert_eq!(fixture.verdict(&evidence[0]), Err(ProofError::UnknownSigner(ACCUSED)));
 }
 
 #[test]
 fn every_changed_byte_is_refused() {
-    let court = Court::new();
-    for evidence in court.guilty() {
+    let fixture = Fixture::new();
+    for evidence in fixture.guilty() {
         let file = evidence.encode();
         for at in 0..file.len() {
             let mut changed = file.clone();
             changed[at] ^= 1;
             assert!(Evidence::decode(&changed).is_err(), "byte {at} of the file");
         }
-        // Whoever changes it can make the file's hash fit.
+        // A forger can recompute the file's hash, so also test changes to the body.
         let body = cbor::encode(&evidence);
         for at in 0..body.len() {
             let mut changed = body.clone();
@@ -222,7 +223,7 @@ fn every_changed_byte_is_refused() {
             let digest = tagged("precinto/evidence", &[&changed]);
             let file = cbor::encode(&("precinto/evidence/1", ByteVec::from(changed), digest));
             let verdict = Evidence::decode(&file)
-                .and_then(|it| it.verify(&court.channel, &court.nodes).map(|_| ()));
+                .and_then(|it| it.verify(&fixture.channel, &fixture.nodes).map(|_| ()));
             assert!(verdict.is_err(), "byte {at} of {:?}", evidence.misconduct);
         }
     }
@@ -230,66 +231,66 @@ fn every_changed_byte_is_refused() {
 
 #[test]
 fn a_bad_item_is_evidence_in_every_known_protocol_version() {
-    let court = Court::new();
+    let fixture = Fixture::new();
     let verdict = |version| {
         let content = BlockContent { version, ..BlockContent::new(5, vec![vec![1, 2, 3]]) };
-        let block = ByteVec::from(court.block_of(&content).encode());
+        let block = ByteVec::from(fixture.block_of(&content).encode());
         let evidence = by_blocks(Misconduct::BadItem { block, item: 0, author: None });
-        evidence.verify(&court.channel, &court.nodes).map(|node| node.map(|it| it.id))
+        evidence.verify(&fixture.channel, &fixture.nodes).map(|node| node.map(|it| it.id))
     };
     assert_eq!(verdict(GOVERNED_VERSION), Ok(Some(ACCUSED)));
     assert!(matches!(verdict(NEWEST_VERSION + 1), Err(ProofError::Mismatch(_))));
 }
 
 #[test]
-fn the_honest_are_not_convicted() {
-    let court = Court::new();
-    for evidence in court.innocent() {
-        let verdict = court.verdict(&evidence);
+fn evidence_against_an_honest_node_is_refused() {
+    let fixture = Fixture::new();
+    for evidence in fixture.innocent() {
+        let verdict = fixture.verdict(&evidence);
         assert!(matches!(verdict, Err(ProofError::Innocent(_))), "{verdict:?} of {evidence:?}");
     }
 }
 
 #[test]
 fn the_vectors_of_evidence_are_those_of_this_implementation() {
-    let court = Court::new();
+    let fixture = Fixture::new();
     let node = |node: &Node| json!({ "node": node.id, "member": node.member, "identity_key": hex::encode(node.identity_key), "attestation_key": hex::encode(node.attestation_key) });
     let file = |evidence: &Evidence| Base64::encode_string(&evidence.encode());
     let guilty = |it: &Evidence| json!({ "node": it.node, "misconduct": it.misconduct.code(), "evidence": file(it) });
     let vectors = json!({
-        "channel": court.channel.to_hex(),
-        "nodes": court.nodes.iter().map(node).collect::<Vec<_>>(),
-        "convicted": court.guilty().iter().map(guilty).collect::<Vec<_>>(),
-        "refused": court.innocent().iter().map(file).collect::<Vec<_>>(),
+        "channel": fixture.channel.to_hex(),
+        "nodes": fixture.nodes.iter().map(node).collect::<Vec<_>>(),
+        "convicted": fixture.guilty().iter().map(guilty).collect::<Vec<_>>(),
+        "refused": fixture.innocent().iter().map(file).collect::<Vec<_>>(),
     });
-    assert_kept("evidence.json", &vectors);
+    assert_golden("evidence.json", &vectors);
 }
 
 #[test]
 fn nobody_is_convicted_by_others_signatures_or_by_a_minority() {
-    let court = Court::new();
-    let told = court.false_history(2);
+    let fixture = Fixture::new();
+    let claimed = fixture.false_history(2);
     let too_few = ProofError::TooFewMembers { found: 2, needed: 3 };
-    assert_eq!(court.verdict(&court.outvoted(told, 2, &[1, 3])), Err(too_few));
-    let one_member_twice = court.outvoted(told, 2, &[1, 4, 5]);
-    assert_eq!(court.verdict(&one_member_twice), Err(ProofError::RepeatedSigner));
+    assert_eq!(fixture.verdict(&fixture.outvoted(claimed, 2, &[1, 3])), Err(too_few));
+    let one_member_twice = fixture.outvoted(claimed, 2, &[1, 4, 5]);
+    assert_eq!(fixture.verdict(&one_member_twice), Err(ProofError::RepeatedSigner));
 
-    let mut of_two_nodes = court.guilty().swap_remove(0);
+    let mut of_two_nodes = fixture.guilty().swap_remove(0);
     let Misconduct::TwoHistories { second, .. } = &mut of_two_nodes.misconduct else { panic!() };
     *second = signed(1, second.checkpoint);
-    assert_eq!(court.verdict(&of_two_nodes), Err(ProofError::BadSignature(ACCUSED)));
-    let mut elsewhere = Court::new();
+    assert_eq!(fixture.verdict(&of_two_nodes), Err(ProofError::BadSignature(ACCUSED)));
+    let mut elsewhere = Fixture::new();
     elsewhere.channel = Hash([8; 32]);
-    for evidence in court.guilty() {
-        let refused = Err(ProofError::WrongChannel(court.channel));
+    for evidence in fixture.guilty() {
+        let refused = Err(ProofError::WrongChannel(fixture.channel));
         assert_eq!(elsewhere.verdict(&evidence), refused);
     }
 }
 
 #[test]
 fn evidence_and_proofs_are_told_apart() {
-    let court = Court::new();
-    let evidence = court.guilty().swap_remove(0).encode();
+    let fixture = Fixture::new();
+    let evidence = fixture.guilty().swap_remove(0).encode();
     assert_eq!(ProofBundle::decode(&evidence), Err(ProofError::UnknownFormat));
     let bundle = World::with_operators().bundle(&[1, 2, 3], vec![]).encode();
     assert_eq!(Evidence::decode(&bundle), Err(ProofError::UnknownFormat));

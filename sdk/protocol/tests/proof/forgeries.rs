@@ -1,4 +1,4 @@
-//! What must be refused.
+//! Forged bundles, which verification must refuse.
 
 use curve25519_dalek::{constants::EIGHT_TORSION, edwards::EdwardsPoint, scalar::Scalar};
 use minicbor::bytes::ByteVec;
@@ -18,14 +18,14 @@ use sha2::{Digest, Sha512};
 
 use crate::world::{MEMBERS, World, history, key, node};
 
-/// A bundle that proves nothing.
+/// A forged bundle with its description.
 pub(crate) struct Forgery {
     pub(crate) why: &'static str,
     pub(crate) bundle: Vec<u8>,
     pub(crate) trust: Trust,
 }
 
-/// An honest bundle with one thing changed.
+/// Creates forgeries, each by making one change to a valid bundle.
 struct Forger {
     world: World,
     claims: Vec<Claim>,
@@ -107,7 +107,7 @@ fn disclosures(forger: &mut Forger) {
     });
 }
 
-/// Every kind of lie, for all implementations: also in the test vectors.
+/// Returns every kind of forgery. The test vectors include them for the other implementations.
 pub(crate) fn forgeries() -> Vec<Forgery> {
     let mut world = World::with_operators();
     world.replace(5, 6, &[1, 2, 3]);
@@ -365,9 +365,9 @@ fn every_forgery_is_refused() {
     }
 }
 
-/// Whoever changes a byte can also compute the file's digest anew. What is accepted then is another
-/// true statement: that another operator, for which the same proof holds, has no authorization
-/// either.
+/// The test recomputes the file's digest after each change, as a forger could. A changed file may
+/// be accepted only if it is still true: the same proof of absence can also hold for another
+/// operator.
 #[test]
 fn every_changed_byte_is_refused() {
     let mut world = World::with_operators();

@@ -16,7 +16,7 @@ use precinto_protocol::{
 use serde_json::{Value, json};
 
 use crate::{
-    kept::assert_kept,
+    golden::assert_golden,
     vectors::{transaction, trusted},
     world::{self, World, attestation_key, key, node},
 };
@@ -268,5 +268,5 @@ fn proofs_follow_changes_of_members_root_keys_and_epoch() {
         "accepted": accepted(&history),
         "refused": refused(&history),
     });
-    assert_kept("governance.json", &vectors);
+    assert_golden("governance.json", &vectors);
 }

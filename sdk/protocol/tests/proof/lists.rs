@@ -26,7 +26,7 @@ use serde_json::{Value, json};
 use crate::{
     benefits::{self, day, key},
     former,
-    kept::assert_kept,
+    golden::assert_golden,
     vectors::trusted,
     world::{AEO, World, genesis, of_operator, operator},
 };
@@ -34,8 +34,12 @@ use crate::{
 const KEY: [u8; 32] = [7; 32];
 const RUT: &str = "uy-rut 217770250014";
 
-/// The entry; the match; the subjects, each a test operator or an identifier, and perhaps `only`
-/// after `=`; and the expected reason, number, tie, and tie without the key.
+/// A test row, with these elements:
+/// 1. The entry.
+/// 2. The kind of match.
+/// 3. The subjects (test operators or identifiers), optionally followed by `=` and the value of
+///    `only`.
+/// 4. The expected reason, number, tie, and tie without the lookup key.
 type Case = (&'static str, &'static str, &'static str, &'static str);
 
 /// Rows about the ledger of day 30.
@@ -61,7 +65,7 @@ const LATE: &[Case] = &[
     ("Then the latest", "name", "renewed", "revoked UY-A"),
 ];
 
-/// Rows that a holder changed. Their tags fit their identifiers.
+/// Rows that the file's holder has altered. Their tags still match their identifiers.
 #[rustfmt::skip]
 const FORGED: &[Case] = &[
     ("214033020011", "identifier", RUT, "due UY-RUT"),
@@ -338,7 +342,7 @@ fn lists_have_the_results_of_the_vectors() {
         "trust": trusted(&Trust::in_genesis(&world.genesis)), "lookup_key": hex::encode(KEY),
         "accepted": good(&world), "refused": bad(&world), "spellings": spellings,
     });
-    assert_kept("list.json", &vectors);
+    assert_golden("list.json", &vectors);
 }
 
 #[test]

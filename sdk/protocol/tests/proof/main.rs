@@ -1,5 +1,4 @@
-//! Proof bundles of a small ledger, and evidence against its nodes: what they prove, and what is
-//! refused.
+//! Valid and forged proof bundles of a small ledger, and evidence against its nodes.
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 #![cfg(feature = "signatures")]
 
@@ -9,9 +8,9 @@ mod chain;
 mod evidence;
 mod forgeries;
 mod former;
+#[path = "../golden/mod.rs"]
+mod golden;
 mod governance;
-#[path = "../kept/mod.rs"]
-mod kept;
 mod lists;
 mod questions;
 mod records;

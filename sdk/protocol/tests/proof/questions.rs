@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 
 use crate::{
     benefits::{self, day, key},
-    kept::assert_kept,
+    golden::assert_golden,
     vectors::trusted,
     world::{AEO, World, of_operator, operator},
 };
@@ -287,7 +287,7 @@ fn a_file_gives_the_answer_to_its_question() {
     trust["contracts"]["aeo-details"] = DETAILS.into();
     let key = hex::encode(KEY);
     let list = list(&world, &verifier);
-    assert_kept(
+    assert_golden(
         "question.json",
         &json!({ "trust": trust, "lookup_key": key, "accepted": accepted, "refused": refused, "list": list }),
     );

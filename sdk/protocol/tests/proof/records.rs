@@ -1,4 +1,4 @@
-//! Notarized records, and fields of them that a bundle shows.
+//! Proofs of notarized records, with disclosed fields.
 
 use precinto_protocol::{
     aeo::{DAY_MS, Date},
@@ -44,7 +44,7 @@ fn key(kind: &[u8]) -> StateKey {
 }
 
 impl World {
-    /// With a control result that was corrected, and then withdrawn.
+    /// Creates a ledger with a control result that was corrected, and then withdrawn.
     pub(crate) fn with_control_result() -> World {
         let mut world = World::with_operators();
         world.notarize("notarize", 1, None);
@@ -97,7 +97,7 @@ impl World {
     }
 }
 
-/// The number of the version that fields are proven to be of.
+/// Verifies the bundle, and returns the number of the version to which the disclosed fields belong.
 fn proven(world: &World, bundle: &ProofBundle) -> Result<u32, ProofError> {
     let read = ProofBundle::decode(&bundle.encode())?;
     assert_eq!(read, *bundle);

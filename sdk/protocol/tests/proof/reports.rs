@@ -1,6 +1,7 @@
-//! Sets of proofs that were saved during random changes: `schemas/vectors/report.json`. A report
-//! must mark exactly the answers that a new proof would change, if it were made together with the
-//! set's newest file about that operator.
+//! Sets of proofs that were saved during random changes: `schemas/vectors/report.json`.
+//!
+//! A report must mark exactly the outdated results. A result is outdated if a proof from the time
+//! of the set's newest file about that operator would give a different one.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +22,7 @@ use serde_json::{Value, json};
 
 use crate::{
     benefits::{self, day, key},
-    kept::assert_kept,
+    golden::assert_golden,
     vectors::trusted,
     withholdings,
     world::{AEO, World, operator},
@@ -183,7 +184,7 @@ fn newer_files_change_some_answers_of_each_kind() {
             let marks: Vec<_> = names.iter().zip(&answers).map(is_overtaken).collect();
             marks.iter().for_each(|it| *counts.entry((*kind as u8, *it)).or_insert(0) += 1);
             files.push(json!({
-                // The names are in another order than the times.
+                // The file names deliberately do not sort in time order.
                 "name": format!("{}-{at}.precinto", at * 7 % 5), "file": Base64::encode_string(&file),
                 "cut_off": as_of.recorded_ms < world.now_ms(), "overtaken": marks,
             }));
@@ -193,5 +194,5 @@ fn newer_files_change_some_answers_of_each_kind() {
     sets.push(alias_after_an_absence(world.clone()));
     assert_eq!(counts.len(), 8, "each kind is both marked and unmarked: {counts:?}");
     let trust = trusted(&Trust::in_genesis(&world.genesis));
-    assert_kept("report.json", &json!({ "trust": trust, "sets": sets }));
+    assert_golden("report.json", &json!({ "trust": trust, "sets": sets }));
 }

@@ -17,14 +17,14 @@ use serde_json::{Value, json};
 
 use crate::{
     forgeries::{Forgery, forgeries},
-    kept::assert_kept,
+    golden::assert_golden,
     records::CONTROL_RESULTS,
     world::{AEO, START_MS, World},
 };
 
 #[test]
 fn the_vectors_are_those_of_this_implementation() {
-    assert_kept("proof.json", &json!({ "accepted": good(), "refused": bad() }));
+    assert_golden("proof.json", &json!({ "accepted": good(), "refused": bad() }));
 }
 
 fn good() -> Vec<Value> {
@@ -107,7 +107,7 @@ fn accepted(world: &World, name: &str, nodes: &[u64], claims: Vec<Claim>) -> Val
     shown(world, name, nodes, world.bundle(nodes, claims))
 }
 
-/// What a bundle proves that these nodes signed.
+/// Returns the vector of a valid bundle that `nodes` signed, with the facts that it proves.
 fn shown(world: &World, name: &str, nodes: &[u64], bundle: ProofBundle) -> Value {
     let trust = Trust::in_genesis(&world.genesis);
     let proven = bundle.verify(&trust).unwrap();
@@ -216,7 +216,7 @@ fn notarized(listing: &Listing) -> Value {
     })
 }
 
-/// The fields that are shown, and of which version.
+/// Returns the disclosed fields, with the version to which they belong.
 fn disclosed(bundle: &ProofBundle) -> Value {
     let Some(version) = bundle.disclosed().unwrap() else { return Value::Null };
     let fields = bundle.disclosure.iter().flat_map(|it| &it.fields);

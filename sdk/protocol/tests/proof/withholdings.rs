@@ -24,7 +24,7 @@ use serde_json::{Value, json};
 
 use crate::{
     benefits::{self, arrangements, day, key, question, row},
-    kept::assert_kept,
+    golden::assert_golden,
     vectors::trusted,
     world::{AEO, World, of_operator, officer, operator},
 };
@@ -347,7 +347,7 @@ fn every_kind_of_proof_shows_a_withholding_at_its_party_alone() {
     let world = world();
     let trust = Trust::in_genesis(&world.genesis);
     let verifier = Verifier::new(trust.clone());
-    assert_kept(
+    assert_golden(
         "withholding.json",
         &json!({
             "trust": trusted(&trust), "proofs": bundles(&world),

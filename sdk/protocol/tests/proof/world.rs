@@ -1,4 +1,4 @@
-//! A ledger in a few maps: enough to prove things from.
+//! A minimal in-memory ledger from which tests generate proofs.
 
 use std::{collections::BTreeMap, convert::Infallible};
 
@@ -31,15 +31,16 @@ use precinto_protocol::{
     transaction::{TransactionId, endorsements_digest},
 };
 
-/// 2026-01-01, in milliseconds since 1970.
+/// 2026-01-01, Unix time in milliseconds.
 pub(crate) const START_MS: u64 = 1_767_225_600_000;
 /// Contract `aeo`.
 pub(crate) const AEO: u32 = 2;
-/// The members, each with a node of its number from 1 on; the last one has a second node.
+/// The members. The nth member runs node n, counted from 1; the last member also runs a second
+/// node.
 pub(crate) const MEMBERS: [(&str, &str); 4] =
     [("br-rfb", "BR"), ("cl-sna", "CL"), ("pe-sunat", "PE"), ("uy-dna", "UY")];
 
-/// A ledger, and the keys of all who sign in it.
+/// A ledger with the keys of all its signers.
 #[derive(Clone)]
 pub(crate) struct World {
     pub(crate) genesis: Genesis,
@@ -129,7 +130,7 @@ pub(crate) fn genesis() -> Genesis {
     }
 }
 
-/// Key of an operator's first component `kind`.
+/// Returns the prefix of an operator's keys whose first component is `kind`.
 pub(crate) fn of_operator(kind: &[u8], operator: &Hash) -> StateKey {
     StateKey::new(AEO).component(kind).unwrap().component(operator.as_bytes()).unwrap()
 }
@@ -412,7 +413,7 @@ impl World {
         Listing::of(&self.trie(), prefix, read).unwrap()
     }
 
-    /// Where the look-up of a key ends.
+    /// Proves the presence or absence of a key.
     pub(crate) fn prove(&self, key: &StateKey) -> StateProof {
         self.trie().prove(key)
     }
@@ -426,7 +427,7 @@ impl World {
         ProofBundle::new(self.seals.clone(), self.head(nodes), claims)
     }
 
-    /// One node is replaced; those of `sealing` put the new signers in force.
+    /// Replaces node `old` with `new`. The nodes in `sealing` seal the new signer set.
     pub(crate) fn replace(&mut self, old: NodeId, new: NodeId, sealing: &[NodeId]) {
         let member = self.nodes.iter().find(|node| node.id == old).unwrap().member.clone();
         self.nodes.retain(|node| node.id != old);

@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 
 use crate::{
     benefits::key,
-    kept::assert_kept,
+    golden::assert_golden,
     vectors::trusted,
     world::{AEO, START_MS, World, history_of, of_operator},
 };
@@ -31,7 +31,7 @@ struct Operator {
     tag: Hash,
     /// The transitions with their recorded times.
     history: Vec<(u64, Vec<u8>)>,
-    /// The same for Brazil's decisions to withhold and to lift.
+    /// Brazil's decisions to withhold and to lift, with their recorded times.
     withholdings: Vec<(u64, Vec<u8>)>,
     known_day_eligible: Vec<(u32, u32, bool)>,
 }
@@ -71,7 +71,7 @@ fn south() -> Mra {
     }
 }
 
-/// Records each transition in a block of its own time. The last block follows the last known day.
+/// Records each transition in a block at its own time. The last block follows the last known day.
 fn world(operators: &[Operator]) -> World {
     let mut world = World::new();
     world.state.insert(key("m/south"), RecordValue::Plain(cbor::encode(&south()).into()));
@@ -135,7 +135,7 @@ fn a_proof_of_ten_years_of_lists_gives_the_eligibility_of_their_model() {
     check(&file, &trust, &operators);
     let tags: Vec<_> = operators.iter().map(|it| it.tag.to_hex()).collect();
     let bundle = Base64::encode_string(&file);
-    assert_kept(
+    assert_golden(
         "years-proof.json",
         &json!({ "trust": trusted(&trust), "tags": tags, "bundle": bundle }),
     );

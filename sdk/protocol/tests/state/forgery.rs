@@ -1,11 +1,11 @@
-//! What a liar may do to a proof.
+//! Forged state proofs.
 
 use precinto_protocol::state::{EntryKind, PrefixProof, StateKey, StateLeaf, StateProof, Step};
 use proptest::{prelude::*, sample::Index};
 
 use crate::{Model, keys};
 
-/// What a liar may do to a proof.
+/// An alteration of a proof by a malicious prover.
 #[derive(Debug, Clone)]
 pub(crate) enum Forgery {
     Bit(Index, u16),
@@ -41,7 +41,7 @@ pub(crate) fn forgeries() -> impl Strategy<Value = Forgery> {
 }
 
 impl Forgery {
-    /// A path with the forgery, or the honest one where it does not apply.
+    /// Applies the forgery to a path. Returns the path unchanged if the forgery does not apply.
     pub(crate) fn of_path(&self, honest: &StateProof, model: &Model) -> StateProof {
         let StateProof::Path(path) = honest else {
             return honest.clone();
@@ -60,7 +60,8 @@ impl Forgery {
         StateProof::Path(path)
     }
 
-    /// A proof of a prefix with the forgery, or the honest one where it does not apply.
+    /// Applies the forgery to a prefix proof. Returns the proof unchanged if the forgery does not
+    /// apply.
     pub(crate) fn of_listing(&self, honest: &PrefixProof, model: &Model) -> PrefixProof {
         let (mut leaves, mut steps) = match honest.clone() {
             PrefixProof::Nothing(proof) => {

@@ -1,5 +1,5 @@
-//! The state tree against a sorted map and a naive recursive hash, its proofs against liars, and
-//! the golden vectors.
+//! Tests of the state tree: comparison with a sorted map and a naive recursive hash, forged proofs,
+//! and the golden vectors.
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
 mod forgery;

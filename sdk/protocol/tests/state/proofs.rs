@@ -1,4 +1,4 @@
-//! Proofs: what honest ones say, and that liars get nowhere.
+//! Valid state proofs give the right result, and forged proofs are refused.
 
 use precinto_protocol::{
     cbor,
@@ -30,7 +30,7 @@ proptest! {
         }
     }
 
-    /// Any proof of the honest tree, shown for any key, is refused or tells the truth: a proof of
+    /// Any proof of the honest tree, shown for any key, is refused or is correct: a proof of
     /// one key's presence never passes as another's absence.
     #[test]
     fn an_honest_proof_never_misleads_about_another_key(model in models(), made_for in keys()) {
@@ -110,7 +110,7 @@ proptest! {
     }
 }
 
-/// The attacks that crit-bit trees invite, one by one.
+/// Covers each attack that is specific to crit-bit trees.
 #[test]
 fn absence_cannot_be_claimed_through_skipped_bits() {
     let entry = Entry::plain(b"value");
@@ -118,29 +118,29 @@ fn absence_cannot_be_claimed_through_skipped_bits() {
     let mut trie = Trie::new();
     trie.update(keys.iter().map(|key| (key, Some(entry))));
     let root = trie.root();
-    // The proof of a present key, shown for one that differs only in skipped bits, is its absence.
+    // The path of a present key proves the absence of a key that differs only in skipped bits.
     let beside = key(&[b"aaab", b"1"]);
     assert_eq!(trie.prove(&beside).verify_key(&root, &beside), Ok(None));
     // A prefix that diverges inside the skipped bits has no keys, although a subtree is found.
     let prefix = key(&[b"aaab"]);
     assert_eq!(trie.prove(&prefix).verify_count(&root, &prefix), Ok(0));
     assert_eq!(trie.prove_prefix(&prefix).verify(&root, &prefix), Ok(&[][..]));
-    // The other subtree's leaf does not pass for a present key's absence.
+    // A leaf of another subtree cannot prove that a present key is absent.
     let other = trie.prove(&keys[2]);
     assert_eq!(other.verify_key(&root, &keys[0]), Err(StateProofError::WrongDirection));
-    // A subtree below the prefix's own does not pass for all of it.
+    // A part of the prefix's subtree is not accepted as the complete list.
     let PrefixProof::All { leaves, steps } = trie.prove_prefix(&keys[0]) else { panic!("present") };
     let partial = PrefixProof::All { leaves, steps };
     let all = key(&[b"aaaa"]);
     assert_eq!(partial.verify(&root, &keys[0]).map(<[_]>::len), Ok(1));
     assert_eq!(partial.verify(&root, &all), Err(StateProofError::BadBits));
     assert_eq!(partial.verify(&root, &StateKey::new(7)), Err(StateProofError::BadBits));
-    // A path must lead down: no tree has branches in another order.
+    // The steps of a path must be ordered from the root down.
     let StateProof::Path(mut path) = trie.prove(&keys[0]) else { panic!("the tree has keys") };
     path.steps.reverse();
     let upward = StateProof::Path(path);
     assert_eq!(upward.verify_key(&root, &keys[0]), Err(StateProofError::BadBits));
-    // "There are none" is not believed where there are some, nor is an empty list.
+    // If keys have the prefix, both a claim of absence and an empty list are refused.
     let none = PrefixProof::Nothing(trie.prove(&all));
     assert_eq!(none.verify(&root, &all), Err(StateProofError::NotEmpty));
     let empty = PrefixProof::All { leaves: vec![], steps: vec![] };

@@ -62,7 +62,7 @@ fn a_tree_is_built_from_ascending_keys_only() {
     assert!(Trie::from_sorted([(&a, entry), (&b, entry)]).is_ok());
 }
 
-/// The longest path there can be: every key parts from the others at another of its bits.
+/// Builds the longest possible path: each key diverges from the others at a different bit.
 #[test]
 fn the_deepest_tree_is_handled() {
     let entry = Entry::plain(b"value");

@@ -1,13 +1,14 @@
-//! Rules that decide whether a list entry spells an identifier or an authorization number
+//! Rules that decide whether a list entry is a spelling of an identifier or an authorization number
 //! (docs/assurance/FORMATS.md).
 //!
-//! The rules accept less than a node does: a missed spelling only leaves a tie unproven.
+//! The rules accept fewer spellings than a node does. This is safe: an unrecognized spelling only
+//! leaves the link between the entry and its authorization unproven.
 
 use alloc::{string::String, vec::Vec};
 
 use crate::aeo::{PublicIdentifier, Scheme, normalize_number, spelling::plain};
 
-/// Words for "number" after a label.
+/// Words for "number" that may follow a label, as in `RUT NRO`.
 const NUMBER_WORDS: [&str; 6] = ["N", "NO", "NR", "NRO", "NUM", "NUMBER"];
 
 /// Maximum total length of the labels before an identifier, in characters.
@@ -60,7 +61,7 @@ pub fn spells(entry: &str, identifier: &PublicIdentifier) -> bool {
     prefix.len() <= MAX_PREFIX_CHARS && is_labels(prefix, &labels, &[])
 }
 
-/// Returns an identifier that an issuer has `written`, without its separators, if an entry spells
+/// Returns the issuer's identifier `written` without its separators, if `entry` is a spelling of
 /// it.
 pub fn spelt(entry: &str, written: &PublicIdentifier) -> Option<PublicIdentifier> {
     let value = text_of(&written.value).replace([' ', '-', '.'], "");
@@ -84,7 +85,8 @@ fn may_be_damaged(text: &str) -> bool {
     ends_in_thousands || text.ends_with('-') || text.trim_end_matches('0').ends_with('.')
 }
 
-/// Whether a text is a sequence of labels and words. Its first item is one of `labels` or `words`.
+/// Whether `text` is a concatenation of `labels` and [`NUMBER_WORDS`]. The first item must come
+/// from `labels` or `words`.
 fn is_labels(text: &str, labels: &[&str], words: &[&str]) -> bool {
     let mut rests = labels.iter().chain(words).filter_map(|it| text.strip_prefix(*it));
     text.is_empty() || rests.any(|rest| is_labels(rest, labels, &NUMBER_WORDS))

@@ -201,7 +201,8 @@ struct Inputs {
     operators: ProvenOperators,
     mras: Option<Vec<Mra>>,
     details: Details,
-    /// Whether the file is refused unless each identifier has its tag.
+    /// Whether the verifier has the lookup key, and therefore checks each identifier against its
+    /// tag.
     has_key: bool,
 }
 
@@ -242,7 +243,10 @@ impl Inputs {
             if result.tie == Some(Tie::Published) {
                 result.identifiers = deciding.terms.identifier.iter().cloned().collect();
             }
-            let listed = self.details.listing(deciding, &row.entry).filter(|_| row.only.is_none());
+            let listed = self
+                .details
+                .matching_identifier(deciding, &row.entry)
+                .filter(|_| row.only.is_none());
             if let Some(listed) = listed.filter(|_| result.tie.is_none()) {
                 result.tie = Some(Tie::IssuerRecord);
                 result.identifiers = [listed].into();
@@ -264,8 +268,8 @@ impl Inputs {
         if self.has_key && row.subjects.iter().all(is_spelt) {
             return Some(Tie::LookupKey);
         }
-        // The contract cannot compare a published identifier with its tag, so only the issuer's own
-        // statement counts.
+        // The contract cannot check a published identifier against its tag. So only the identifier
+        // that the deciding authorization itself publishes is trusted.
         let is_published = |it: &ListSubject| {
             it.tag == deciding.operator
                 && it.identifier == deciding.terms.identifier

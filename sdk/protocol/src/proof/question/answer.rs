@@ -51,7 +51,7 @@ impl ProvenAnswer {
     }
 }
 
-type Decided = (&'static str, Option<StandingAuthorization>);
+type Decision = (&'static str, Option<StandingAuthorization>);
 
 impl ProofFile {
     /// Verifies the file, and answers its question if that is about an operator or an
@@ -114,7 +114,7 @@ impl ProofFile {
                     it.operator == *tag && it.terms.identifier.as_ref() == Some(identifier);
                 let listed = answer
                     .details
-                    .listing(it, &identifier.value)
+                    .matching_identifier(it, &identifier.value)
                     .filter(|it| it.scheme == identifier.scheme);
                 let by_key = lookup_key.map(|_| Tie::LookupKey);
                 by_key
@@ -125,14 +125,15 @@ impl ProofFile {
         Ok(ProvenAnswer { reason: Some(reason), authorization, ..answer })
     }
 
-    /// Returns `None` if the bundle lacks a listing on which the answer depends.
+    /// Returns the reason and the deciding authorization, or `None` if the bundle lacks a listing
+    /// on which they depend.
     fn decide(
         &self,
         contract: u32,
         subject: &Subject,
         as_of: AsOf,
         removals: Removals,
-    ) -> Option<Decided> {
+    ) -> Option<Decision> {
         let operators = ProvenOperators::read(&self.bundle, contract).with_removals(removals);
         let status = |it: &StandingAuthorization| operators.removals().authorization(it, as_of).0;
         let of_status = |it: Option<_>| (it.as_ref().map_or(NO_AUTHORIZATION, status), it);

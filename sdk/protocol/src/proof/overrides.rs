@@ -1,5 +1,5 @@
-//! Removed members and withheld benefits: what overrides an issuer's own record, for nodes and
-//! verifiers (docs/assurance/FORMATS.md).
+//! Removals of members and withholdings of benefits, which override an issuer's own records. Nodes
+//! and verifiers apply the same rules (docs/assurance/FORMATS.md).
 
 use alloc::{collections::BTreeSet, string::String, sync::Arc, vec::Vec};
 
@@ -55,7 +55,8 @@ impl Removals {
         &self.withholdings
     }
 
-    /// Reads the listings of a verified bundle, whose head `signers` signed.
+    /// Reads the removals and withholdings from a verified bundle. `signers` is the set that signed
+    /// the bundle's head.
     pub fn proven(bundle: &ProofBundle, signers: &SignerSet) -> Removals {
         let listed = bundle.listings().filter_map(Removals::read_listing).map(|(id, _)| id);
         let covered = listed.chain(signers.signers.iter().map(|it| it.member.clone())).collect();
