@@ -19,20 +19,27 @@ pub(crate) fn read<T: DeserializeOwned>(path: &Path) -> io::Result<Option<T>> {
     }
 }
 
-/// Replaces a file atomically with a value in JSON. See [`write_text`].
+/// Replaces a file atomically with a value in JSON. See [`replace`].
 pub(crate) fn write(path: &Path, value: &impl Serialize) -> io::Result<()> {
-    write_text(path, &serde_json::to_string_pretty(value)?)
+    replace(path, &serde_json::to_string_pretty(value)?)
 }
 
-/// Does the same with a text.
-pub(crate) fn write_text(path: &Path, text: &str) -> io::Result<()> {
-    let beside = path.with_extension("new");
-    let mut file =
-        OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&beside)?;
+/// Replaces a file atomically: a crash leaves either the old file or the new one.
+///
+/// Writes `text` to a temporary file (mode 0600), syncs it, and renames it to `path`.
+pub(crate) fn replace(path: &Path, text: &str) -> io::Result<()> {
+    let temporary = path.with_extension("new");
+    // A crash may have left the temporary file behind. Reusing it would keep its permissions.
+    match fs::remove_file(&temporary) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+        _ => {}
+    }
+    let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&temporary)?;
     file.write_all(text.as_bytes())?;
     file.sync_all()?;
-    fs::rename(&beside, path)?;
-    File::open(path.parent().unwrap_or(Path::new(".")))?.sync_all()
+    fs::rename(&temporary, path)?;
+    let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty());
+    File::open(directory.unwrap_or(Path::new(".")))?.sync_all()
 }
 
 /// Logs the failure to read or write a file, and returns the error for the client.

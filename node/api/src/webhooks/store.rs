@@ -182,7 +182,7 @@ impl Store {
         let text = serde_json::to_string_pretty(&Vec::from_iter(changed.values()))
             .expect("plain fields have JSON");
         let text = self.key.as_ref().map(|it| it.encrypt(&text)).unwrap_or(text);
-        json_file::write_text(&self.path, &text)
+        json_file::replace(&self.path, &text)
             .map_err(|error| StoreError::Io { path: self.path.clone(), error })?;
         *webhooks = changed;
         Ok(())

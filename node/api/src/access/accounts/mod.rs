@@ -10,7 +10,6 @@
 mod account;
 mod book;
 mod copy;
-mod file;
 mod last_use;
 mod password;
 pub(crate) mod restore;
@@ -41,7 +40,7 @@ use sessions::Sessions;
 pub(crate) use sso::SsoIdentity;
 use throttle::Throttle;
 
-use crate::clock::now_ms;
+use crate::{clock::now_ms, json_file};
 
 /// The reason why an account could not be used or changed.
 #[derive(Debug, thiserror::Error)]
@@ -166,7 +165,7 @@ impl Accounts {
     pub fn create(file: &Path, accounts: Vec<Account>) -> Result<(), AccountError> {
         let invalid = |problems: Vec<String>| AccountError::Invalid(problems.join("; "));
         let book = Book::new(accounts).map_err(invalid)?;
-        file::replace(file, &book.to_json()).map_err(AccountError::File)
+        json_file::replace(file, &book.to_json()).map_err(AccountError::File)
     }
 
     /// Loads the accounts from `file`, which this process owns from now on.
@@ -421,7 +420,7 @@ impl Accounts {
             let _turn = lock(&shared.changing);
             let mut book = Book::clone(&shared.book());
             let done = change(&mut book)?;
-            file::replace(&shared.file, &book.to_json()).map_err(AccountError::File)?;
+            json_file::replace(&shared.file, &book.to_json()).map_err(AccountError::File)?;
             *shared.book.write() = Arc::new(book);
             if let Some((account, kept)) = end {
                 lock(&shared.sessions).end_others(&account, kept.as_ref());

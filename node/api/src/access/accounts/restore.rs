@@ -4,8 +4,8 @@ use std::{collections::BTreeMap, fs, path::Path};
 
 use precinto_protocol::hash::Hash;
 
-use super::{AccountError, ApiToken, book::Book, file};
-use crate::clock::now_ms;
+use super::{AccountError, ApiToken, book::Book};
+use crate::{clock::now_ms, json_file};
 
 /// Result of [`restore_accounts`].
 #[derive(Default)]
@@ -62,7 +62,7 @@ pub fn restore_accounts(
         }
     }
     if !disable.is_empty() || !restored.tokens.is_empty() {
-        file::replace(path, &book.to_json()).map_err(AccountError::File)?;
+        json_file::replace(path, &book.to_json()).map_err(AccountError::File)?;
     }
     let enabled = book.iter().filter(|account| !account.is_disabled());
     restored.enabled = enabled.map(|account| account.name().to_owned()).collect();
