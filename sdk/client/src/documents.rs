@@ -102,8 +102,8 @@ impl Client {
     /// its issuer.
     ///
     /// # Errors
-    /// `not-the-holder`, `not-accepted`; `stale-transfer` if the title was transferred in the
-    /// meantime.
+    /// `not-the-holder`, `hand-over-not-accepted`; `stale-transfer` if the title was transferred in
+    /// the meantime.
     pub async fn transfer_document(
         &self,
         document: Hash,
