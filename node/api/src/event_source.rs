@@ -12,7 +12,7 @@ use crate::ports::{
 
 /// A source of ordered events.
 #[derive(Clone)]
-pub(crate) enum Feed {
+pub(crate) enum EventSource {
     /// The events of committed transactions.
     Ledger(Arc<dyn NodePort>),
     /// The arrivals of other members' records, after the node has verified them against the ledger.
@@ -26,34 +26,34 @@ pub(crate) fn is_of_topic(event: &EventView, topic: &str) -> bool {
     if topic.ends_with('.') { found.starts_with(topic) } else { found == topic }
 }
 
-impl Feed {
+impl EventSource {
     /// Returns up to `limit` events, starting at `from`.
     pub(crate) fn events(&self, from: Cursor, limit: usize) -> PortFuture<'_, Vec<EventView>> {
         match self {
-            Feed::Ledger(node) => node.events(from, limit),
-            Feed::Received(records) => records.received(from, limit),
+            EventSource::Ledger(node) => node.events(from, limit),
+            EventSource::Received(records) => records.received(from, limit),
         }
     }
 
     /// Returns the earliest position from which the node has the events.
     pub(crate) async fn first(&self) -> Result<Cursor, NodeError> {
         let height = match self {
-            Feed::Ledger(node) => node.first_height().await?,
-            Feed::Received(_) => 1,
+            EventSource::Ledger(node) => node.first_height().await?,
+            EventSource::Received(_) => 1,
         };
         Ok(Cursor { height, index: 0 })
     }
 
-    /// Whether the node expects to receive the events before [`Feed::first`].
+    /// Whether the node expects to receive the events before [`EventSource::first`].
     pub(crate) fn expects_history(&self) -> bool {
-        matches!(self, Feed::Ledger(node) if node.expects_history())
+        matches!(self, EventSource::Ledger(node) if node.expects_history())
     }
 
     /// Watches the height of the newest events. The receiver closes when the node stops.
     pub(crate) fn heights(&self) -> watch::Receiver<u64> {
         match self {
-            Feed::Ledger(node) => node.heights(),
-            Feed::Received(records) => records.received_heights(),
+            EventSource::Ledger(node) => node.heights(),
+            EventSource::Received(records) => records.received_heights(),
         }
     }
 

@@ -35,7 +35,7 @@ use crate::{
     },
     codes,
     error::ApiError,
-    event_source::{Feed, is_of_topic},
+    event_source::{EventSource, is_of_topic},
     http::{
         extract::ApiQuery,
         limits::{EVENT_BUFFER, EVENT_PAGE, KEEP_ALIVE, SLOW_CLIENT, STREAM_CHECK},
@@ -185,8 +185,8 @@ pub(crate) async fn follow(
             ApiError::new(codes::OVERLOADED, "too many open event streams").retryable()
         })?;
     let source = match params.received {
-        true => Feed::Received(state.records.clone()),
-        false => Feed::Ledger(state.node.clone()),
+        true => EventSource::Received(state.records.clone()),
+        false => EventSource::Ledger(state.node.clone()),
     };
     let cursor = begin(&source, &params, &headers)?;
     // Fail before the stream opens if the node lacks these events. After a `closed` message, the
@@ -224,7 +224,11 @@ pub(crate) async fn follow(
 }
 
 /// Returns the position at which a stream starts.
-fn begin(source: &Feed, params: &EventsParams, headers: &HeaderMap) -> Result<Cursor, ApiError> {
+fn begin(
+    source: &EventSource,
+    params: &EventsParams,
+    headers: &HeaderMap,
+) -> Result<Cursor, ApiError> {
     if let Some(last) = headers.get(LAST_EVENT_ID) {
         let last: Result<Cursor, _> = last.to_str().unwrap_or_default().parse();
         return last.map(Cursor::next).map_err(|error| ApiError::parameter("Last-Event-ID", error));
@@ -255,7 +259,7 @@ struct Feeder {
     /// The earliest time at which an outage ends the stream. A stream that opens during an outage
     /// stays open for a while, so that its client does not reconnect in a tight loop.
     outage_from: Instant,
-    source: Feed,
+    source: EventSource,
     /// The position of the next event to read.
     cursor: Cursor,
     outlet: Outlet,

@@ -19,7 +19,7 @@ use crate::{
     access::audit::Trail,
     clock::now_ms,
     codes,
-    event_source::{Feed, is_of_topic},
+    event_source::{EventSource, is_of_topic},
     feed::StateFeed,
     http::{limits::EVENT_PAGE, outbound::Outbound},
     ports::port::{Cursor, EventView, NodeError},
@@ -117,7 +117,7 @@ struct BodyEvent {
 pub(super) struct Delivery {
     pub(super) webhook: Webhook,
     channel: Hash,
-    feed: Feed,
+    source: EventSource,
     client: Outbound,
     store: Arc<Store>,
     pub(super) progress: Arc<Progress>,
@@ -126,18 +126,18 @@ pub(super) struct Delivery {
 impl Delivery {
     pub(super) fn new(
         webhook: &Webhook,
-        (channel, feed): (Hash, Feed),
+        (channel, source): (Hash, EventSource),
         client: Outbound,
         store: Arc<Store>,
         progress: Arc<Progress>,
     ) -> Delivery {
-        Delivery { webhook: webhook.clone(), channel, feed, client, store, progress }
+        Delivery { webhook: webhook.clone(), channel, source, client, store, progress }
     }
 
     /// Delivers events, or the pages of a feed, until the node stops or the receiver is gone.
     pub(super) async fn run(mut self, state: Option<(Arc<StateFeed>, Trail)>) {
         let ended = match state {
-            Some((feed, trail)) => self.post_pages(&feed, &trail, self.feed.heights()).await,
+            Some((feed, trail)) => self.post_pages(&feed, &trail, self.source.heights()).await,
             None => self.follow().await,
         };
         if let Err(Gone) = ended {
@@ -151,11 +151,11 @@ impl Delivery {
     }
 
     async fn follow(&mut self) -> Result<(), Gone> {
-        let mut heights = self.feed.heights();
+        let mut heights = self.source.heights();
         loop {
             // Marked as seen before reading: a block that is applied meanwhile wakes us again.
             heights.mark_unchanged();
-            match self.feed.events(self.webhook.cursor, EVENT_PAGE).await {
+            match self.source.events(self.webhook.cursor, EVENT_PAGE).await {
                 Ok(page) => {
                     let caught_up = page.len() < EVENT_PAGE;
                     self.deliver_all(page).await?;
@@ -179,11 +179,11 @@ impl Delivery {
     async fn await_history(&self) -> Result<Option<Cursor>, NodeError> {
         let until = Instant::now() + HISTORY_WITHIN;
         loop {
-            let first = self.feed.first().await?;
+            let first = self.source.first().await?;
             if first.height <= self.webhook.cursor.height.max(1) {
                 return Ok(None);
             }
-            if !self.feed.expects_history() || Instant::now() >= until {
+            if !self.source.expects_history() || Instant::now() >= until {
                 return Ok(Some(first));
             }
             sleep(FIRST_PAUSE).await;

@@ -1,8 +1,8 @@
 //! Webhooks: the node posts notifications to a national system.
 //!
 //! A webhook has a URL and one of three sources: the ledger's events of chosen topics, the arrivals
-//! of private records ([`Feed::Received`]), or the feed ([`pages`]). Each webhook has a task that
-//! reads events from its cursor and posts up to 64 in one signed request ([`signature`]). The
+//! of private records ([`EventSource::Received`]), or the feed ([`pages`]). Each webhook has a task
+//! that reads events from its cursor and posts up to 64 in one signed request ([`signature`]). The
 //! cursor moves only after a response with a status of 200 to 299, and is on disk before the next
 //! delivery. Each event therefore arrives at least once and in order: after a crash, a delivery is
 //! repeated with the same id and the same events.
@@ -32,7 +32,7 @@ use crate::{
     clock::now_ms,
     codes,
     error::ApiError,
-    event_source::Feed,
+    event_source::EventSource,
     feed::StateFeed,
     http::{limits::MAX_WEBHOOKS, outbound::Outbound},
     ports::{
@@ -163,7 +163,7 @@ impl Webhooks {
             secret: signature::new_secret(),
             previous: None,
             created_ms: now_ms(),
-            cursor: from.unwrap_or_else(|| self.feed(received).next()),
+            cursor: from.unwrap_or_else(|| self.event_source(received).next()),
             sending_until: None,
             gone_ms: None,
         };
@@ -221,7 +221,7 @@ impl Webhooks {
         let progress = Arc::new(Progress::default());
         let delivery = Delivery::new(
             webhook,
-            (self.node.channel(), self.feed(webhook.received)),
+            (self.node.channel(), self.event_source(webhook.received)),
             self.client.clone(),
             self.store.clone(),
             progress.clone(),
@@ -233,10 +233,10 @@ impl Webhooks {
         self.running().insert(webhook.id.clone(), Running { progress, task });
     }
 
-    fn feed(&self, received: bool) -> Feed {
+    fn event_source(&self, received: bool) -> EventSource {
         match received {
-            true => Feed::Received(self.records.clone()),
-            false => Feed::Ledger(self.node.clone()),
+            true => EventSource::Received(self.records.clone()),
+            false => EventSource::Ledger(self.node.clone()),
         }
     }
 
