@@ -21,7 +21,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::{
     agreement_changes::changes,
     common::{
-        calls::{Answer, ask_contract, run},
+        calls::{Answer, Submitted, ask_contract, run},
         fields::{Wrong, bounded, date, hash, named, set},
     },
 };
@@ -31,7 +31,7 @@ use crate::{
     codes,
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
-    model::{ConsistencyParam, TransactionAnswer, WaitParams},
+    model::{ConsistencyParam, WaitParams},
     ports::port::{NodePort, OfficerCall},
 };
 
@@ -236,10 +236,7 @@ impl From<Share> for ShareForm {
 #[utoipa::path(
     post, path = "/v1/agreements", operation_id = "propose_agreement", tag = "agreements", params(WaitParams),
     request_body = AgreementForm,
-    responses(
-        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn propose(
     State(node): State<Arc<dyn NodePort>>,
@@ -263,10 +260,7 @@ pub(crate) async fn propose(
         ("change" = String, Path, description = "Action: `sign`, `suspend`, `resume` or `leave` (permanent)"),
         WaitParams,
     ),
-    responses(
-        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn change(
     State(node): State<Arc<dyn NodePort>>,

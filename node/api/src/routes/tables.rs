@@ -23,7 +23,7 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::common::{
-    calls::{Answer, ask_contract, run},
+    calls::{Answer, Submitted, ask_contract, run},
     fields::{Wrong, bounded, date, hash, named, read_limit},
 };
 use crate::{
@@ -31,7 +31,7 @@ use crate::{
     codes,
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
-    model::{AsOf, ConsistencyParam, TransactionAnswer, WaitParams},
+    model::{AsOf, ConsistencyParam, WaitParams},
     ports::{
         port::{NodePort, OfficerCall, ProofOf},
         proof::{self, ProofParam, Recipient},
@@ -87,10 +87,7 @@ pub(crate) struct PublishForm {
 /// when it fails with `already-published`.
 #[utoipa::path(
     post, path = "/v1/tables", operation_id = "publish_table", tag = "tables", params(WaitParams), request_body = PublishForm,
-    responses(
-        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn publish(
     State(node): State<Arc<dyn NodePort>>,
@@ -137,10 +134,7 @@ pub(crate) struct WithdrawTableForm {
 /// The previous version applies again.
 #[utoipa::path(
     post, path = "/v1/tables/withdraw", operation_id = "withdraw_table", tag = "tables", params(WaitParams), request_body = WithdrawTableForm,
-    responses(
-        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn withdraw(
     State(node): State<Arc<dyn NodePort>>,

@@ -18,7 +18,7 @@ use crate::{
     model::{AsOf, ConsistencyParam, WaitParams},
     ports::port::NodePort,
     routes::common::{
-        calls::{Answer, ask, run},
+        calls::{Answer, Submitted, ask, run},
         fields::{self, Wrong},
         times,
     },
@@ -75,10 +75,7 @@ pub(crate) struct RetireForm {
 /// Declares an alias for an operator, on behalf of the caller's member.
 #[utoipa::path(
     post, path = "/v1/aeo/aliases", operation_id = "declare_alias", tag = "aeo", params(WaitParams), request_body = AliasForm,
-    responses(
-        (status = 200, description = "The transaction is committed", body = crate::model::TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = crate::model::TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn declare(
     State(node): State<Arc<dyn NodePort>>,
@@ -102,10 +99,7 @@ pub(crate) async fn declare(
 /// The declaration no longer resolves the alias to the operator.
 #[utoipa::path(
     post, path = "/v1/aeo/aliases/retire", operation_id = "retire_alias", tag = "aeo", params(WaitParams), request_body = RetireForm,
-    responses(
-        (status = 200, description = "The transaction is committed", body = crate::model::TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = crate::model::TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn retire(
     State(node): State<Arc<dyn NodePort>>,

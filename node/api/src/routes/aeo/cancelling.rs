@@ -16,9 +16,9 @@ use crate::{
     access::auth::Caller,
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
-    model::{ConsistencyParam, TransactionAnswer, WaitParams},
+    model::{ConsistencyParam, WaitParams},
     ports::port::{NodePort, OfficerCall},
-    routes::common::calls::{Answer, run},
+    routes::common::calls::{Answer, Submitted, run},
 };
 
 /// A scheduled change to cancel.
@@ -43,10 +43,7 @@ pub(crate) struct CancelScheduledForm {
 /// withdrawal or revocation cannot be cancelled.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/cancel", operation_id = "cancel_scheduled", tag = "aeo", params(WaitParams), request_body = CancelScheduledForm,
-    responses(
-        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn cancel(
     State(node): State<Arc<dyn NodePort>>,

@@ -9,9 +9,9 @@ use super::forms::{AmendForm, CertifyForm, ChangeForm};
 use crate::{
     access::auth::Caller,
     http::extract::{ApiJson, ApiQuery},
-    model::{TransactionAnswer, WaitParams},
+    model::WaitParams,
     ports::port::NodePort,
-    routes::common::calls::{Answer, run},
+    routes::common::calls::{Answer, Submitted, run},
 };
 
 /// The role in which the officers of a member change its authorizations.
@@ -20,10 +20,7 @@ pub(super) const ROLE: Role = Role::Officer;
 /// Grants an authorization to an operator, on behalf of the caller's member.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations", tag = "aeo", params(WaitParams), request_body = CertifyForm,
-    responses(
-        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn certify(
     State(node): State<Arc<dyn NodePort>>,
@@ -42,10 +39,7 @@ pub(crate) async fn certify(
 /// then list the days that keep their status, in `kept`.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/amend", tag = "aeo", params(WaitParams), request_body = AmendForm,
-    responses(
-        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn amend(
     State(node): State<Arc<dyn NodePort>>,
@@ -64,10 +58,7 @@ macro_rules! change {
         $(#[$doc])*
         #[utoipa::path(
             post, path = $path, tag = "aeo", params(WaitParams), request_body = ChangeForm,
-            responses(
-                (status = 200, description = "The transaction is committed", body = TransactionAnswer),
-                (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-            ),
+            responses(Submitted),
         )]
         pub(crate) async fn $name(
             State(node): State<Arc<dyn NodePort>>,

@@ -37,7 +37,7 @@ use crate::{
     },
     routes::{
         common::{
-            calls::{Answer, ask, run},
+            calls::{Answer, Submitted, ask, run},
             fields::{Wrong, date, hash, read_limit},
             times::{self, TimeForm},
         },
@@ -141,10 +141,7 @@ fn id(text: &str) -> Result<String, Wrong> {
 /// The proposal also accepts the arrangement for the caller's member.
 #[utoipa::path(
     post, path = "/v1/aeo/mras", operation_id = "propose_mra", tag = "aeo", params(WaitParams), request_body = MraForm,
-    responses(
-        (status = 200, description = "The transaction is committed", body = crate::model::TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = crate::model::TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn propose(
     State(node): State<Arc<dyn NodePort>>,
@@ -162,10 +159,7 @@ pub(crate) async fn propose(
 #[utoipa::path(
     post, path = "/v1/aeo/mras/{id}/accept", operation_id = "accept_mra", tag = "aeo",
     params(("id" = String, Path, description = "Id of the arrangement"), WaitParams),
-    responses(
-        (status = 200, description = "The transaction is committed", body = crate::model::TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = crate::model::TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn accept(
     State(node): State<Arc<dyn NodePort>>,
@@ -203,10 +197,7 @@ pub(crate) struct LeaveForm {
 #[utoipa::path(
     post, path = "/v1/aeo/mras/{id}/leave", operation_id = "leave_mra", tag = "aeo",
     params(("id" = String, Path, description = "Id of the arrangement"), WaitParams), request_body = LeaveForm,
-    responses(
-        (status = 200, description = "The transaction is committed", body = crate::model::TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = crate::model::TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn leave(
     State(node): State<Arc<dyn NodePort>>,

@@ -23,7 +23,7 @@ use crate::{
     model::{AsOf, ConsistencyParam, WaitParams},
     ports::port::{NodePort, OfficerCall},
     routes::common::{
-        calls::{Answer, ask, run},
+        calls::{Answer, Submitted, ask, run},
         fields::{Wrong, read_limit},
     },
     state::AppState,
@@ -56,10 +56,7 @@ impl DecideForm {
 /// Another person of the caller's member must have made the proposal.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/approve", tag = "aeo", params(WaitParams), request_body = DecideForm,
-    responses(
-        (status = 200, description = "The transaction is committed", body = crate::model::TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = crate::model::TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn approve(
     State(node): State<Arc<dyn NodePort>>,
@@ -74,10 +71,7 @@ pub(crate) async fn approve(
 /// Declines a revocation or annulment that a person of the caller's member proposed.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/decline", tag = "aeo", params(WaitParams), request_body = DecideForm,
-    responses(
-        (status = 200, description = "The transaction is committed", body = crate::model::TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = crate::model::TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn decline(
     State(node): State<Arc<dyn NodePort>>,

@@ -15,10 +15,10 @@ use crate::{
     codes,
     error::ApiError,
     http::extract::{ApiPath, ApiQuery, OptionalJson},
-    model::{TransactionAnswer, WaitParams},
+    model::WaitParams,
     ports::port::OfficerCall,
     routes::{
-        common::calls::{Answer, run},
+        common::calls::{Answer, Submitted, run},
         records::read_id,
     },
     state::AppState,
@@ -43,10 +43,7 @@ pub(crate) struct ModelActivationForm {
     post, path = "/v1/records/model/{id}/activate", operation_id = "activate_model", tag = "analytics",
     request_body = Option<ModelActivationForm>,
     params(("id" = String, Path, description = "Id of the model's record"), WaitParams),
-    responses(
-        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn activate(
     State(state): State<AppState>,
@@ -75,10 +72,7 @@ pub(crate) async fn activate(
     post, path = "/v1/records/model/{id}/approve", operation_id = "approve_model", tag = "analytics",
     request_body = Option<ModelActivationForm>,
     params(("id" = String, Path, description = "Id of the model's record"), WaitParams),
-    responses(
-        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn approve(
     State(state): State<AppState>,
@@ -114,10 +108,7 @@ pub(crate) async fn approve(
 #[utoipa::path(
     post, path = "/v1/records/model/{id}/retire", operation_id = "retire_model", tag = "analytics",
     params(("id" = String, Path, description = "Id of the model's record"), WaitParams),
-    responses(
-        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn retire(
     State(state): State<AppState>,

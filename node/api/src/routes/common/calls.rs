@@ -1,7 +1,13 @@
 //! Queries and calls of contracts on behalf of a request.
 
+use std::collections::BTreeMap;
+
 use minicbor::{Decode, Encode};
 use precinto_protocol::{aeo::CONTRACT, cbor, statement::OnBehalf, transaction::TransactionId};
+use utoipa::{
+    IntoResponses, ToSchema,
+    openapi::{Content, Ref, RefOr, Response, ResponseBuilder},
+};
 
 use crate::{
     error::ApiError,
@@ -12,6 +18,25 @@ use crate::{
 };
 
 pub(in crate::routes) type Answer = Result<TransactionAnswer, ApiError>;
+
+/// The OpenAPI responses of a route that submits one transaction.
+///
+/// They only refer to the schema of [`TransactionAnswer`], which `POST /v1/transactions` registers.
+pub(in crate::routes) enum Submitted {}
+
+impl IntoResponses for Submitted {
+    fn responses() -> BTreeMap<String, RefOr<Response>> {
+        let response = |status: &str, description: &str| {
+            let body = Content::new(Some(Ref::from_schema_name(TransactionAnswer::name())));
+            let builder = ResponseBuilder::new().description(description);
+            (status.to_owned(), RefOr::T(builder.content("application/json", body).build()))
+        };
+        BTreeMap::from([
+            response("200", "The transaction is committed"),
+            response("202", "The transaction is accepted, but its status is not final yet"),
+        ])
+    }
+}
 
 /// Runs a query of the contract `aeo`. Returns the result, and the state from which it was read.
 pub(in crate::routes) async fn ask<Q, T>(

@@ -20,10 +20,10 @@ use crate::{
     access::auth::Caller,
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
-    model::{TransactionAnswer, WaitParams},
+    model::WaitParams,
     ports::port::{NodePort, OfficerCall},
     routes::common::{
-        calls::{Answer, run},
+        calls::{Answer, Submitted, run},
         fields::{Wrong, date, hash, named},
     },
 };
@@ -71,10 +71,7 @@ pub(crate) struct HolderForm {
 /// Requires the role `officer`.
 #[utoipa::path(
     post, path = "/v1/documents", operation_id = "issue_document", tag = "documents", params(WaitParams), request_body = IssueForm,
-    responses(
-        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn issue(
     State(node): State<Arc<dyn NodePort>>,
@@ -120,10 +117,7 @@ pub(crate) struct RevokeForm {
 #[utoipa::path(
     post, path = "/v1/documents/{document}/revoke", operation_id = "revoke_document", tag = "documents",
     params(("document" = String, Path, description = "SHA-256 of the file"), WaitParams), request_body = RevokeForm,
-    responses(
-        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn revoke(
     State(node): State<Arc<dyn NodePort>>,
@@ -160,10 +154,7 @@ pub(crate) struct TransferForm {
 #[utoipa::path(
     post, path = "/v1/documents/{document}/transfer", operation_id = "transfer_document", tag = "documents",
     params(("document" = String, Path, description = "SHA-256 of the file"), WaitParams), request_body = TransferForm,
-    responses(
-        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn transfer(
     State(node): State<Arc<dyn NodePort>>,
@@ -226,10 +217,7 @@ pub(crate) struct GoodsForm {
 #[utoipa::path(
     post, path = "/v1/documents/{document}/movements", operation_id = "move_goods", tag = "documents",
     params(("document" = String, Path, description = "SHA-256 of the carnet's file"), WaitParams), request_body = MovementForm,
-    responses(
-        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn record_movement(
     State(node): State<Arc<dyn NodePort>>,
@@ -267,10 +255,7 @@ pub(crate) struct CancelMovementForm {
 #[utoipa::path(
     post, path = "/v1/documents/{document}/cancel-movement", operation_id = "cancel_movement", tag = "documents",
     params(("document" = String, Path, description = "SHA-256 of the carnet's file"), WaitParams), request_body = CancelMovementForm,
-    responses(
-        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn cancel_movement(
     State(node): State<Arc<dyn NodePort>>,

@@ -19,12 +19,12 @@ use crate::{
     codes,
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
-    model::{TransactionAnswer, WaitParams},
+    model::WaitParams,
     ports::{
         port::{NodePort, OfficerCall},
         records::RecordsPort,
     },
-    routes::common::calls::{Answer, run},
+    routes::common::calls::{Answer, Submitted, run},
 };
 
 /// The owner of the record whose annotations the caller agrees with.
@@ -44,10 +44,7 @@ pub(crate) struct AgreeForm {
     post, path = "/v1/records/reference-data/{id}/agree", operation_id = "agree_with_annotations", tag = "records",
     params(("id" = String, Path, description = "Id of the record"), WaitParams),
     request_body = AgreeForm,
-    responses(
-        (status = 200, description = "The transaction is committed", body = TransactionAnswer),
-        (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-    ),
+    responses(Submitted),
 )]
 pub(crate) async fn agree(
     State(node): State<Arc<dyn NodePort>>,
