@@ -10,7 +10,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 use crate::{files, keyfile};
 
@@ -19,10 +19,6 @@ static PATHS: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
 
 /// Maximum number of attempts at a step that another thread or process can undo.
 const ATTEMPTS: usize = 100;
-
-fn paths() -> MutexGuard<'static, Vec<PathBuf>> {
-    PATHS.lock()
-}
 
 /// A path that is removed, with all its content, unless it is published.
 pub struct Temporary {
@@ -34,7 +30,7 @@ pub struct Temporary {
 impl Temporary {
     /// Takes ownership of a path that need not exist yet.
     pub fn adopt(path: PathBuf) -> Temporary {
-        paths().push(path.clone());
+        PATHS.lock().push(path.clone());
         Temporary { path, _lock: None }
     }
 
@@ -84,7 +80,7 @@ impl Temporary {
 
 impl Drop for Temporary {
     fn drop(&mut self) {
-        let mut paths = paths();
+        let mut paths = PATHS.lock();
         let _ = remove(&self.path);
         paths.retain(|it| *it != self.path);
     }
@@ -99,14 +95,14 @@ pub fn is_temporary(name: &str) -> bool {
 /// Runs a short step that must not run after [`remove_all`], because the step would publish a
 /// directory or create it again.
 pub fn uninterrupted<T>(step: impl FnOnce() -> T) -> T {
-    let _held = paths();
+    let _held = PATHS.lock();
     step()
 }
 
 /// Removes all temporary paths of this process, and then calls `exit`. No thread publishes a path
 /// meanwhile.
 pub fn remove_all(exit: impl FnOnce()) {
-    let paths = paths();
+    let paths = PATHS.lock();
     for path in paths.iter() {
         // Another thread may still be adding files.
         let _ = (0..ATTEMPTS).any(|_| remove(path).is_ok() && !path.exists());

@@ -53,7 +53,7 @@ impl Vault {
         keys.seek(head);
         let entry = {
             let (name, wrapped) = keys.item().filter(|(name, _)| name.starts_with(head))?;
-            let key = self.ring().unwrap(name, wrapped)?;
+            let key = self.ring.read().unwrap(name, wrapped)?;
             // Bypass the iterator's snapshot, so that a record erased meanwhile is not returned.
             let sealed = self.db.get_pinned_cf_opt(self.table(RECORDS), name, options).ok()??;
             Entry::unpack(&Sealer::new(&key).open(name, &sealed)?)?

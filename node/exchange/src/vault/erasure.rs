@@ -73,10 +73,10 @@ impl Vault {
             }
         }
         {
-            let _ring = self.ring();
+            let _ring = self.ring.read();
             self.write_erasure(batch)?;
         }
-        self.damaged().retain(|it| !commitments.contains(it) && !unused.contains(it));
+        self.damaged.lock().retain(|it| !commitments.contains(it) && !unused.contains(it));
         unused.iter().try_for_each(|file| self.remove_content(file))?;
         Ok(count)
     }
@@ -137,7 +137,7 @@ impl Vault {
         }
         let erasures = {
             // While the ring is locked exclusively, every counted erasure has finished its write.
-            let _ring = self.ring_alone();
+            let _ring = self.ring.write();
             self.erasures.load(Ordering::SeqCst)
         };
         self.delete_stray_tokens()?;
@@ -149,7 +149,7 @@ impl Vault {
         replaced.extend(self.files_named(|it| it.ends_with(".sst") || it.starts_with("MANIFEST"))?);
         self.flush()?;
         self.wait_until_deleted(replaced)?;
-        let _ring = self.ring_alone();
+        let _ring = self.ring.write();
         if self.erasures.load(Ordering::SeqCst) == erasures {
             self.db.put_opt(WIPED, [], Synced)?;
         }
@@ -170,7 +170,7 @@ impl Vault {
             if heads.binary_search(&place.head).is_err() {
                 // Check again under the lock: the record may have arrived since the keys were
                 // listed.
-                let _ring = self.ring_alone();
+                let _ring = self.ring.write();
                 if self.at(place)?.is_empty() {
                     self.db.delete_cf(self.table(TERMS), key)?;
                 }

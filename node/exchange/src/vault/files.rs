@@ -193,7 +193,7 @@ impl Vault {
     /// its first chunk. [`VaultError::File`], [`VaultError::Damaged`].
     pub fn chunk(&self, digest: &Hash, index: u32) -> Result<Option<Vec<u8>>, VaultError> {
         let lost = || {
-            self.damaged().insert(*digest);
+            self.damaged.lock().insert(*digest);
             VaultError::MissingFile(*digest)
         };
         if self.row(digest)?.is_some_and(|row| self.is_content_lost(digest, &row)) {
@@ -366,12 +366,12 @@ impl Vault {
         fs::create_dir_all(&self.files)?;
         let name = digest.as_bytes();
         let row = Row { bytes, complete: false, origin: origin.map(Into::into) };
-        let ring = self.ring();
+        let ring = self.ring.read();
         let mut batch = WriteBatch::default();
         batch.put_cf(self.table(KEYS), name, ring.wrap(name, &random()));
         batch.put_cf(self.table(FILES), name, cbor::encode(&row));
         self.db.write(batch)?;
-        self.damaged().remove(digest);
+        self.damaged.lock().remove(digest);
         Ok(row)
     }
 
@@ -400,7 +400,7 @@ impl Vault {
         unfinished.remove(digest);
         let found: [u8; 32] = written.digest.finalize().into();
         if found != *digest.as_bytes() {
-            let ring = self.ring();
+            let ring = self.ring.read();
             let mut batch = WriteBatch::default();
             batch.delete_cf(self.table(FILES), digest.as_bytes());
             batch.delete_cf(self.table(KEYS), digest.as_bytes());

@@ -17,7 +17,7 @@ impl Vault {
     /// Returns the id key that derives from the vault's first key, as introduced by `node` at
     /// `now_ms`.
     pub fn own_id_key(&self, node: NodeId, now_ms: u64) -> IdKeys {
-        IdKeys::new(node, now_ms, *self.ring().ids)
+        IdKeys::new(node, now_ms, *self.ring.read().ids)
     }
 
     /// Returns the stored keys; `None` for a vault of an earlier release, which used
@@ -43,16 +43,16 @@ impl Vault {
 
     /// Encrypts keys with the present vault key, for a copy outside the vault.
     pub fn encrypt_id_keys(&self, keys: &IdKeys) -> Vec<u8> {
-        encrypt(&self.ring().seal, keys)
+        encrypt(&self.ring.read().seal, keys)
     }
 
     /// Decrypts a copy from outside the vault; `None` if it was encrypted with another vault key.
     pub fn decrypt_id_keys(&self, copy: &[u8]) -> Option<IdKeys> {
-        decrypt(&self.ring().seal, copy)
+        decrypt(&self.ring.read().seal, copy)
     }
 
     fn id_sealer(&self) -> Sealer {
-        Sealer::new(&derive(&self.ring().ids, "precinto/id-keys"))
+        Sealer::new(&derive(&self.ring.read().ids, "precinto/id-keys"))
     }
 }
 

@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 
-use parking_lot::MutexGuard;
 use precinto_protocol::{agreements::RecordRef, cbor, hash::Hash, identity::MemberId};
 use rocksdb::{DEFAULT_COLUMN_FAMILY_NAME, Direction, IteratorMode, WriteBatch};
 

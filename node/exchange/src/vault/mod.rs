@@ -37,7 +37,7 @@ use std::{
 };
 
 use minicbor::{Decode, Encode};
-use parking_lot::{Mutex, MutexGuard, RwLock};
+use parking_lot::{Mutex, RwLock};
 use precinto_durability::mark_headers;
 use precinto_protocol::{agreements::RecordRef, cbor, hash::Hash};
 use rocksdb::{ColumnFamily, ErrorKind, IteratorMode, WriteBatch};
@@ -187,6 +187,8 @@ impl VaultError {
 /// Private records on this node's disk.
 pub struct Vault {
     db: Database,
+    /// The key ring. A caller that adds or removes wrapped keys holds the read lock until its batch
+    /// is written, so that a rotation neither misses a new key nor restores an erased one.
     ring: RwLock<Ring>,
     index: Index,
     /// Directory of the files' contents.
@@ -283,11 +285,11 @@ impl Vault {
     fn write(&self, entries: &[Entry], mut batch: WriteBatch) -> Result<(), VaultError> {
         let with_files = entries.iter().any(|entry| !entry.files.is_empty());
         let _held = with_files.then(|| self.references.lock());
-        let ring = self.ring();
+        let ring = self.ring.read();
         self.add(entries, &ring, &mut batch);
         self.db.write_opt(batch, Synced)?;
         for entry in entries {
-            self.damaged().remove(&entry.commitment);
+            self.damaged.lock().remove(&entry.commitment);
             self.unmark_arrived(entry)?;
         }
         Ok(())
@@ -381,7 +383,7 @@ impl Vault {
         if !found.as_ref().is_err_and(VaultError::is_damage) {
             return found;
         }
-        self.damaged().insert(*commitment);
+        self.damaged.lock().insert(*commitment);
         Err(VaultError::Damaged(*commitment))
     }
 
@@ -396,17 +398,13 @@ impl Vault {
 
     /// Whether a record was found damaged. It then counts as missing, and can be fetched again.
     pub(crate) fn is_damaged(&self, commitment: &Hash) -> bool {
-        self.damaged().contains(commitment)
-    }
-
-    fn damaged(&self) -> MutexGuard<'_, BTreeSet<Hash>> {
-        self.damaged.lock()
+        self.damaged.lock().contains(commitment)
     }
 
     /// Returns the number of records and files that were found damaged since the start and are not
     /// replaced yet.
     pub fn damaged_count(&self) -> usize {
-        self.damaged().len()
+        self.damaged.lock().len()
     }
 
     /// Reads and decodes a row.

@@ -44,7 +44,7 @@ impl Vault {
         // These locks exclude erasures and writes: the batch must not bring back an erased or
         // replaced record.
         let _held = self.references.lock();
-        let ring = self.ring_alone();
+        let ring = self.ring.write();
         let from = self.db.get(POSITION)?.unwrap_or_default();
         let mode = IteratorMode::From(&from, Direction::Forward);
         let mut rows = self.db.iterator_cf(self.table(KEYS), mode);

@@ -7,7 +7,6 @@
 //! to the ring. [`Vault::rewrap`] then re-wraps all keys with it. The old key and an old copy of
 //! the disk therefore cannot decrypt anything that is stored later.
 
-use parking_lot::{RwLockReadGuard, RwLockWriteGuard};
 use precinto_protocol::hash::Hash;
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 use zeroize::Zeroizing;
@@ -115,7 +114,7 @@ impl Vault {
     /// # Errors
     /// [`VaultError::SameKey`], [`VaultError::Rewrapping`], [`VaultError::Storage`].
     pub fn rotate(&self, key: &[u8; 32]) -> Result<(), VaultError> {
-        let mut ring = self.ring_alone();
+        let mut ring = self.ring.write();
         if Ring::open(key, &ring.sealed()).is_some() {
             return Err(VaultError::SameKey);
         }
@@ -141,7 +140,7 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`].
     pub fn rewrap(&self) -> Result<usize, VaultError> {
-        if self.ring().before.is_none() {
+        if self.ring.read().before.is_none() {
             return Ok(0);
         }
         let mut from = Vec::new();
@@ -156,7 +155,7 @@ impl Vault {
             self.rewrap_some(&names)?;
         }
         {
-            let mut ring = self.ring_alone();
+            let mut ring = self.ring.write();
             let before = ring.before.take();
             let mut batch = WriteBatch::default();
             batch.put(RING, ring.sealed());
@@ -170,7 +169,7 @@ impl Vault {
     }
 
     fn rewrap_some(&self, names: &[Box<[u8]>]) -> Result<(), VaultError> {
-        let ring = self.ring_alone();
+        let ring = self.ring.write();
         let mut batch = WriteBatch::default();
         for name in names {
             // Read the key again, so that a key erased meanwhile is not restored. A damaged key
@@ -186,23 +185,11 @@ impl Vault {
 
     /// Returns the cipher of a record or file; `None` if no key has this name.
     pub(super) fn key(&self, name: &Hash) -> Result<Option<Sealer>, VaultError> {
-        let ring = self.ring();
+        let ring = self.ring.read();
         let Some(wrapped) = self.db.get_cf(self.table(KEYS), name.as_bytes())? else {
             return Ok(None);
         };
         let key = ring.unwrap(name.as_bytes(), &wrapped).ok_or(VaultError::Damaged(*name))?;
         Ok(Some(Sealer::new(&key)))
-    }
-
-    /// Locks the ring for reading. A caller that adds or removes wrapped keys holds the lock until
-    /// its batch is written, so that a rotation neither misses a new key nor restores an erased
-    /// one.
-    pub(super) fn ring(&self) -> RwLockReadGuard<'_, Ring> {
-        // A panic during an update still leaves a consistent ring.
-        self.ring.read()
-    }
-
-    pub(super) fn ring_alone(&self) -> RwLockWriteGuard<'_, Ring> {
-        self.ring.write()
     }
 }

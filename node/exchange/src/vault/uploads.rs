@@ -75,10 +75,10 @@ impl Vault {
             batch.delete_cf(self.table(table), file.as_bytes());
         }
         {
-            let _ring = self.ring();
+            let _ring = self.ring.read();
             self.write_erasure(batch)?;
         }
-        self.damaged().remove(file);
+        self.damaged.lock().remove(file);
         self.remove_content(file)?;
         Ok(true)
     }

@@ -11,7 +11,7 @@ use std::{
 };
 
 use futures::{FutureExt, future::BoxFuture};
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use tokio::task::spawn_blocking;
 use tracing::{Instrument, Span};
 
@@ -20,10 +20,6 @@ pub const STACK_BYTES: usize = 16 * 1024 * 1024;
 
 /// The owner threads of this process.
 static THREADS: Mutex<Vec<JoinHandle<()>>> = Mutex::new(Vec::new());
-
-fn threads() -> MutexGuard<'static, Vec<JoinHandle<()>>> {
-    THREADS.lock()
-}
 
 /// Starts an owner thread. Its log lines name the channel that it is started for.
 pub(super) fn spawn(name: &'static str, body: impl FnOnce() + Send + 'static) {
@@ -40,7 +36,7 @@ pub(super) fn spawn(name: &'static str, body: impl FnOnce() + Send + 'static) {
         .stack_size(STACK_BYTES)
         .spawn(run)
         .expect("a system that cannot start a thread cannot run a node");
-    threads().push(thread);
+    THREADS.lock().push(thread);
 }
 
 /// Starts an essential task. If the task panics, the process aborts, as for an owner thread: a node
@@ -84,7 +80,7 @@ async fn blocking_boxed(
 /// Call this last, before the process exits. A thread that closes RocksDB during the exit would
 /// find RocksDB's statics already destroyed, and abort.
 pub fn join_all() {
-    let threads = mem::take(&mut *threads());
+    let threads = mem::take(&mut *THREADS.lock());
     for thread in threads {
         // The join cannot fail, because a panic in the thread aborts the process.
         let _ = thread.join();

@@ -10,7 +10,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use precinto_api::CutOff;
 use precinto_core::LedgerCell;
 use precinto_network::NetworkHandle;
@@ -88,14 +88,10 @@ impl Link {
         }
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock()
-    }
-
     /// Returns the details of the outage, if the node is cut off. A starting node is cut off until
     /// its first confirmation.
     pub(in crate::node) fn cut_off(&self) -> Option<CutOff> {
-        let state = self.state();
+        let state = self.state.lock();
         let busy = if state.obstacle.is_none() { BUSY_PATIENCE } else { Duration::ZERO };
         if state.confirmed.is_some_and(|it| it.elapsed() < self.patience + busy) {
             return None;
@@ -124,24 +120,24 @@ impl Link {
 
     /// Returns the reason why no quorum is reachable.
     pub(in crate::node) fn obstacle(&self) -> Option<String> {
-        self.state().obstacle.clone()
+        self.state.lock().obstacle.clone()
     }
 
     /// Records by how much this node's clock is ahead, or that it is right.
     pub(in crate::node) fn set_clock_ahead(&self, ahead_ms: Option<i64>) {
-        self.state().clock_ahead_ms = ahead_ms;
+        self.state.lock().clock_ahead_ms = ahead_ms;
     }
 
     /// Describes this node's clock, if it is wrong.
     pub(in crate::node) fn wrong_clock(&self) -> Option<String> {
-        let ahead_ms = self.state().clock_ahead_ms?;
+        let ahead_ms = self.state.lock().clock_ahead_ms?;
         let seconds = ahead_ms.unsigned_abs() / 1000;
         let side = if ahead_ms > 0 { "ahead of" } else { "behind" };
         Some(format!("this node's clock is {seconds} s {side} the clocks of the other voters"))
     }
 
     fn confirm(&self, asked: Instant) {
-        let mut state = self.state();
+        let mut state = self.state.lock();
         let current_ms = state.now_ms().saturating_sub(asked.elapsed().as_millis() as u64);
         state.confirmed = Some(asked);
         state.current_ms = current_ms;
@@ -191,7 +187,7 @@ impl LinkWatch {
             let obstacle = self.obstacle();
             let head = self.ledger.get().head();
             {
-                let mut state = self.link.state();
+                let mut state = self.link.state.lock();
                 state.obstacle = obstacle;
                 state.current_ms = state.current_ms.max(head.map_or(0, |it| it.block.time_ms));
             }
@@ -259,7 +255,7 @@ mod tests {
             ..Link::new(0, Duration::from_secs(1), Duration::from_secs(20))
         };
         link.confirm(ago(seconds));
-        link.state().obstacle = obstacle.map(str::to_owned);
+        link.state.lock().obstacle = obstacle.map(str::to_owned);
         link
     }
 
@@ -300,7 +296,7 @@ mod tests {
     fn a_starting_node_is_cut_off_since_its_last_block_and_corrects_a_wrong_clock() {
         let head_ms = wall_clock_ms() - 9 * HOUR_MS;
         let link = Link::new(head_ms, Duration::from_secs(1), Duration::ZERO);
-        link.state().obstacle = Some("no leader".into());
+        link.state.lock().obstacle = Some("no leader".into());
         assert_eq!((link.cut_off().unwrap().since_ms, link.lost()), (head_ms, None));
         link.set_clock_ahead(Some(4 * HOUR_MS as i64));
         assert_eq!((link.present_ms(head_ms) - head_ms) / HOUR_MS, 5);

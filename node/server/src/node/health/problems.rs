@@ -66,9 +66,9 @@ impl Problems {
     /// Returns the problems at a time, with their details.
     pub(in crate::node) fn at(&self, now: Instant) -> BTreeMap<Code, String> {
         let Reported { conditions, events } = &*self.0.lock();
-        let events = events.iter().filter(|it| now < it.1.1);
-        let conditions = conditions.iter().filter(|it| now >= it.1.1);
-        events.chain(conditions).map(|(code, it)| (*code, it.0.clone())).collect()
+        let events = events.iter().filter(|(_, (_, until))| now < *until);
+        let conditions = conditions.iter().filter(|(_, (_, from))| now >= *from);
+        events.chain(conditions).map(|(code, (detail, _))| (*code, detail.clone())).collect()
     }
 }
 

@@ -16,7 +16,7 @@ use std::{
 };
 
 use futures::future::join_all;
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use precinto_core::{
     LedgerCell, Whole,
     backfill::{Backfill, Holders, Step},
@@ -85,7 +85,8 @@ impl History {
         registered: Registered,
         network: NetworkHandle,
     ) -> Arc<History> {
-        let (reports, is_stalled) = Default::default();
+        let reports = Mutex::default();
+        let is_stalled = AtomicBool::default();
         Arc::new(History { node, ledger, registered, network, reports, is_stalled })
     }
 
@@ -98,7 +99,7 @@ impl History {
 
     /// Returns a node's `history_from`; for a peer, as last reported.
     pub(in crate::node) fn of(&self, node: NodeId) -> Option<u64> {
-        if node == self.node { self.own() } else { self.reports().get(&node)?.history_from }
+        if node == self.node { self.own() } else { self.reports.lock().get(&node)?.history_from }
     }
 
     /// Returns whether the backfill of the missing history has stopped making progress.
@@ -115,7 +116,7 @@ impl History {
         let mut refused = BTreeMap::<NodeId, Instant>::new();
         loop {
             let mut peers = self.network.peers();
-            self.reports().retain(|node, _| peers.iter().any(|it| it.node == *node));
+            self.reports.lock().retain(|node, _| peers.iter().any(|it| it.node == *node));
             peers.retain(|it| it.connected);
             refused.retain(|node, at| {
                 at.elapsed() < POLL_REFUSED_EVERY && peers.iter().any(|it| it.node == *node)
@@ -126,7 +127,7 @@ impl History {
             for (peer, result) in peers.iter().zip(results) {
                 // A peer that has replied before is only busy.
                 if matches!(result, Ok(Err(RequestError::Refused)))
-                    && self.reports().remove(&peer.node).is_none()
+                    && self.reports.lock().remove(&peer.node).is_none()
                 {
                     refused.insert(peer.node, Instant::now());
                 }
@@ -139,16 +140,12 @@ impl History {
         let request = cbor::encode(&PeerRequest::History);
         let sent = Instant::now();
         let reply = self.network.request(node, RequestLane::Request, request, REPLY_WITHIN).await?;
-        let mut reports = self.reports();
+        let mut reports = self.reports.lock();
         let took = sent.elapsed();
         let round_trip = reports.get(&node).map_or(took, |it| it.round_trip.min(took));
         reports
             .insert(node, Report { history_from: cbor::decode(&reply).ok().flatten(), round_trip });
         Ok(())
-    }
-
-    fn reports(&self) -> MutexGuard<'_, BTreeMap<NodeId, Report>> {
-        self.reports.lock()
     }
 }
 
@@ -284,7 +281,7 @@ impl Fetcher {
             sender.send(network.request(peer, RequestLane::Snapshot, request, REPLY_WITHIN).await)
         });
         let reply = replied.recv().ok()?.ok();
-        let round_trip = self.history.reports().get(&peer)?.round_trip;
+        let round_trip = self.history.reports.lock().get(&peer)?.round_trip;
         let bytes = reply.as_ref().map_or(0, |it| it.len());
         *size = next_size(*size, bytes, sent.elapsed().saturating_sub(round_trip));
         cbor::decode(&reply?).ok()

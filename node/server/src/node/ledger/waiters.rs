@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use precinto_protocol::transaction::TransactionId;
 use tokio::sync::oneshot;
 
@@ -30,7 +30,7 @@ impl Waiters {
         &self,
         id: TransactionId,
     ) -> Result<oneshot::Receiver<()>, TooMany> {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         if state.count >= MAX_WAITERS {
             return Err(TooMany);
         }
@@ -42,7 +42,7 @@ impl Waiters {
 
     /// Wakes the clients that wait for these finished transactions.
     pub(in crate::node) fn wake(&self, ids: impl IntoIterator<Item = TransactionId>) {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         for id in ids {
             for waiter in state.waiters.remove(&id).unwrap_or_default() {
                 state.count -= 1;
@@ -54,7 +54,7 @@ impl Waiters {
 
     /// Drops the waiters whose clients have stopped waiting.
     pub(in crate::node) fn forget_abandoned(&self) {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         let State { waiters, count } = &mut *state;
         waiters.retain(|_, list| {
             let before = list.len();
@@ -62,11 +62,6 @@ impl Waiters {
             *count -= before - list.len();
             !list.is_empty()
         });
-    }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        // A panic under the lock is a broken invariant and ends the process.
-        self.0.lock()
     }
 }
 

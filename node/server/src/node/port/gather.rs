@@ -7,7 +7,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use tokio::{sync::oneshot, time::timeout};
 
 /// Number of unfinished transactions at which a node counts as loaded.
@@ -61,7 +61,7 @@ impl<R: Send + 'static> Gatherer<R> {
     /// It closes earlier once it holds half of the peak load, because clients that wait for their
     /// responses send no more requests.
     pub(super) fn limits(&self, now: Instant, load: usize, interval: Duration) -> Option<Limits> {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         let age = now.saturating_duration_since(state.since);
         if age >= REMEMBERED {
             let previous = if age < 2 * REMEMBERED { state.peaks[1] } else { 0 };
@@ -85,7 +85,7 @@ impl<R: Send + 'static> Gatherer<R> {
         limits: Limits,
         process: impl FnOnce(Vec<R>) -> F + Send + 'static,
     ) {
-        let mut state = self.state();
+        let mut state = self.0.lock();
         if state.requests.is_empty() {
             let (waiting, full) = oneshot::channel();
             let gatherer = Gatherer(self.0.clone());
@@ -94,7 +94,7 @@ impl<R: Send + 'static> Gatherer<R> {
             tokio::spawn(async move {
                 // The group closes whether it is full or has timed out.
                 let _ = timeout(limits.linger, full).await.is_ok();
-                let requests = mem::take(&mut gatherer.state().requests);
+                let requests = mem::take(&mut gatherer.0.lock().requests);
                 process(requests).await;
             });
         }
@@ -103,10 +103,6 @@ impl<R: Send + 'static> Gatherer<R> {
         if state.room == 0 {
             state.waiting = None;
         }
-    }
-
-    fn state(&self) -> MutexGuard<'_, State<R>> {
-        self.0.lock()
     }
 }
 

@@ -29,16 +29,30 @@ const STEP: u32 = 5_000;
 
 const RETENTION_MS: u64 = KEY_RETENTION.as_millis() as u64;
 
+/// The height and the ledger time of a block.
+#[derive(Clone, Copy, Default)]
+struct BlockMark {
+    height: u64,
+    time_ms: u64,
+}
+
+/// An executed transaction that carried a keyed call.
+#[derive(Clone, Copy)]
+struct Call {
+    id: TransactionId,
+    is_committed: bool,
+}
+
 /// The index of the member's recent keyed calls, by nonce.
 #[derive(Default)]
 pub(in crate::node) struct KeyIndex {
     /// The block after which the ledger has no gaps: that of a snapshot, or height and time 0 for a
     /// complete history. `None` before the first request.
-    base: Option<(u64, u64)>,
+    base: Option<BlockMark>,
     /// The last block that was examined.
-    reached: (u64, u64),
+    reached: BlockMark,
     /// The call of each nonce. A committed call is never replaced.
-    calls: BTreeMap<Nonce, (TransactionId, bool)>,
+    calls: BTreeMap<Nonce, Call>,
     /// The nonces with their ledger times, oldest first.
     order: VecDeque<(u64, Nonce)>,
     /// Ledger time of the last call that was evicted, because it expired or the index was full.
@@ -49,39 +63,44 @@ impl KeyIndex {
     /// Examines further blocks, and returns whether the index now has all blocks of the view.
     pub(super) fn step(&mut self, view: &LedgerView, member: &str) -> anyhow::Result<bool> {
         let Some(head) = view.head()?.map(|it| it.block) else { return Ok(true) };
-        if head.height <= self.reached.0 && self.base.is_some_and(|it| it.0 == 0) {
+        if head.height <= self.reached.height && self.base.is_some_and(|base| base.height == 0) {
             return Ok(true);
         }
         // Rebuild the index when the base changes. Installing a snapshot raises the base, and
         // fetching the earlier history lowers it.
         let base = view.base()?;
-        if self.base.is_none_or(|it| it.0 != base) {
+        if self.base.is_none_or(|known| known.height != base) {
             let base_ms = view.summary(base)?.filter(|_| base > 0).map_or(0, |it| it.time_ms);
             let before = last_height(view, base + 1, head.time_ms.saturating_sub(RETENTION_MS))?;
-            let base = Some((base, base_ms));
-            let reached = (before, head.time_ms);
+            let base = Some(BlockMark { height: base, time_ms: base_ms });
+            let reached = BlockMark { height: before, time_ms: head.time_ms };
             *self = KeyIndex { base, reached, ..KeyIndex::default() };
         }
         let mut examined = 0;
-        while self.reached.0 < head.height && examined < STEP {
-            let summary = view.summary(self.reached.0 + 1)?.context("a block is missing")?;
+        while self.reached.height < head.height && examined < STEP {
+            let summary = view.summary(self.reached.height + 1)?.context("a block is missing")?;
             if summary.outcomes > 0 {
                 self.read(view, &summary, member)?;
             }
             examined += 1 + summary.outcomes;
-            self.reached = (summary.height, summary.time_ms);
+            self.reached = BlockMark { height: summary.height, time_ms: summary.time_ms };
         }
-        Ok(self.reached.0 >= head.height)
+        Ok(self.reached.height >= head.height)
     }
 
-    fn read(&mut self, view: &LedgerView, of: &BlockSummary, member: &str) -> anyhow::Result<()> {
+    fn read(
+        &mut self,
+        view: &LedgerView,
+        summary: &BlockSummary,
+        member: &str,
+    ) -> anyhow::Result<()> {
         let has_marker = |bytes: &[u8]| memchr::memmem::find(bytes, &MARKER).is_some();
-        let block = view.shared_block(of.height)?.context("a block is missing")?;
+        let block = view.shared_block(summary.height)?.context("a block is missing")?;
         if !has_marker(&block) {
             return Ok(());
         }
         let items = Block::decode(&block)?.content().items;
-        for stored in view.outcomes(of.height, 0, of.outcomes as usize)? {
+        for stored in view.outcomes(summary.height, 0, summary.outcomes as usize)? {
             let record: OutcomeRecord = cbor::decode(&stored.bytes)?;
             let item = items.get(record.index as usize).context("a block lacks an item")?;
             let is_stale =
@@ -91,14 +110,15 @@ impl KeyIndex {
             }
             let nonce = Transaction::decode(item)?.statement.call().nonce;
             if nonce.ends_with(&MARKER) {
-                let call = (TransactionId(stored.id), record.outcome == Outcome::Committed);
-                self.add(of.time_ms, nonce, call);
+                let is_committed = record.outcome == Outcome::Committed;
+                let call = Call { id: TransactionId(stored.id), is_committed };
+                self.add(summary.time_ms, nonce, call);
             }
         }
         Ok(())
     }
 
-    fn add(&mut self, time_ms: u64, nonce: Nonce, call: (TransactionId, bool)) {
+    fn add(&mut self, time_ms: u64, nonce: Nonce, call: Call) {
         while let Some(&(oldest_ms, oldest)) = self.order.front()
             && (oldest_ms + RETENTION_MS < time_ms || self.order.len() >= MAX_CALLS)
         {
@@ -110,7 +130,7 @@ impl KeyIndex {
             self.order.push_back((time_ms, nonce));
             call
         });
-        if !known.1 {
+        if !known.is_committed {
             *known = call;
         }
     }
@@ -118,11 +138,11 @@ impl KeyIndex {
     /// Returns the calls whose nonces start with a key.
     pub(super) fn find(&self, key: [u8; KEY_BYTES]) -> KeyedCalls {
         let first: Nonce = std::array::from_fn(|at| key.get(at).copied().unwrap_or(0));
-        let calls = self.calls.range(first..).take_while(|it| it.0.starts_with(&key));
-        let start_ms = self.reached.1.saturating_sub(RETENTION_MS);
-        let base_ms = self.base.map_or(0, |it| it.1);
+        let calls = self.calls.range(first..).take_while(|(nonce, _)| nonce.starts_with(&key));
+        let start_ms = self.reached.time_ms.saturating_sub(RETENTION_MS);
+        let base_ms = self.base.map_or(0, |base| base.time_ms);
         KeyedCalls {
-            calls: calls.map(|(nonce, call)| (*nonce, call.0)).collect(),
+            calls: calls.map(|(nonce, call)| (*nonce, call.id)).collect(),
             since_ms: start_ms.max(base_ms).max(self.dropped_ms),
             unseen: (base_ms > start_ms).then_some(start_ms..=base_ms),
         }
@@ -143,16 +163,16 @@ mod tests {
     fn a_key_has_its_committed_transaction_for_a_day() {
         let mut index = KeyIndex::default();
         for (time_ms, key, call) in [
-            (5, 1, (id(1), false)),
-            (6, 1, (id(2), true)),
-            (7, 1, (id(3), false)),
-            (8, 2, (id(4), true)),
+            (5, 1, Call { id: id(1), is_committed: false }),
+            (6, 1, Call { id: id(2), is_committed: true }),
+            (7, 1, Call { id: id(3), is_committed: false }),
+            (8, 2, Call { id: id(4), is_committed: true }),
         ] {
             index.add(time_ms, [key; 16], call);
         }
-        index.add(5 + RETENTION_MS, [3; 16], (id(5), true));
+        index.add(5 + RETENTION_MS, [3; 16], Call { id: id(5), is_committed: true });
         assert_eq!(index.find([1; KEY_BYTES]).calls, [([1; 16], id(2))]);
-        index.add(6 + RETENTION_MS, [4; 16], (id(6), true));
+        index.add(6 + RETENTION_MS, [4; 16], Call { id: id(6), is_committed: true });
         let found = [1, 2].map(|key| index.find([key; KEY_BYTES]));
         assert_eq!((found[0].calls.len(), found[1].calls.len(), found[1].since_ms), (0, 1, 5));
     }

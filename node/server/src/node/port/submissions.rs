@@ -15,14 +15,17 @@ pub(in crate::node) struct Submissions {
 }
 
 /// Transactions that count as being prepared until this value is dropped.
-pub(super) struct Preparing<'a>(&'a AtomicU64, u64);
+pub(super) struct Preparing<'a> {
+    counter: &'a AtomicU64,
+    count: u64,
+}
 
 impl Submissions {
     /// Counts transactions as submitted, and as being prepared.
     pub(super) fn submit(&self, count: usize) -> Preparing<'_> {
         self.total.fetch_add(count as u64, Ordering::Relaxed);
         self.preparing.fetch_add(count as u64, Ordering::Relaxed);
-        Preparing(&self.preparing, count as u64)
+        Preparing { counter: &self.preparing, count: count as u64 }
     }
 
     /// Returns about how many transactions are being prepared or wait for a block.
@@ -41,7 +44,7 @@ impl Submissions {
 
 impl Drop for Preparing<'_> {
     fn drop(&mut self) {
-        self.0.fetch_sub(self.1, Ordering::Relaxed);
+        self.counter.fetch_sub(self.count, Ordering::Relaxed);
     }
 }
 

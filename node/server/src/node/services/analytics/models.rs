@@ -2,7 +2,7 @@
 
 use std::{collections::VecDeque, sync::Arc};
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use precinto_analytics::{
     FEATURE_VERSION, MAX_MODEL_BYTES, Model,
     card::{Card, File},
@@ -93,7 +93,7 @@ impl Models {
         name: &str,
     ) -> Result<Arc<Loaded>, NodeError> {
         let (record, commitment) = self.locate(id, name)?;
-        let cached = || self.cache().iter().find(|it| it.commitment == commitment).cloned();
+        let cached = || self.cache.lock().iter().find(|it| it.commitment == commitment).cloned();
         if let Some(loaded) = cached() {
             return Ok(loaded);
         }
@@ -107,7 +107,7 @@ impl Models {
         let loading = tokio::spawn(async move {
             let _turn = turn;
             let loaded = Arc::new(this.read(record, commitment).await?);
-            let mut cache = this.cache();
+            let mut cache = this.cache.lock();
             cache.push_front(loaded.clone());
             cache.truncate(CACHED);
             Ok(loaded)
@@ -216,10 +216,6 @@ impl Models {
             ));
         }
         Ok(file)
-    }
-
-    fn cache(&self) -> MutexGuard<'_, VecDeque<Arc<Loaded>>> {
-        self.cache.lock()
     }
 }
 

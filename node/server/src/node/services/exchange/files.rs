@@ -7,7 +7,6 @@ use std::{
     time::Duration,
 };
 
-use parking_lot::MutexGuard;
 use precinto_api::{NodeError, codes};
 use precinto_exchange::{
     CHUNK_BYTES, Entry, Given, GivenChunk, MAX_GIVEN_BYTES, NOT_HELD, Release, VaultError, Wanted,
@@ -86,7 +85,7 @@ impl Exchange {
             self.note_chunk(release, begins_record, content.len())?;
         }
         let is_lost = |it| {
-            self.lost_files().contains(&(asked.record, it)) && self.stored_bytes(&it).is_none()
+            self.lost_files.lock().contains(&(asked.record, it)) && self.stored_bytes(&it).is_none()
         };
         Ok((given.is_some() || asked.file.is_some_and(is_lost)).then_some(given))
     }
@@ -221,7 +220,7 @@ impl Exchange {
             }
         }
         if is_lost && self.stored_bytes(&file).is_none() {
-            if is_own && self.lost_files().insert((wanted.record, file)) {
+            if is_own && self.lost_files.lock().insert((wanted.record, file)) {
                 tracing::warn!(%file, record = %wanted.record.id, "a file of an own record is lost, or was never attached");
             }
             let message = format!("{owner} has lost the file {file}, or never attached it");
@@ -247,10 +246,6 @@ impl Exchange {
         let releases = self.vault.holders(record.record_type, &record.id).map_err(vault_error)?;
         let nodes = releases.iter().map(|it| it.node).chain(self.nodes_of(&self.member));
         Ok(nodes.filter(|it| *it != self.node && self.member_of(*it).is_some()).collect())
-    }
-
-    pub(super) fn lost_files(&self) -> MutexGuard<'_, BTreeSet<(Wanted, Hash)>> {
-        self.lost_files.lock()
     }
 
     /// Returns the readable part of a record's newest or proposed version that lists a file.

@@ -122,7 +122,8 @@ impl Exchange {
     /// started (`began_ms`) count.
     fn unheard(&self, began_ms: u64) -> Result<Vec<Unheard>, NodeError> {
         let ledger = Notarized::newest(&self.ledger)?;
-        let (nodes, mut unheard) = (self.nodes.borrow().clone(), Vec::new());
+        let nodes = self.nodes.borrow().clone();
+        let mut unheard = Vec::new();
         for node in nodes.iter().filter(|it| it.is_active() && it.member != self.member) {
             let of = (&*node.member, node.id);
             let Some(mut before) = ledger.readings(of)? else { continue };

@@ -47,13 +47,24 @@ const GIVE_WAY: Duration = Duration::from_secs(180);
 const MAX_EARLIER: u32 = 1000;
 
 /// A node that may hold copies.
-type Source = (MemberId, NodeId);
+#[derive(Clone)]
+struct Source {
+    member: MemberId,
+    node: NodeId,
+}
+
+/// One version of an own record.
+struct OwnVersion {
+    version: Version<Facts>,
+    /// Whether the vault should have the version's document, but does not.
+    is_lacking: bool,
+}
 
 /// An own record in a pass.
 struct Own {
     record_type: RecordType,
     /// The versions with different documents, the newest first.
-    versions: Vec<(Version<Facts>, bool)>,
+    versions: Vec<OwnVersion>,
     /// The nodes with a recorded delivery of the newest version.
     known_holders: Vec<NodeId>,
     /// Whether another node of the member has the newest version, which the ordinary exchange then
@@ -63,12 +74,13 @@ struct Own {
 
 impl Own {
     fn wanted(&self, version: usize) -> Wanted {
-        let Version { id, commitment, .. } = self.versions[version].0;
+        let Version { id, commitment, .. } = self.versions[version].version;
         Wanted { record_type: self.record_type, id, commitment }
     }
 
     fn is_missing(&self) -> bool {
-        matches!(&self.versions[0], (newest, true) if newest.withdrawn.is_none())
+        let newest = &self.versions[0];
+        newest.is_lacking && newest.version.withdrawn.is_none()
     }
 }
 
@@ -79,7 +91,13 @@ struct Page {
 }
 
 /// A query about one version of a record in a [`Page`].
-type Query = (usize, usize, Reclaim);
+struct Query {
+    /// Index into [`Page::records`].
+    record_index: usize,
+    /// Index into that record's versions.
+    version_index: usize,
+    reclaim: Reclaim,
+}
 
 impl Page {
     fn queries(&self, node: NodeId, is_sibling: bool, is_surveyed: bool) -> Vec<Query> {
@@ -89,14 +107,14 @@ impl Page {
             let is_left_to_exchange = own.is_missing() && (is_sibling || own.is_at_sibling);
             // Query the oldest version first, so that the recorded delivery ends up naming the
             // newest copy.
-            for (version, (_, is_lacking)) in own.versions.iter().enumerate().rev() {
+            for (version, OwnVersion { is_lacking, .. }) in own.versions.iter().enumerate().rev() {
                 if *is_lacking || is_unknown {
                     let with_content = *is_lacking && !(version == 0 && is_left_to_exchange);
-                    queries.push((
-                        index,
-                        version,
-                        Reclaim { record: own.wanted(version), with_content },
-                    ));
+                    queries.push(Query {
+                        record_index: index,
+                        version_index: version,
+                        reclaim: Reclaim { record: own.wanted(version), with_content },
+                    });
                 }
             }
         }
@@ -158,7 +176,7 @@ impl Exchange {
                 let mut page =
                     owner::blocking(move || this.page(record_type, after.as_ref())).await?;
                 let Some(last) = page.records.last() else { break };
-                after = Some(RecordKey::of(&last.versions[0].0));
+                after = Some(RecordKey::of(&last.versions[0].version));
                 // Sleep for as long as the page took, so that the pass uses at most half of a core.
                 sleep(start.elapsed()).await;
                 if page.records.iter().any(Own::is_missing) {
@@ -166,20 +184,21 @@ impl Exchange {
                 }
                 self.loading.give_way(FIRST_PAUSE, give_way_until).await;
                 for source in page.sources.clone() {
-                    if !status.awaited.contains(&source.1) {
-                        let is_surveyed = unsurveyed.is_some_and(|it| !it.contains(&source.1));
+                    if !status.awaited.contains(&source.node) {
+                        let is_surveyed = unsurveyed.is_some_and(|it| !it.contains(&source.node));
                         let has_replied;
                         (page, has_replied) = self.query(&source, page, is_surveyed).await?;
-                        status.awaited.extend((!has_replied).then_some(source.1));
+                        status.awaited.extend((!has_replied).then_some(source.node));
                     }
                 }
-                let is_final = page.sources.iter().all(|it| !status.awaited.contains(&it.1));
+                let is_final =
+                    page.sources.iter().all(|source| !status.awaited.contains(&source.node));
                 let mut lost = Vec::new();
                 for own in page.records.iter().filter(|it| it.is_missing()) {
                     let wanted = own.wanted(0);
                     if own.is_at_sibling {
                         status.missing +=
-                            u64::from(own.versions[0].0.recorded_ms < self.started_ms);
+                            u64::from(own.versions[0].version.recorded_ms < self.started_ms);
                     } else if is_final {
                         lost.push(wanted);
                     } else {
@@ -207,10 +226,13 @@ impl Exchange {
         })?;
         let nodes = self.nodes.borrow().clone();
         let others = nodes.iter().filter(|it| it.is_active() && it.id != self.node);
-        let mut sources: Vec<Source> = others.map(|it| (it.member.clone(), it.id)).collect();
-        sources
-            .retain(|(it, _)| *it == self.member || agreed.signed_with(it, record_type).is_some());
-        sources.sort_by_key(|(it, _)| *it != self.member);
+        let mut sources: Vec<Source> =
+            others.map(|node| Source { member: node.member.clone(), node: node.id }).collect();
+        sources.retain(|source| {
+            source.member == self.member
+                || agreed.signed_with(&source.member, record_type).is_some()
+        });
+        sources.sort_by_key(|source| source.member != self.member);
         Ok(Page { records, sources })
     }
 
@@ -230,12 +252,16 @@ impl Exchange {
             releases.retain(|it| erased_ms(&declared, it).is_none());
         }
         let earlier = newest.number.saturating_sub(MAX_EARLIER).max(1)..newest.number;
-        let mut versions = vec![(newest.clone(), false)];
+        let mut versions = vec![OwnVersion { version: newest.clone(), is_lacking: false }];
         for number in earlier.rev() {
-            versions.extend(ledger.numbered(&record, number)?.map(|(it, _)| (it, false)));
+            versions.extend(
+                ledger
+                    .numbered(&record, number)?
+                    .map(|(version, _)| OwnVersion { version, is_lacking: false }),
+            );
         }
-        versions.dedup_by_key(|(it, _)| it.commitment);
-        for (version, is_lacking) in &mut versions {
+        versions.dedup_by_key(|own| own.version.commitment);
+        for OwnVersion { version, is_lacking } in &mut versions {
             let subject = Subject { record_type, version, newest: &newest };
             *is_lacking = self.vault.lacks(&version.commitment).map_err(vault_error)?.is_none()
                 && agreed.held(&self.member, subject, None)?.state.is_readable();
@@ -252,15 +278,16 @@ impl Exchange {
         mut page: Page,
         is_surveyed: bool,
     ) -> Result<(Page, bool), NodeError> {
-        let mut queries = page.queries(source.1, source.0 == self.member, is_surveyed);
+        let mut queries = page.queries(source.node, source.member == self.member, is_surveyed);
         while !queries.is_empty() {
             self.check_room()?;
-            let asked: Vec<Reclaim> = queries.iter().take(MAX_WANTED).map(|it| it.2).collect();
+            let asked: Vec<Reclaim> =
+                queries.iter().take(MAX_WANTED).map(|query| query.reclaim).collect();
             let count = asked.len();
             let asked_ms = wall_clock_ms();
             let body = cbor::encode(&PeerRequest::Reclaim(asked));
             let reply =
-                self.network.request(source.1, RequestLane::Request, body, REPLY_WITHIN).await;
+                self.network.request(source.node, RequestLane::Request, body, REPLY_WITHIN).await;
             let replies = reply.ok().and_then(|it| cbor::decode::<Vec<Returned>>(&it).ok());
             let Some(replies) = replies.filter(|it| (1..=count).contains(&it.len())) else {
                 return Ok((page, false));
@@ -278,7 +305,7 @@ impl Exchange {
     /// holder.
     fn take_back(
         &self,
-        (member, node): &Source,
+        Source { member, node }: &Source,
         mut page: Page,
         replies: Vec<(Query, Returned)>,
         asked_ms: u64,
@@ -287,14 +314,15 @@ impl Exchange {
         let mut entries = Vec::new();
         let mut releases = Vec::new();
         let mut touched = Vec::new();
-        for ((index, at, Reclaim { record, with_content }), reply) in replies {
+        for (query, reply) in replies {
+            let Reclaim { record, with_content } = query.reclaim;
             if reply == Returned::Absent {
                 continue;
             }
-            let own = &mut page.records[index];
-            let (version, is_lacking) = &mut own.versions[at];
+            let own = &mut page.records[query.record_index];
+            let OwnVersion { version, is_lacking } = &mut own.versions[query.version_index];
             if *member == self.member {
-                own.is_at_sibling |= at == 0;
+                own.is_at_sibling |= query.version_index == 0;
             } else if !own.known_holders.contains(node) {
                 releases.extend(self.found_copy(
                     &agreed,

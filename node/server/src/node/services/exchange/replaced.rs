@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use precinto_api::NodeError;
 use precinto_protocol::{
     agreements::{self, EraseReplaced, RecordRef, ReplacedDestroyed},
@@ -45,14 +45,10 @@ pub(in crate::node) struct Replaced {
     undeclared: Mutex<BTreeSet<RecordRef>>,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock()
-}
-
 impl Replaced {
     /// Protects a correction from erasure. Call this before the vault stores its document.
     pub(in crate::node) fn spare(&self, commitment: Hash, follows: u32) {
-        let mut all = lock(&self.corrections);
+        let mut all = self.corrections.lock();
         let drafted_ms = wall_clock_ms();
         while all.pop_front_if(|it| it.drafted_ms + UNDER_WAY_MS < drafted_ms).is_some() {}
         all.push_back(Correction { commitment, follows, drafted_ms });
@@ -60,7 +56,7 @@ impl Replaced {
 
     /// Returns up to `limit` records whose declaration is outstanding.
     pub(super) fn undeclared(&self, limit: usize) -> Vec<RecordRef> {
-        lock(&self.undeclared).iter().take(limit).cloned().collect()
+        self.undeclared.lock().iter().take(limit).cloned().collect()
     }
 }
 
@@ -106,7 +102,7 @@ impl Exchange {
             && (is_own || agreed.signed_with(&record.owner, record_type).is_some())
             && !self.has_declared(&agreed.ledger, &order)?
         {
-            lock(&self.replaced.undeclared).insert(record);
+            self.replaced.undeclared.lock().insert(record);
         }
         Ok(false)
     }
@@ -125,7 +121,10 @@ impl Exchange {
     /// was sent twice.
     fn is_left_over(&self, record: &RecordRef, commitment: &Hash) -> Result<bool, NodeError> {
         let proposal = self.vault.proposal(record.record_type, &record.id).map_err(vault_error)?;
-        let follows = lock(&self.replaced.corrections)
+        let follows = self
+            .replaced
+            .corrections
+            .lock()
             .iter()
             .find(|it| {
                 it.commitment == *commitment && wall_clock_ms() <= it.drafted_ms + UNDER_WAY_MS
@@ -156,7 +155,7 @@ impl Exchange {
         for record in records {
             let order = agreed.ledger.replaced_order(&record)?;
             let Some((order, newest)) = order.zip(agreed.version(&record)?) else { continue };
-            lock(&self.replaced.undeclared).remove(&record);
+            self.replaced.undeclared.lock().remove(&record);
             // This marks the record as undeclared again, unless its declaration is on the ledger.
             self.erase_replaced(agreed, (record.record_type, &newest))?;
             orders.extend((!self.has_declared(&agreed.ledger, &order)?).then_some(order));

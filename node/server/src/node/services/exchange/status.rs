@@ -111,7 +111,7 @@ impl Exchange {
     /// Returns the current own records that lack a lost file, if there are any.
     fn with_lost_files(&self) -> Result<Option<LostRecords>, NodeError> {
         let ledger = Notarized::newest(&self.ledger)?;
-        let all = self.lost_files().clone();
+        let all = self.lost_files.lock().clone();
         let mut found = BTreeSet::new();
         for (record, _) in all.into_iter().filter(|(_, file)| self.stored_bytes(file).is_none()) {
             let newest = ledger.version(&self.own(&record))?;

@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use precinto_api::NodeError;
 use precinto_exchange::{
     Answered, Ask, Due, Given, LATER, LOST, Line, MAX_LINE, MAX_WANTED, NOT_HELD, Receipt, Round,
@@ -105,13 +105,8 @@ struct Waiting {
 }
 
 impl Waiting {
-    fn line(&self) -> MutexGuard<'_, Line> {
-        // A thread that panicked while holding the lock left the queue in a consistent state.
-        self.line.lock()
-    }
-
     fn add(&self, lacking: Vec<Wanted>, height: u64) {
-        self.line().add(lacking, height);
+        self.line.lock().add(lacking, height);
         self.news.notify_one();
     }
 
@@ -120,7 +115,7 @@ impl Waiting {
         let mut pause = TICK;
         loop {
             sleep(pause).await;
-            let has_any = self.line().resume();
+            let has_any = self.line.lock().resume();
             if has_any {
                 self.news.notify_one();
             }
@@ -129,7 +124,7 @@ impl Waiting {
     }
 
     fn done(&self, records: &[Wanted]) {
-        if self.line().done(records) {
+        if self.line.lock().done(records) {
             self.more.notify_one();
         }
     }
@@ -159,7 +154,8 @@ pub(in crate::node) async fn take(exchange: Arc<Exchange>) {
             () = sleep(TICK), if !watched.due.is_empty() => false,
             () = any_wants_more(&lines) => false,
         };
-        let rests = lines.iter().map(|(owner, it)| Some((owner.clone(), it.line().take_rest()?)));
+        let rests =
+            lines.iter().map(|(owner, it)| Some((owner.clone(), it.line.lock().take_rest()?)));
         let rests: Vec<_> = rests.flatten().collect();
         let looking = exchange.clone();
         let start = Instant::now();
@@ -457,7 +453,7 @@ impl Exchange {
                 found
             }
         };
-        Ok(line.line().ask(receipts))
+        Ok(line.line.lock().ask(receipts))
     }
 
     /// Sends a request to an owner's nodes, one after the other. Returns `None` if no node replied.
@@ -519,7 +515,7 @@ impl Exchange {
             self.own_arrived.notify_one();
         }
         line.done(&taken.done);
-        line.line().postpone(not_held);
+        line.line.lock().postpone(not_held);
         Ok(taken)
     }
 }

@@ -101,7 +101,8 @@ impl Notarized {
             Some(one?.max(other?))
         };
         let bound = agreements.iter().filter(|it| is_for_recognition(it)).filter_map(bound_ms);
-        let (Some(bound_ms), now_ms) = (bound.min(), wall_clock_ms()) else { return Ok(None) };
+        let Some(bound_ms) = bound.min() else { return Ok(None) };
+        let now_ms = wall_clock_ms();
         let Some(needed_ms) = needs_consent_since(self.arrangements()?, pair, now_ms) else {
             return Ok(None);
         };

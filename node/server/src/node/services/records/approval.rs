@@ -4,7 +4,6 @@
 //! Only then does the node send a transaction, on behalf of the first person and with the approver
 //! named in the call.
 
-use parking_lot::MutexGuard;
 use precinto_api::{
     Consistency, NodeError, OfficerCall, Pending, PendingPage, Proposed, QueryCall, Unfiled, codes,
 };
@@ -50,7 +49,7 @@ impl Parts {
         }
         check_follows(follows, present.number)?;
         let step = if self.approval.contains(&record_type) {
-            let _deciding = self.deciding();
+            let _deciding = self.deciding.lock();
             self.check_undecided(&ledger, record_type, &id)?;
             let replacing = Some(officer).filter(|_| follows.is_some());
             // Erasing the whole record makes every other proposal unnecessary.
@@ -107,11 +106,6 @@ impl Parts {
         let hint = "Decline the proposal. Its author can repeat the change on the newest version.";
         check_follows(Some(follows), present.number)
             .map_err(|error| NodeError { hint: Some(hint.into()), ..error })
-    }
-
-    /// Takes the lock that a caller must hold to approve, decline or replace a proposal.
-    pub(super) fn deciding(&self) -> MutexGuard<'_, ()> {
-        self.deciding.lock()
     }
 
     /// Refuses to change an approved proposal whose transaction may still be pending, because its
@@ -265,7 +259,7 @@ impl Parts {
         record_type: RecordType,
         proposed: &Proposed,
     ) -> Result<(OnBehalf, Draft), Unfiled> {
-        let _deciding = self.deciding();
+        let _deciding = self.deciding.lock();
         let proposal = self.proposed(record_type, proposed)?;
         let Proposal { record, withdrawal, by, .. } = proposal.clone();
         if by.pseudonym == approver.pseudonym {
@@ -305,7 +299,7 @@ impl Parts {
         record_type: RecordType,
         proposed: &Proposed,
     ) -> Result<(), NodeError> {
-        let _deciding = self.deciding();
+        let _deciding = self.deciding.lock();
         let id = self.proposed(record_type, proposed)?.record.id;
         self.check_undecided(&self.ledger()?, record_type, &id)?;
         self.destroy_drafts(&self.own(record_type, id))?;

@@ -1,7 +1,7 @@
 //! The journal of changes to the records' visible state. `follower` fills it; `precinto_api`'s
 //! module `feed` reads it.
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use precinto_api::{ChangesQuestion, KeptRecord, NodeError, RecordChanges, ShownRecord};
 use precinto_protocol::{
     agreements::{CopyState, Purpose, RecordRef},
@@ -76,12 +76,6 @@ impl Exchange {
     }
 }
 
-impl Changes {
-    fn journal(&self) -> MutexGuard<'_, Journal<RecordRef>> {
-        self.0.lock()
-    }
-}
-
 impl Tracker for Changes {
     const NAME: &str = "feed";
     const TYPES: &[RecordType] = &NOTARIZED;
@@ -103,7 +97,7 @@ impl Tracker for Changes {
             };
             schedule.extend(again.map(|it| (at, it)));
             let record = RecordKey::of(version).with(record_type);
-            self.journal().set(record, visible.map(|it| it.content));
+            self.0.lock().set(record, visible.map(|it| it.content));
         }
         Ok(schedule)
     }
@@ -126,7 +120,7 @@ impl Parts {
     ) -> Result<RecordChanges, NodeError> {
         let mut page = RecordChanges { until: asked.after, is_current, changes: Vec::new() };
         let mut records = Vec::new();
-        for (number, record) in changes.journal().after(asked.after) {
+        for (number, record) in changes.0.lock().after(asked.after) {
             if asked.types.contains(&record.record_type) {
                 if records.len() == asked.limit {
                     page.is_current = false;
@@ -143,7 +137,7 @@ impl Parts {
             let visible = exchange.visible(&agreed, (record.record_type, &standing.0))?;
             // The tracker may not have seen the state that the consumer gets here. Journal it, so
             // that a return to the earlier state counts as a change.
-            changes.journal().set(record.clone(), visible.as_ref().map(|it| it.content));
+            changes.0.lock().set(record.clone(), visible.as_ref().map(|it| it.content));
             let shown = match visible {
                 Some(it) => {
                     Ok(self.shown(&agreed, (record.record_type, standing), it, asked.purpose)?)

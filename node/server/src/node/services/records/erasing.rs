@@ -55,7 +55,7 @@ impl Parts {
         let step = if ledger.replaced_order(&record)?.is_some_and(|it| it.before >= before) {
             Step::Nothing
         } else if self.approval.contains(&record_type) {
-            let _deciding = self.deciding();
+            let _deciding = self.deciding.lock();
             self.check_undecided(ledger, record_type, &id)?;
             // Derive a separate identifier for this proposal. The plain commitment already
             // identified the earlier proposal to file the document.

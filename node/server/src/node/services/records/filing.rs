@@ -147,7 +147,7 @@ impl Parts {
                 |it: Result<Record, Unfiled>| Err(it.err().unwrap_or(Unfiled::OthersInvalid));
             return checked.into_iter().map(refused).collect();
         }
-        let _deciding = self.approval.contains(&record_type).then(|| self.deciding());
+        let _deciding = self.approval.contains(&record_type).then(|| self.deciding.lock());
         let mut news = News::default();
         let drafts =
             checked.into_iter().zip(documents).zip(pending).map(|((record, document), pending)| {

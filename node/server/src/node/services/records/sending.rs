@@ -22,7 +22,7 @@
 
 use std::{collections::HashMap, time::Duration};
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use precinto_api::{Filed, KeyedLock, OfficerCall, Unfiled, Wait};
 use precinto_protocol::{
     hash::{Hash, tagged},
@@ -51,18 +51,13 @@ pub(super) struct Recent {
 }
 
 impl Recent {
-    fn sent(&self) -> MutexGuard<'_, [HashMap<Hash, Filed>; 2]> {
-        // A panic while the lock is held leaves the maps consistent.
-        self.sent.lock()
-    }
-
     fn find(&self, digests: &[Hash]) -> Vec<Option<Filed>> {
-        let sent = self.sent();
+        let sent = self.sent.lock();
         digests.iter().map(|digest| sent.iter().find_map(|it| it.get(digest)).cloned()).collect()
     }
 
     fn remember(&self, digests: &[Hash], results: &[Result<Filed, Unfiled>]) {
-        let mut sent = self.sent();
+        let mut sent = self.sent.lock();
         // Insert in reverse order: if a request has two equal changes, the first one commits.
         for (digest, result) in digests.iter().zip(results).rev() {
             if let Ok(filed @ Filed { transaction: Some(_), .. }) = result {

@@ -9,7 +9,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use precinto_api::NodeError;
 use precinto_decoder::Failure;
 use precinto_exchange::{Entry, Vault, VaultError};
@@ -128,7 +128,7 @@ impl Published {
 
     /// Returns the checker with the tables of the last update.
     pub(super) fn checker(&self) -> Arc<Checker> {
-        self.known().checker.clone()
+        self.0.lock().checker.clone()
     }
 
     /// Loads the published tables whose files are in the vault. The member's own tables take
@@ -152,7 +152,7 @@ impl Published {
             let bytes = exchange.stored_bytes(&source.file);
             source.here = bytes.is_some_and(|it| it <= source.checks.max_bytes());
         }
-        let mut known = self.known();
+        let mut known = self.0.lock();
         if known.sources != sources || known.contents.iter().any(Content::is_due) {
             let mut before: Vec<_> =
                 take(&mut known.sources).into_iter().zip(take(&mut known.contents)).collect();
@@ -180,18 +180,13 @@ impl Published {
 
     /// Returns the taxonomies that were known at the last update.
     pub(super) fn labels(&self) -> Arc<LabelTables> {
-        self.known().labels.clone()
+        self.0.lock().labels.clone()
     }
 
     /// Records that a schema version is unknown. Returns whether it still needs to be reported.
     fn is_news(&self, table: &str, label: &str) -> bool {
-        let before = self.known().unknown_schemas.insert(table.into(), label.into());
+        let before = self.0.lock().unknown_schemas.insert(table.into(), label.into());
         before.is_none_or(|before| before != label)
-    }
-
-    fn known(&self) -> MutexGuard<'_, Known> {
-        // A thread that panicked while holding the lock had not changed anything yet.
-        self.0.lock()
     }
 }
 

@@ -137,7 +137,9 @@ impl Follower {
         for stored in &events {
             let event = cbor::decode::<EventRecord>(&stored.bytes)?.event;
             if event.contract != aeo::CONTRACT {
-            } else if event.topic.starts_with("aeo.alias-") {
+                continue;
+            }
+            if event.topic.starts_with("aeo.alias-") {
                 self.register.set_alias(cbor::decode(&event.payload)?);
             } else if event.topic.starts_with("aeo.mra-") {
                 self.register.set_mra(cbor::decode(&event.payload)?);

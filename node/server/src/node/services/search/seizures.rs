@@ -38,7 +38,12 @@ pub(in crate::node) enum Key {
 }
 
 /// The sum of the seized amounts under one key.
-type Tally = (u128, u64);
+#[derive(Default)]
+struct Tally {
+    amount: u128,
+    /// Number of results in the sum.
+    count: u64,
+}
 
 /// The totals of all members.
 #[derive(Default)]
@@ -87,7 +92,8 @@ impl Projection for Seizures {
         let totals = self.0.entry((version.member.clone(), item.0)).or_default();
         for (key, amount) in &item.1 {
             let tally = totals.entry(key.clone()).or_default();
-            *tally = (tally.0.wrapping_add(*amount), tally.1 + 1);
+            tally.amount = tally.amount.wrapping_add(*amount);
+            tally.count += 1;
         }
         item
     }
@@ -95,8 +101,8 @@ impl Projection for Seizures {
     fn exclude(&mut self, owner: &str, (month, amounts): Self::Item) {
         let totals = self.0.entry((owner.into(), month)).or_default();
         for (key, amount) in amounts {
-            if let Some((total, count @ 2..)) = totals.remove(&key) {
-                totals.insert(key, (total.wrapping_sub(amount), count - 1));
+            if let Some(Tally { amount: total, count: count @ 2.. }) = totals.remove(&key) {
+                totals.insert(key, Tally { amount: total.wrapping_sub(amount), count: count - 1 });
             }
         }
     }
@@ -107,12 +113,13 @@ impl Seizures {
     pub(super) fn add_to(&self, summary: &mut ControlSummary, scope: &SummaryScope) {
         let mut totals = BTreeMap::<&Key, Tally>::new();
         let months = self.0.iter().filter(|((member, month), _)| scope.has(member, *month));
-        for (key, (amount, count)) in months.flat_map(|it| it.1) {
+        for (key, Tally { amount, count }) in months.flat_map(|it| it.1) {
             let total = totals.entry(key).or_default();
-            *total = (total.0.saturating_add(*amount), total.1 + count);
+            total.amount = total.amount.saturating_add(*amount);
+            total.count += count;
         }
         let text = |code: &Code| code.as_deref().map(str::to_owned);
-        for (key, (amount, count)) in totals {
+        for (key, Tally { amount, count }) in totals {
             let of = |[irregularity, drug, unit]: &Goods| SeizedQuantity {
                 irregularity: text(irregularity).unwrap_or_default(),
                 drug: text(drug),

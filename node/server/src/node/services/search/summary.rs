@@ -43,7 +43,12 @@ pub(in crate::node) enum Key {
 }
 
 /// The counts of the control results under one key.
-type Tally = (u64, u64);
+#[derive(Default)]
+struct Tally {
+    count: u64,
+    /// Number of the results that have an irregularity.
+    findings: u64,
+}
 
 /// The counters of all members.
 #[derive(Default)]
@@ -80,7 +85,8 @@ impl Projection for Counters {
         let counters = self.0.entry(version.member.clone()).or_default();
         for key in dated(&keys) {
             let tally = counters.entry(key).or_default();
-            *tally = (tally.0 + 1, tally.1 + u64::from(is_irregular));
+            tally.count += 1;
+            tally.findings += u64::from(is_irregular);
         }
         keys
     }
@@ -89,8 +95,9 @@ impl Projection for Counters {
         let is_irregular = is_irregular(&keys);
         let counters = self.0.entry(owner.into()).or_default();
         for key in dated(&keys) {
-            if let Some((count @ 2.., findings)) = counters.remove(&key) {
-                counters.insert(key, (count - 1, findings - u64::from(is_irregular)));
+            if let Some(Tally { count: count @ 2.., findings }) = counters.remove(&key) {
+                let findings = findings - u64::from(is_irregular);
+                counters.insert(key, Tally { count: count - 1, findings });
             }
         }
     }
@@ -143,8 +150,8 @@ impl Counters {
         let mut totals: BTreeMap<Key, Tally> = BTreeMap::new();
         for (member, counters) in &self.0 {
             let mut left_out = 0;
-            for (&(_, key), &(count, findings)) in
-                counters.iter().filter(|it| scope.has(member, it.0.0))
+            for (&(_, key), &Tally { count, findings }) in
+                counters.iter().filter(|((month, _), _)| scope.has(member, *month))
             {
                 if let Key::Row(month, finding, random) = key {
                     let month = month.to_string();
@@ -155,7 +162,8 @@ impl Counters {
                     left_out += count;
                 } else {
                     let total = totals.entry(key).or_default();
-                    *total = (total.0 + count, total.1 + findings);
+                    total.count += count;
+                    total.findings += findings;
                 }
             }
             if left_out > 0 {
@@ -163,7 +171,7 @@ impl Counters {
             }
         }
         summary.rows.sort_by(|a, b| a.month.cmp(&b.month));
-        for (key, (count, findings)) in totals {
+        for (key, Tally { count, findings }) in totals {
             match key {
                 Key::Row(..) | Key::LeftOut(_) => {}
                 Key::Category(it) => {
