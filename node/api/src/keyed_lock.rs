@@ -2,7 +2,7 @@
 
 use std::{collections::HashSet, sync::Arc};
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use precinto_protocol::hash::Hash;
 use tokio::sync::Notify;
 
@@ -20,12 +20,8 @@ struct Held {
 pub struct KeyGuard(Arc<Held>, Vec<Hash>);
 
 impl Held {
-    fn keys(&self) -> MutexGuard<'_, HashSet<Hash>> {
-        self.keys.lock()
-    }
-
     fn try_take(&self, wanted: &[Hash]) -> bool {
-        let mut keys = self.keys();
+        let mut keys = self.keys.lock();
         let are_free = !wanted.iter().any(|it| keys.contains(it));
         if are_free {
             keys.extend(wanted);
@@ -51,7 +47,7 @@ impl KeyedLock {
 
 impl Drop for KeyGuard {
     fn drop(&mut self) {
-        let mut keys = self.0.keys();
+        let mut keys = self.0.keys.lock();
         for key in &self.1 {
             keys.remove(key);
         }

@@ -16,7 +16,7 @@ use axum::{
     middleware::Next,
     response::{IntoResponse, Response},
 };
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use precinto_protocol::{agreements::RecordRef, hash::Hash};
 use serde_json::{Value, json};
 
@@ -50,20 +50,16 @@ pub(crate) struct FilesRead(Mutex<BTreeMap<FileRead, Instant>>);
 impl FilesRead {
     /// Whether the account has received a chunk of the file within [`FILE_PAUSE`].
     pub(crate) fn is_under_way(&self, read: &FileRead) -> bool {
-        self.lock().get(read).is_some_and(|last| last.elapsed() < FILE_PAUSE)
+        self.0.lock().get(read).is_some_and(|last| last.elapsed() < FILE_PAUSE)
     }
 
     /// Records that the account receives a chunk.
     pub(crate) fn goes_on(&self, read: FileRead) {
-        let mut reads = self.lock();
+        let mut reads = self.0.lock();
         if reads.len() >= MAX_FILES_READ {
             reads.clear();
         }
         reads.insert(read, Instant::now());
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<FileRead, Instant>> {
-        self.0.lock()
     }
 }
 

@@ -15,7 +15,7 @@ mod gate;
 
 use std::{sync::Arc, time::Duration};
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 
 pub use child::JOB_VARIABLE;
 use serde::{Deserialize, Serialize};
@@ -124,19 +124,15 @@ impl Trainer {
 
     /// Returns the running or latest job.
     pub(crate) fn latest(&self) -> Option<TrainingJob> {
-        self.lock().as_ref().map(|it| it.job.borrow().clone())
+        self.latest.lock().as_ref().map(|it| it.job.borrow().clone())
     }
 
     /// Cancels the running job unless it is registering its model, and returns the latest job.
     pub(crate) async fn cancel(&self) -> Option<TrainingJob> {
-        let Handle { mut job, cancel } = self.lock().clone()?;
+        let Handle { mut job, cancel } = self.latest.lock().clone()?;
         cancel.notify_one();
         let _ = timeout(END_WITHIN, job.wait_for(|it| it.status != TrainingStatus::Running)).await;
         Some(job.borrow().clone())
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Option<Handle>> {
-        self.latest.lock()
     }
 }
 
@@ -168,7 +164,7 @@ pub(crate) async fn start(
     tracing::info!(job = started.id, account = analyst.name(), "training started");
     let job = watch::Sender::new(started.clone());
     let cancel = Arc::new(Notify::new());
-    *state.trainer.lock() = Some(Handle { job: job.subscribe(), cancel: cancel.clone() });
+    *state.trainer.latest.lock() = Some(Handle { job: job.subscribe(), cancel: cancel.clone() });
     let mut heights = state.node.heights();
     tokio::spawn(async move {
         let cancelled = async {

@@ -23,7 +23,7 @@ use std::{
     time::Duration,
 };
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use tokio::{task::AbortHandle, time::Instant};
 
 use crate::{
@@ -177,7 +177,7 @@ impl Webhooks {
 
     /// Removes a webhook, and aborts a delivery in progress.
     pub(crate) fn remove(&self, id: &str) -> Result<(), ApiError> {
-        self.running().remove(id);
+        self.running.lock().remove(id);
         if self.store.remove(id).map_err(failed)? {
             return Ok(());
         }
@@ -194,7 +194,7 @@ impl Webhooks {
 
     /// All webhooks by id.
     pub(crate) fn all(&self) -> Vec<WebhookView> {
-        let running = self.running();
+        let running = self.running.lock();
         let view = |webhook: Webhook| {
             let running = running.get(&webhook.id);
             let mut state = running.map(|it| it.progress.state()).unwrap_or_default();
@@ -230,7 +230,7 @@ impl Webhooks {
             delivery.run(self.state.get().filter(|_| webhook.feed.is_some()).cloned()),
         )
         .abort_handle();
-        self.running().insert(webhook.id.clone(), Running { progress, task });
+        self.running.lock().insert(webhook.id.clone(), Running { progress, task });
     }
 
     fn event_source(&self, received: bool) -> EventSource {
@@ -238,10 +238,6 @@ impl Webhooks {
             true => EventSource::Received(self.records.clone()),
             false => EventSource::Ledger(self.node.clone()),
         }
-    }
-
-    fn running(&self) -> MutexGuard<'_, BTreeMap<String, Running>> {
-        self.running.lock()
     }
 }
 

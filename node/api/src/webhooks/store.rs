@@ -8,7 +8,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use super::signature;
@@ -112,12 +112,12 @@ impl Store {
     }
 
     pub(super) fn all(&self) -> Vec<Webhook> {
-        self.lock().values().cloned().collect()
+        self.webhooks.lock().values().cloned().collect()
     }
 
     /// Adds a webhook. Returns `false` if there are already `max` webhooks.
     pub(super) fn add(&self, webhook: &Webhook, max: usize) -> Result<bool, StoreError> {
-        let mut webhooks = self.lock();
+        let mut webhooks = self.webhooks.lock();
         if webhooks.len() >= max {
             return Ok(false);
         }
@@ -129,7 +129,7 @@ impl Store {
 
     /// Removes a webhook. Returns `false` if no webhook has this id.
     pub(super) fn remove(&self, id: &str) -> Result<bool, StoreError> {
-        let mut webhooks = self.lock();
+        let mut webhooks = self.webhooks.lock();
         if !webhooks.contains_key(id) {
             return Ok(false);
         }
@@ -142,7 +142,7 @@ impl Store {
     /// Replaces a webhook's secret. The old secret also signs until `until_ms`. Returns `false` if
     /// no webhook has this id.
     pub(super) fn rotate(&self, id: &str, new: &str, until_ms: u64) -> Result<bool, StoreError> {
-        let mut webhooks = self.lock();
+        let mut webhooks = self.webhooks.lock();
         let Some(mut webhook) = webhooks.get(id).cloned() else { return Ok(false) };
         let secret = std::mem::replace(&mut webhook.secret, new.to_owned());
         webhook.previous = Some(PreviousSecret { secret, until_ms });
@@ -154,12 +154,18 @@ impl Store {
 
     /// Returns the secrets that sign a webhook's deliveries now.
     pub(super) fn secrets(&self, id: &str) -> Vec<String> {
-        self.lock().get(id).into_iter().flat_map(|it| it.secrets(now_ms())).cloned().collect()
+        self.webhooks
+            .lock()
+            .get(id)
+            .into_iter()
+            .flat_map(|it| it.secrets(now_ms()))
+            .cloned()
+            .collect()
     }
 
     /// Stores the progress of a webhook, unless the webhook was removed.
     pub(super) fn update(&self, webhook: &Webhook) -> Result<(), StoreError> {
-        self.replace(&mut self.lock(), |all| {
+        self.replace(&mut self.webhooks.lock(), |all| {
             if let Some(stored) = all.get_mut(&webhook.id) {
                 stored.cursor = webhook.cursor;
                 stored.sending_until = webhook.sending_until;
@@ -186,10 +192,6 @@ impl Store {
             .map_err(|error| StoreError::Io { path: self.path.clone(), error })?;
         *webhooks = changed;
         Ok(())
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Webhook>> {
-        self.webhooks.lock()
     }
 }
 

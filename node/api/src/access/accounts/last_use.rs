@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, path::PathBuf};
 
-use super::{Accounts, lock};
+use super::Accounts;
 use crate::{clock::now_ms, json_file};
 
 /// Name of the file. It is separate from the accounts file, which changes far less often.
@@ -39,12 +39,12 @@ impl LastUse {
 impl Accounts {
     /// Records the time of an account's login or request.
     pub(crate) fn note_use(&self, account: &str) {
-        lock(&self.0.last_use).note(account, now_ms());
+        self.0.last_use.lock().note(account, now_ms());
     }
 
     /// Returns the time of an account's last use, if one is recorded.
     pub(crate) fn last_used_ms(&self, account: &str) -> Option<u64> {
-        lock(&self.0.last_use).times_ms.get(account).copied()
+        self.0.last_use.lock().times_ms.get(account).copied()
     }
 }
 

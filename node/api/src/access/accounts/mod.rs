@@ -26,7 +26,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use parking_lot::{Mutex, MutexGuard, RwLock};
+use parking_lot::{Mutex, RwLock};
 use precinto_protocol::{hash::Hash, identity::Role};
 use zeroize::Zeroizing;
 
@@ -195,8 +195,8 @@ impl Accounts {
         let digest = token_digest(token);
         let now = Instant::now();
         let session = match is_activity {
-            true => lock(&self.0.sessions).touch(&digest, now),
-            false => lock(&self.0.sessions).get(&digest, now),
+            true => self.0.sessions.lock().touch(&digest, now),
+            false => self.0.sessions.lock().get(&digest, now),
         };
         self.login(digest, session).inspect(|it| self.note_use(it.account.name()))
     }
@@ -204,7 +204,7 @@ impl Accounts {
     /// Whether a credential is still valid. The check does not restart a session's idle timer.
     pub(crate) fn is_in_force(&self, by: &Credential) -> bool {
         let (Credential::Session(digest, _) | Credential::Token(digest)) = by;
-        let session = lock(&self.0.sessions).get(digest, Instant::now());
+        let session = self.0.sessions.lock().get(digest, Instant::now());
         self.login(*digest, session).is_some()
     }
 
@@ -241,7 +241,7 @@ impl Accounts {
         source: IpAddr,
     ) -> Result<NewSession, AccountError> {
         let stored = self.0.prove(name, password, source).await?;
-        let mut sessions = lock(&self.0.sessions);
+        let mut sessions = self.0.sessions.lock();
         // A password change stores the new hash before it ends sessions. A concurrent change is
         // therefore either visible here, or it ends this session afterwards.
         let book = self.0.book();
@@ -252,7 +252,7 @@ impl Accounts {
 
     /// Ends a session.
     pub(crate) fn log_out(&self, session: &Hash) {
-        lock(&self.0.sessions).end(session);
+        self.0.sessions.lock().end(session);
     }
 
     /// Returns the maximum idle time of a session.
@@ -417,13 +417,13 @@ impl Accounts {
         let shared = self.0.clone();
         let end = end.map(|End { account, kept }| (account.to_owned(), kept));
         let work = move || {
-            let _turn = lock(&shared.changing);
+            let _turn = shared.changing.lock();
             let mut book = Book::clone(&shared.book());
             let done = change(&mut book)?;
             json_file::replace(&shared.file, &book.to_json()).map_err(AccountError::File)?;
             *shared.book.write() = Arc::new(book);
             if let Some((account, kept)) = end {
-                lock(&shared.sessions).end_others(&account, kept.as_ref());
+                shared.sessions.lock().end_others(&account, kept.as_ref());
             }
             Ok(done)
         };
@@ -454,7 +454,7 @@ impl Shared {
     ) -> Result<String, AccountError> {
         // Reserve a slot first: an attempt that is refused as `Busy` must not count as failed.
         let place = self.hasher.place()?;
-        let begun = lock(&self.throttle).begin(name, source, Instant::now());
+        let begun = self.throttle.lock().begin(name, source, Instant::now());
         begun.map_err(AccountError::Throttled)?;
         let book = self.book();
         let account = book.get(name).filter(|account| !account.disabled);
@@ -462,14 +462,10 @@ impl Shared {
         if !place.matches(password, stored.clone()).await {
             return Err(AccountError::WrongPassword);
         }
-        lock(&self.throttle).succeeded(name, source);
-        lock(&self.throttle).forgive_misspellings(name, source, |it| book.get(it).is_some());
+        self.throttle.lock().succeeded(name, source);
+        self.throttle.lock().forgive_misspellings(name, source, |it| book.get(it).is_some());
         stored.ok_or(AccountError::WrongPassword)
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock()
 }
 
 #[cfg(test)]
@@ -483,11 +479,11 @@ mod tests {
         Accounts::create(&file, vec![Account::new("ana", [Role::Admin].into()).unwrap()]).unwrap();
         let accounts = Accounts::open(&file, SessionLimits::default()).unwrap();
         let began = Instant::now().checked_sub(Duration::from_secs(1)).unwrap();
-        let (token, _) = lock(&accounts.0.sessions).begin("ana", began);
+        let (token, _) = accounts.0.sessions.lock().begin("ana", began);
         for is_activity in [false, true] {
             assert!(accounts.authenticate(&token, is_activity).is_some());
             let idle_end = began + accounts.idle_limit();
-            let session = lock(&accounts.0.sessions).get(&token_digest(&token), idle_end);
+            let session = accounts.0.sessions.lock().get(&token_digest(&token), idle_end);
             assert_eq!(session.is_some(), is_activity);
         }
     }

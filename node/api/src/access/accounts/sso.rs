@@ -4,7 +4,7 @@ use std::{net::IpAddr, sync::Arc, time::Instant};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Account, AccountError, Accounts, End, NewSession, lock};
+use super::{Account, AccountError, Accounts, End, NewSession};
 use crate::access::sso::Person;
 
 /// Identifies a person at an identity provider, whatever their name.
@@ -19,14 +19,14 @@ impl Accounts {
     /// Counts an attempt as failed until [`Accounts::forgive_sso`] is called with the returned
     /// time.
     pub(crate) fn throttle_sso(&self, source: IpAddr) -> Result<Instant, AccountError> {
-        let mut throttle = lock(&self.0.throttle);
+        let mut throttle = self.0.throttle.lock();
         let now = Instant::now();
         throttle.begin_sso(source, now).map(|()| now).map_err(AccountError::Throttled)
     }
 
     /// Stops counting an attempt as failed, after the provider has confirmed the login.
     pub(crate) fn forgive_sso(&self, source: IpAddr, began: Instant) {
-        lock(&self.0.throttle).forgive_sso(source, began);
+        self.0.throttle.lock().forgive_sso(source, began);
     }
 
     /// Returns the account of an identity.
@@ -63,7 +63,7 @@ impl Accounts {
     pub(crate) fn log_in_sso(&self, identity: &SsoIdentity) -> Option<NewSession> {
         // A change of the account is stored before it ends sessions. A concurrent change is
         // therefore either visible here, or it ends this session afterwards.
-        let mut sessions = lock(&self.0.sessions);
+        let mut sessions = self.0.sessions.lock();
         let account =
             self.of_identity(identity).filter(|it| !it.disabled && !it.roles.is_empty())?;
         Some(NewSession::begin(&mut sessions, account))

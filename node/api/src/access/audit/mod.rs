@@ -22,7 +22,7 @@ use std::{
     sync::{Arc, atomic::AtomicBool, atomic::AtomicU64, atomic::Ordering, mpsc},
 };
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use serde_json::Value;
 
 pub use entry::{Act, BrokenTrail, Entry, Head, Kind, verify};
@@ -153,17 +153,11 @@ impl Trail {
 
     /// The last line that was written.
     pub(crate) fn head(&self) -> Head {
-        *self.shared.head()
+        *self.shared.head.lock()
     }
 
     pub(crate) fn directory(&self) -> &Path {
         &self.shared.directory
-    }
-}
-
-impl Shared {
-    fn head(&self) -> MutexGuard<'_, Head> {
-        self.head.lock()
     }
 }
 

@@ -88,7 +88,7 @@ impl TrailWriter {
         };
         file.set_len(bytes).and_then(|()| sync_directory(&directory)).map_err(unusable)?;
         let head = saved.into_iter().chain(found).max_by_key(|it| it.seq).unwrap_or(Head::EMPTY);
-        *shared.head() = head;
+        *shared.head.lock() = head;
         let mut writer =
             TrailWriter { inbox, shared, head, file, path, bytes, day, unsynced: None };
         // The last lines are in a file that was moved away.
@@ -108,7 +108,7 @@ impl TrailWriter {
             let mut head = self.head;
             self.append(&head.append(&act))?;
             self.head = head;
-            *self.shared.head() = head;
+            *self.shared.head.lock() = head;
             self.sync();
         }
         std::fs::remove_file(gap::note_file(&self.shared.directory))
@@ -162,7 +162,7 @@ impl TrailWriter {
             tracing::info!("the audit trail is written again");
         }
         self.head = head;
-        *self.shared.head() = head;
+        *self.shared.head.lock() = head;
         self.unsynced.get_or_insert_with(Instant::now);
     }
 

@@ -17,7 +17,7 @@ use std::{
     time::Duration,
 };
 
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::Mutex;
 use prometheus::{IntGauge, Registry};
 use reqwest::Url;
 use rustls::{
@@ -149,7 +149,7 @@ impl Tls {
 
     /// Returns the acceptor for a new connection.
     pub(crate) fn acceptor(&self) -> TlsAcceptor {
-        self.current().acceptor.clone()
+        self.current.lock().acceptor.clone()
     }
 
     /// Reloads the files periodically, until the future is dropped. Each failure is logged once.
@@ -173,20 +173,16 @@ impl Tls {
     /// replaced symbolic link.
     fn reload(&self) -> Result<(), TlsError> {
         let contents = Contents::read(&self.files, self.file_key.as_ref())?;
-        if contents.digest() != self.current().digest {
+        if contents.digest() != self.current.lock().digest {
             let identity = contents.parse(&self.files, self.public_url.as_deref())?;
-            self.current().check_renewal(&identity, &self.files)?;
+            self.current.lock().check_renewal(&identity, &self.files)?;
             identity.log_defects();
             let expiry_s = identity.expiry_s;
-            *self.current() = identity;
+            *self.current.lock() = identity;
             self.expiry.set(expiry_s);
             tracing::info!(expiry_s, "reloaded the TLS certificate");
         }
         Ok(())
-    }
-
-    fn current(&self) -> MutexGuard<'_, Identity> {
-        self.current.lock()
     }
 }
 
