@@ -18,17 +18,18 @@ use crate::{
     steps::{Class, Steps},
 };
 
-/// Heading of the column that the exports of a node that is cut off gain. Every import ignores the
-/// column.
+/// Heading of the column that a node adds to its exports while it is cut off from the network.
+/// Every import ignores the column.
 pub const CUT_OFF_COLUMN: &str = "node_cut_off_since";
 
-/// Problems with columns that one message lists.
+/// Maximum number of column problems in one message.
 const MAX_LISTED: usize = 20;
 
-/// Columns that one field joins.
+/// Maximum number of columns that one field can join.
 const MAX_JOINED: usize = 16;
 
-/// Most cells of a subheading or a note. An unquoted one is split at its commas.
+/// Maximum number of filled cells in a subheading or a note. In CSV, an unquoted note is split into
+/// several cells at its commas.
 const MAX_REMARK_CELLS: usize = 3;
 
 /// The fields that a file and its mapping supply.
@@ -44,9 +45,9 @@ pub struct Binding {
     /// Whether text is taken as it is written, because the table is our own export.
     pub(crate) is_exact: bool,
     shares_lines: bool,
-    /// The text and the typed cells of each column of dates or numbers, with its name.
+    /// The columns of dates or numbers, by column index.
     mixtures: BTreeMap<usize, (String, Class, Mixture)>,
-    /// The other cells of a workbook; `None` for a file that no spreadsheet has converted.
+    /// Evidence from a workbook's other columns; `None` if the file is not a workbook.
     others: Option<Mixture>,
 }
 
@@ -336,8 +337,8 @@ impl Binding {
         !self.mapping.harmless.is_empty() && is_remark(row) && self.mapping.is_harmless(&row.text())
     }
 
-    /// Decides about the columns that a spreadsheet may have converted in part, after the first
-    /// pass.
+    /// Decides how to read the columns that a spreadsheet may have partly converted to dates or
+    /// numbers. Call this after the first pass.
     ///
     /// # Errors
     /// If the user must decide.
@@ -360,8 +361,8 @@ impl Binding {
         Ok(original.flatten().map_or(Cow::Borrowed(&row.cells[at]), Cow::Owned))
     }
 
-    /// Returns a cell in a form that does not depend on the file's format: dates and numbers as
-    /// they are understood.
+    /// Returns a cell's text with dates and numbers normalized, so that it does not depend on the
+    /// file's format.
     pub(crate) fn canonical(&self, row: &Row, at: usize) -> String {
         let cell = self.original(row, at).unwrap_or(Cow::Borrowed(&row.cells[at]));
         let number = self.spelling.decimal(&cell).ok().map(|number| match number.contains('.') {
@@ -373,7 +374,7 @@ impl Binding {
         })
     }
 
-    /// Takes note of a row in the first pass.
+    /// Collects evidence about the file's conventions from a row, in the first pass.
     pub(crate) fn observe(&mut self, row: &Row, evidence: &mut Evidence) {
         row.cells.iter().for_each(|cell| evidence.other(cell, row.line));
         if let Some(others) = &mut self.others {

@@ -2,8 +2,8 @@
 
 use precinto_tabular::fold;
 
-/// Codes of ISO 4217. They tell a currency in a heading from a word such as `FOB`; cells are not
-/// checked by them.
+/// The ISO 4217 codes. They distinguish a currency in a heading from a word such as `FOB`, and are
+/// not used to validate cells.
 const CODES: &str = "AED AFN ALL AMD ANG AOA ARS AUD AWG AZN BAM BBD BDT BGN BHD BIF BMD BND BOB BRL BSD BTN BWP BYN BZD \
     CAD CDF CHF CLP CNY COP CRC CUP CVE CZK DJF DKK DOP DZD EGP ERN ETB EUR FJD FKP GBP GEL GHS GIP GMD GNF GTQ GYD HKD \
     HNL HTG HUF IDR ILS INR IQD IRR ISK JMD JOD JPY KES KGS KHR KMF KPW KRW KWD KYD KZT LAK LBP LKR LRD LSL LYD MAD MDL \

@@ -39,15 +39,16 @@ pub struct Mapping {
     pub zone: Option<String>,
     /// Decimal sign of numbers.
     pub decimal: Option<DecimalSign>,
-    /// What to do with typed dates in which a spreadsheet may have swapped day and month.
+    /// The handling of date cells in which a spreadsheet may have swapped day and month.
     pub typed_dates: Option<TypedDates>,
-    /// What to do with typed numbers whose decimal sign may have separated thousands.
+    /// The handling of number cells in which a spreadsheet may have read a thousands separator as
+    /// the decimal sign.
     pub typed_numbers: Option<TypedNumbers>,
-    /// What to do with the rows that a sheet hides.
+    /// The handling of hidden rows.
     pub hidden_rows: Option<Decision>,
-    /// What to do with the rows in which a value is struck through.
+    /// The handling of rows in which a value is struck through.
     pub struck_rows: Option<Decision>,
-    /// What to do with a row that repeats an amount of its record.
+    /// The handling of rows that repeat an amount of their record.
     pub equal_rows: Option<Decision>,
     /// Texts that stand for an empty cell, such as `NULL`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -85,8 +86,8 @@ impl Decision {
 #[serde(transparent)]
 pub struct Source(pub Rule);
 
-/// A column or a constant, and the steps that turn a cell into the field's value, in the order of
-/// these fields.
+/// A column or a constant, and the steps that turn a cell into the field's value. The steps apply
+/// in the order in which they are declared here.
 #[serde_with::skip_serializing_none]
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -106,7 +107,7 @@ pub struct Rule {
     /// Translations of the column's values.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub codes: BTreeMap<String, String>,
-    /// Number of digits up to which leading zeros are restored.
+    /// Length to which the value is padded with leading zeros.
     pub pad: Option<u8>,
     /// Number of leading letters and digits to keep.
     pub take: Option<u8>,
@@ -116,7 +117,7 @@ pub struct Rule {
     pub round: Option<u8>,
     /// Text to put before the value.
     pub prefix: Option<String>,
-    /// Another field; this field is empty in the rows in which that field is empty.
+    /// The name of another field. Whenever that field is empty, this field is left empty too.
     pub when: Option<String>,
 }
 

@@ -2,7 +2,7 @@
 
 use precinto_tabular::fold;
 
-/// What databases and data frames write for a missing value.
+/// Markers that databases and data frames write for a missing value.
 const NULLS: [&str; 11] =
     ["NULL", "null", "Null", "(null)", "<null>", "[NULL]", "\\N", "NaN", "nan", "NaT", "<NA>"];
 
@@ -10,7 +10,7 @@ const NULLS: [&str; 11] =
 const ERRORS: [&str; 10] =
     ["#N/A", "#N/D", "#NV", "#N/B", "#Н/Д", "#YOK", "#N/DISP", "#GETTING_DATA", "#Error", "#ERROR"];
 
-/// What people write for a missing value, folded.
+/// Words that people write for a missing value, normalized with [`fold`].
 const WORDS: &str = "null none undefined unknown missing pending tbd tba tbc notavailable notapplicable nodata \
     pendiente entramite desconocido ninguno sindato sindatos sinnumero sininformacion noaplica nodisponible notiene \
     pendente desconhecido nenhum semnumero naoinformado naoseaplica inconnu aucun neant enattente encours sansobjet \
@@ -20,7 +20,7 @@ const WORDS: &str = "null none undefined unknown missing pending tbd tba tbc not
 /// is Senegal.
 const ABBREVIATIONS: [&str; 9] = ["n/a", "n.a", "n/d", "n.d", "s/n", "s/d", "k.a", "б/н", "н/д"];
 
-/// Whether a program wrote the text in place of a value.
+/// Whether the text is a null or error marker that software writes in place of a value.
 pub(crate) fn is_marker(text: &str) -> bool {
     let is_error = |rest: &str| {
         let is_name = !rest.contains(|it: char| it.is_lowercase() || it.is_whitespace());
@@ -32,7 +32,7 @@ pub(crate) fn is_marker(text: &str) -> bool {
         || text.strip_prefix("Err:").is_some_and(|it| it.parse::<u16>().is_ok())
 }
 
-/// Whether a program or a person wrote the text in place of a code or a name.
+/// Whether the text is any placeholder for a code or a name, written by software or by a person.
 pub(crate) fn is_placeholder(text: &str) -> bool {
     if text.contains(|it: char| it.is_ascii_digit()) {
         return is_marker(text);

@@ -7,10 +7,10 @@ use precinto_tabular::{Finding, Misread, Remedy};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-/// Characters of a bad value that an error repeats.
+/// Maximum number of characters of a bad value that an error quotes.
 const MAX_VALUE_SHOWN: usize = 60;
 
-/// Rows that a notice lists.
+/// Maximum number of examples in a notice.
 const MAX_LISTED: usize = 20;
 
 /// The identity of a row in its file. Places sort in the order of the file.
@@ -36,13 +36,13 @@ impl fmt::Display for Place {
     }
 }
 
-/// A fact about the reading of a file that the user should check. It does not stop the import.
+/// Information about how a file was read, which the user should check. It does not stop the import.
 #[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct Notice {
     /// Stable name of the kind of notice.
     pub code: &'static str,
-    /// The fact, for people.
+    /// The human-readable message.
     pub detail: String,
     /// For `spelling`: the [`cause`](precinto_tabular::Finding::cause).
     pub cause: Option<&'static str>,
@@ -50,7 +50,7 @@ pub struct Notice {
     pub value: Option<String>,
     /// For `spelling`: the line of the value.
     pub line: Option<u64>,
-    /// The option with which the user can change the reading.
+    /// The option with which the user can change how the file is read.
     pub remedy: Option<Box<Remedy>>,
 }
 
@@ -77,7 +77,7 @@ impl From<Finding> for Notice {
     }
 }
 
-/// The first of the rows or values that a notice concerns, and the number of the others.
+/// The first few rows or values that a notice concerns, and a count of the rest.
 #[derive(Default)]
 pub(crate) struct Examples {
     first: Vec<String>,
@@ -118,7 +118,7 @@ pub struct RowError {
     pub value: String,
     /// The cause.
     pub reason: String,
-    /// The remedy.
+    /// Advice on fixing the error.
     pub hint: String,
     /// Stable name of the cause. docs/using/IMPORT.md lists the codes.
     pub code: Cow<'static, str>,

@@ -16,7 +16,7 @@ fn describe<'a>(sheets: impl Iterator<Item = &'a OtherSheet>) -> String {
     sheets.map(one).collect::<Vec<_>>().join(", ")
 }
 
-/// Returns the choice among the sheets that have values, beginning with the one that was read.
+/// Returns a remedy that offers every sheet with values, beginning with the sheet that was read.
 fn choice(head: &Head) -> Box<Remedy> {
     let names: Vec<&String> =
         head.sheet.iter().chain(head.other_sheets.iter().map(|it| &it.name)).collect();
@@ -34,8 +34,9 @@ pub(crate) fn notice(head: &Head) -> Option<Notice> {
     Some(Notice { value: Some(others), ..Notice::new("other-sheets", detail).with(choice(head)) })
 }
 
-/// Stops a command that writes, unless the user chose the sheet or the other sheets have only
-/// prose. `matters` says whether the name or a sentence of such a sheet may concern the rows.
+/// Checks that an import overlooks no data on other sheets. The check passes if the user chose the
+/// sheet, or if the other sheets hold only irrelevant prose. `matters` decides whether a sheet's
+/// name or one of its sentences is relevant to the rows.
 ///
 /// # Errors
 /// `other-sheets`, with the sheets to choose from.

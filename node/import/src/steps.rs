@@ -12,24 +12,25 @@ use crate::{
     zeros::Lengths,
 };
 
-/// In `codes`: as a key, every other value; as a translation, the value itself.
+/// The wildcard in `codes`. As a key, it matches every unlisted value; as a translation, it keeps
+/// the value unchanged.
 const ANY: &str = "*";
 
 const RESTORE_ZEROS: &str =
     "format the column as text, or give the code's full length as `pad` in the mapping";
 
-/// `pad` cannot restore the zeros after a point.
+/// Hint for zeros that were lost after a decimal point, which `pad` cannot restore.
 pub(crate) const RESTORE_DECIMALS: &str =
     "give the column the format 0000.00, or enter the codes as text";
 
-/// What a field holds, as far as the reading of its column depends on that.
+/// The kind of value in a field, which determines how its column is read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Class {
     /// The import handles the field's placeholders itself.
     Unchecked,
     /// Free text, in which `pending` is a value.
     Text,
-    /// A name, which is never a placeholder.
+    /// A name. Placeholders are refused.
     Name,
     /// One of a few known words, which may include `unknown`.
     Choice,
@@ -40,7 +41,7 @@ pub(crate) enum Class {
     Identifier,
     /// An HS code, or a national code that extends one.
     Commodity,
-    /// Such a code, of which the field keeps the first six digits.
+    /// A commodity code that is cut to its first six digits.
     CutCommodity,
     Number,
     /// A number from 0 to 100.
@@ -66,7 +67,8 @@ pub(crate) struct Steps {
     /// Translations by [`code_key`]; `None` if several codes with different translations have that
     /// key.
     by_key: BTreeMap<String, Option<String>>,
-    /// Present if a step would hide a lost zero.
+    /// The lengths of the column's codes. They are collected only if a step would conceal a lost
+    /// leading zero.
     lengths: Option<Lengths>,
 }
 
@@ -85,7 +87,7 @@ impl Steps {
         Steps { rule, class, by_key, lengths }
     }
 
-    /// Takes note of a cell of the column, before any cell is converted.
+    /// Records a cell's length in the first pass, before any cell is converted.
     pub(crate) fn observe(&mut self, cell: &Cell) {
         if let Some(lengths) = &mut self.lengths {
             lengths.add(&digits(cell));
@@ -173,14 +175,13 @@ impl Steps {
         Ok(cell.clone())
     }
 
-    /// Removes what is not part of the value: a per cent sign, a shown prefix, and the script of
-    /// the digits.
+    /// Removes a percent sign and a displayed prefix, and converts digits to ASCII.
     fn plain(&self, cell: Cell) -> Cell {
         match (cell, self.class) {
             (Cell::Shown(it), Class::Percentage) if it.scale == 2 => Cell::Number(it.scaled()),
             (Cell::Shown(it), Class::Share) if it.scale == 2 => Cell::Number(it.value),
             (Cell::Shown(mut it), _) => {
-                // A mapping may add the text that the format shows.
+                // Avoid a double prefix if the mapping adds the same text as the display format.
                 let prefix = self
                     .rule
                     .prefix

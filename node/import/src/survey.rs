@@ -1,5 +1,5 @@
-//! The two passes over a file. The first decides what no single row can show, and the second yields
-//! the rows.
+//! The two passes over a file. The first detects file-wide conventions, such as the decimal sign,
+//! and the second yields the rows.
 
 use std::{
     collections::BTreeSet,
@@ -14,7 +14,7 @@ use crate::{
     sheets,
 };
 
-/// Values that show how a guessed encoding reads.
+/// Maximum number of sample values with which the user can check a guessed encoding.
 const MAX_DECODED: usize = 8;
 
 /// A file and the way to read it. `field` returns the field that a heading names.
@@ -22,7 +22,7 @@ pub(crate) struct Table<'a, R> {
     pub input: R,
     pub mapping: &'a Mapping,
     pub field: &'a dyn Fn(&str) -> Option<String>,
-    /// The table that a message was turned into, which replaces `input`.
+    /// The rows of an already parsed XML message. If present, they are used instead of `input`.
     pub parsed: Option<(&'a Head, &'a [Row])>,
 }
 
@@ -110,7 +110,7 @@ impl<R: Read + Seek> Table<'_, R> {
     }
 }
 
-/// What the first pass reports to the user.
+/// Observations of the first pass, which become notices for the user.
 #[derive(Default)]
 struct Seen {
     skipped: Examples,
@@ -119,7 +119,7 @@ struct Seen {
 }
 
 impl Seen {
-    /// Keeps the values that show a further letter of the guessed encoding.
+    /// Collects values that contain a non-ASCII letter which no earlier sample has.
     fn sample(&mut self, binding: &Binding, row: &Row) {
         let columns = binding.fields.iter().flat_map(|it| it.columns());
         for text in columns.map(|at| row.cells[*at].text()).filter(|it| !it.is_ascii()) {

@@ -3,10 +3,10 @@
 /// The last heading of each of the HS chapters 01 to 09.
 const LAST_HEADINGS: [u8; 9] = [6, 10, 9, 10, 11, 4, 14, 14, 10];
 
-/// Codes with this many digits are not examined.
+/// Codes with this many digits or more are not examined.
 const MAX_DIGITS: usize = 40;
 
-/// The lengths of the codes of one column that have only digits.
+/// A histogram of the lengths of a column's all-digit codes.
 #[derive(Debug)]
 pub(crate) struct Lengths {
     /// Whether the codes extend the Harmonized System.

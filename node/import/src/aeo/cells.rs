@@ -27,7 +27,7 @@ use crate::{Place, RowError, placeholder::is_placeholder, steps::is_bare_number}
 const AS_TEXT: &str =
     "a spreadsheet changed the value: format the column as text and enter the value again";
 
-/// Code of such a value.
+/// Error code for a value that a spreadsheet converted.
 const CHANGED: &str = "changed-by-spreadsheet";
 
 /// Hint for a Mexican RFC whose check digit does not fit.
@@ -43,7 +43,7 @@ pub(super) struct Checker {
     terms: BTreeSet<Arc<ListedTerms>>,
     statuses: BTreeSet<Arc<Status>>,
     addresses: BTreeSet<Arc<Address>>,
-    /// Lines of the valid rows with a name whose city and country are not a complete address.
+    /// Line numbers of the valid rows that have a name but an incomplete address.
     pub(super) unaddressed: Vec<u64>,
 }
 
@@ -127,7 +127,7 @@ impl Checker {
     }
 }
 
-/// Returns the one copy of a value that all rows share.
+/// Interns a value, so that all rows share one copy.
 fn shared<T: Ord>(known: &mut BTreeSet<Arc<T>>, value: T) -> Arc<T> {
     if let Some(found) = known.get(&value) {
         return Arc::clone(found);
@@ -232,7 +232,8 @@ impl<'a> Fields<'a> {
         second.or_else(day).unwrap_or(Since::Unreadable)
     }
 
-    /// Records an error if a field of a row without a status includes one.
+    /// Records an error if the field's value seems to include a status. Applies to rows that state
+    /// no status.
     fn unmarked(&mut self, field: &str, is_marked: fn(&str) -> bool) {
         if self.get(field).is_some_and(|it| is_marked(it.text())) {
             let hint = "move the status into a column named status; if the value is correct, write valid there";
@@ -247,8 +248,9 @@ impl<'a> Fields<'a> {
         tag.or_else(|| self.wrong(OPERATOR, "wrong-form", "is not a valid lookup tag", hint))
     }
 
-    /// Reads the identifier. A message or a row with a lookup tag may have an irregular RFC, as an
-    /// export does: the comparison with the ledger refuses to grant it.
+    /// Reads the identifier. An XML message or a row with a lookup tag may come from an export, so
+    /// an irregular RFC is accepted here. The comparison with the ledger later refuses a new grant
+    /// for such an RFC.
     fn identifier(&mut self, has_tag: bool) -> Option<(Scheme, String)> {
         if self.get("scheme").or(self.get("identifier")).is_none() && self.get(OPERATOR).is_some() {
             return None;

@@ -35,15 +35,15 @@ pub const STATUS_COLUMNS: [&str; 2] = ["status", "status_since"];
 /// Columns with which an export ends.
 pub const DETAIL_COLUMNS: [&str; 3] = ["name", "city", "country"];
 
-/// Columns that the export of a former member adds: the status that `issuer-left` replaces, and its
-/// time.
+/// Additional columns in the export of a former member: the authorization's own status, which
+/// `status` shows as `issuer-left`, and the time of that status.
 pub const OWN_STATUS_COLUMNS: [&str; 2] = ["own_status", "own_status_since"];
 
 /// The column that the export of another member's authorizations adds: the time since which the
 /// exporting member withholds the holder's benefits. An import does not read it.
 pub const WITHHELD_COLUMN: &str = "withheld_since";
 
-/// Number of [`COLUMNS`] and [`OPERATOR`].
+/// The number of [`COLUMNS`], plus one for [`OPERATOR`].
 pub const WIDTH: usize = COLUMNS.len() + 1;
 
 /// Every field with its other headings in English, Spanish, Portuguese and French, folded. "Número"
@@ -93,7 +93,8 @@ pub(super) struct Rivals {
     others: &'static str,
 }
 
-/// Beside a surname or a company, a name is a person's.
+/// If the file also has a column for a surname or a company name, "name" probably means a person's
+/// name.
 const NAME_RIVALS: Rivals = Rivals {
     field: "name",
     vague: "name nombre nome nom",
@@ -102,7 +103,7 @@ const NAME_RIVALS: Rivals = Rivals {
              nomedaempresa nomeempresarial nomdelentreprise",
 };
 
-/// Applies if the numbers count the rows.
+/// Applies if the values of the column "number" look like row numbers.
 pub(super) const NUMBER_RIVALS: Rivals =
     Rivals { field: "number", vague: "number", others: "cert authori autori licen aeo oea" };
 
@@ -128,8 +129,8 @@ pub fn field(heading: &str) -> Option<String> {
     FIELDS.iter().find(is_it).map(|it| it.0).or_else(|| labels::column(heading)).map(str::to_owned)
 }
 
-/// Like [`field`], but also finds the two columns that must never be overlooked by a word of their
-/// heading.
+/// Like [`field`], but also recognizes the check digit and the status from a single word of the
+/// heading. These two columns must never be overlooked.
 pub fn likely_field(heading: &str) -> Option<String> {
     field(heading).or_else(|| {
         let folded = fold(heading);
@@ -191,7 +192,7 @@ impl Columns {
             .iter()
             .enumerate()
             .filter(|(at, _)| !mapping.ignores(&head.headings, *at));
-        // A label counts only if no other heading names its field.
+        // One of the explorer's labels matches a field only if no other heading names that field.
         let named = read.clone().filter(|it| labels::column(it.1).is_none());
         let named: BTreeSet<String> = named.filter_map(|it| field(it.1)).collect();
         let find =
@@ -302,8 +303,9 @@ impl Columns {
         if errors.is_empty() { Ok(()) } else { Err(errors) }
     }
 
-    /// Refuses a former member's row without its own status, which may be a suspension. No mapping
-    /// can supply what the file lacks, so a cell counts even if it is ignored or translated.
+    /// Refuses a former member's row that lacks `own_status`, because the authorization may be
+    /// suspended. A mapping cannot supply the missing status, so the check finds `issuer-left` even
+    /// in an ignored or translated cell.
     pub(super) fn check_former(&self, row: &Row, cells: &[Cell]) -> Result<(), Vec<RowError>> {
         let [own, _] = OWN_STATUS_COLUMNS;
         if row.cells.iter().all(|it| it.text() != ISSUER_LEFT)

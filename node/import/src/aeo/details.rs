@@ -16,7 +16,7 @@ pub struct Address {
     pub country: String,
 }
 
-/// What an export takes from an operator's `aeo` record. An absent value is empty.
+/// The fields of an operator's `aeo` record that an export includes. An absent value is empty.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Holder {
     /// The legal name.
@@ -78,9 +78,9 @@ impl Row {
     }
 }
 
-/// Returns an existing `aeo` record with another legal name and all its other fields, or `None` if
-/// the record already has that name. If the name `may_be_cut`, it also matches the start of a name
-/// that is too long for a message.
+/// Returns a copy of an `aeo` record with a new legal name, or `None` if the record already has
+/// that name. If `may_be_cut` is set, `name` also matches the recorded name truncated to the length
+/// limit of a WCO message.
 pub(super) fn renamed(existing: &Value, name: &str, may_be_cut: bool) -> Option<Value> {
     let mut record = existing.clone();
     let legal = record.pointer_mut("/names/0/name")?;

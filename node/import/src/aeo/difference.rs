@@ -15,23 +15,23 @@ use super::{
     status::Listed,
 };
 
-/// An authorization of the member as it stands on the ledger.
+/// The current state of one of the member's authorizations on the ledger.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Recorded {
     /// The operator's lookup tag.
     pub operator: Hash,
     /// First day of validity.
     pub valid_from: Date,
-    /// What is granted.
+    /// The current terms.
     pub terms: ListedTerms,
-    /// The first day and the terms of the last amendment, if that is still to begin.
+    /// The first day and the terms of the last amendment, if it has not taken effect yet.
     pub later: Option<(Date, ListedTerms)>,
     /// The first day and the terms of each version, oldest first. Needed only for a row that would
     /// amend the authorization.
     pub versions: Vec<(Date, ListedTerms)>,
-    /// Commitment of the private record, which no list has.
+    /// Commitment of the private record. Import files do not contain it.
     pub record: Option<String>,
-    /// How it stands.
+    /// The current status.
     pub standing: Standing,
 }
 
@@ -63,24 +63,24 @@ impl From<&StandingAuthorization> for Recorded {
     }
 }
 
-/// What a row means for the ledger.
+/// The result of comparing a row with the ledger.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Verdict {
-    /// To be granted.
+    /// The authorization is new, and must be granted.
     New,
-    /// On the ledger as it is in the list.
+    /// The ledger already matches the row.
     Unchanged,
-    /// To be amended: these fields differ.
+    /// These fields differ, so the authorization must be amended.
     Amend(Vec<Change>, Amendment),
-    /// Recorded for another operator.
+    /// The ledger has this number for another operator.
     OtherOperator,
-    /// Cannot be done: why, and what to do.
+    /// The row cannot be applied.
     Conflict {
         /// Stable name of the cause. docs/using/IMPORT.md lists the names.
         cause: &'static str,
-        /// Why.
+        /// Explanation of the conflict.
         reason: String,
-        /// What to do.
+        /// Advice on resolving the conflict.
         hint: &'static str,
     },
 }
@@ -88,15 +88,15 @@ pub enum Verdict {
 /// The kind of an amendment.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Amendment {
-    /// Other terms from now on.
+    /// The terms change from now on.
     Terms,
-    /// Other terms for a period that has not begun.
+    /// The terms change for a period that has not begun.
     Ahead,
-    /// A later last day after the old one has passed.
+    /// An expired authorization gets a later last day.
     Extension,
     /// A new period with its own first day.
     Renewal,
-    /// Another first day for the last period.
+    /// The first day of the latest period is corrected.
     Correction,
     /// Only the withdrawal of the consent, because the authorization has ended or expired.
     Consent,
@@ -136,9 +136,9 @@ impl Recorded {
 pub struct Change {
     /// The column.
     pub field: &'static str,
-    /// On the ledger.
+    /// The value on the ledger.
     pub from: String,
-    /// In the list.
+    /// The value in the import file.
     pub to: String,
 }
 
@@ -147,7 +147,7 @@ impl Verdict {
         Verdict::Conflict { cause, reason: reason.into(), hint }
     }
 
-    /// What a row means, `tag` being the lookup tag of its identifier.
+    /// Compares a row with the ledger. `tag` is the lookup tag of the row's identifier.
     pub fn of(
         row: &Row,
         tag: Option<Hash>,
@@ -175,7 +175,8 @@ impl Verdict {
                 return Verdict::conflict("similar-number", reason, hint);
             }
             if let Some((scheme, identifier)) = &row.identifier {
-                // An export may have an irregular RFC, which only a grant must not have unasked.
+                // An export may contain an irregular RFC, but a new grant needs the user to accept
+                // it explicitly.
                 if *scheme == Scheme::MxRfc
                     && !row.accepts_irregular_rfc
                     && scheme.normalize(identifier).is_err()
@@ -224,8 +225,8 @@ impl Verdict {
                 ),
             });
         }
-        // A withdrawn consent must not wait for a period that has not begun. The next import brings
-        // other changes.
+        // A withdrawal of consent applies immediately, even if a future period is recorded. The
+        // next import applies the row's other changes.
         if let Some(withdrawal) = withdrawal().filter(|_| recorded.last().0 != recorded.valid_from)
         {
             return withdrawal;
@@ -252,7 +253,8 @@ impl Verdict {
         };
         let amendment = match (row.valid_from.cmp(&last.0), first_day) {
             (Ordering::Equal, _) if last.0 != recorded.valid_from => Amendment::Ahead,
-            // From now on an amendment would count in its place: a renewal would be lost.
+            // An amendment made now would replace the pending amendment, so a renewal would be
+            // lost.
             (Ordering::Equal, _) if recorded.later.is_some() => return later_amendment(),
             (Ordering::Equal, _) if is_open => Amendment::Terms,
             (Ordering::Equal, _) if is_extended => Amendment::Extension,
@@ -265,7 +267,7 @@ impl Verdict {
                 ));
             }
             _ if row.valid_from == recorded.valid_from => return later_amendment(),
-            // An old file, which the check of earlier terms refuses below.
+            // The file is outdated. The check for earlier terms below refuses the row.
             _ if undone.iter().any(|it| it.field == "valid_from") => Amendment::Correction,
             // A mistyped first day may have shifted the last day too. No renewal begins in the
             // first half of a period.
@@ -298,7 +300,7 @@ impl Verdict {
                 );
             }
         };
-        // A renewal is newer than all versions, but may have missed the withdrawal of a consent.
+        // A renewal may repeat earlier terms, but must not restore a consent that was withdrawn.
         undone.retain(|it| {
             amendment != Amendment::Renewal || (it.field == "consent" && it.to == "yes")
         });
@@ -325,7 +327,7 @@ fn fields(changes: &[Change]) -> String {
     changes.iter().map(|change| change.field).collect::<Vec<_>>().join(", ")
 }
 
-/// A first day and its terms as a list writes them, by column.
+/// Formats a first day and its terms as in an import file, each with its column name.
 fn dated(
     (valid_from, terms): (Date, &ListedTerms),
 ) -> impl Iterator<Item = (&'static str, String)> + use<> {
@@ -338,7 +340,7 @@ fn changes(listed: (Date, &ListedTerms), recorded: (Date, &ListedTerms)) -> Vec<
     differ.map(|((field, from), (_, to))| Change { field, from, to }).collect()
 }
 
-/// The terms as a list writes them, by column.
+/// Formats the terms as in an import file, each with its column name.
 pub(super) fn texts(terms: &ListedTerms) -> [(&'static str, String); 5] {
     let yes = |yes: bool| if yes { "yes" } else { "no" }.to_owned();
     [

@@ -1,4 +1,5 @@
-//! The explorer's labels of the required columns and of the roles, folded.
+//! The labels that the explorer shows for the required columns and the roles. They are stored
+//! folded: in lower case, without accents, spaces or punctuation.
 
 use precinto_tabular::{Head, fold};
 
@@ -29,8 +30,8 @@ const COLUMNS: [(&str, &str); 8] = [
     ),
 ];
 
-/// Headings that name a date of validity, unless they are below another heading than one of
-/// [`VALIDITY`].
+/// Short headings for the dates of validity. They match only if they have no group heading above
+/// them, or one of [`VALIDITY`].
 const ENDS: [(&str, &str); 2] = [
     ("valid_from", "from desde de du inicio debut"),
     ("valid_until", "to until hasta ate au fin fim"),

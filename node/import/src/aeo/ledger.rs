@@ -29,13 +29,13 @@ impl Ledger {
         self.by_number.insert(number, recorded);
     }
 
-    /// Returns an authorization, to add its other versions.
+    /// Returns an authorization mutably, so that the caller can add its other versions.
     pub fn get_mut(&mut self, number: &str) -> Option<&mut Recorded> {
         self.by_number.get_mut(number)
     }
 
-    /// Returns a number of the operator that is `number` with other leading zeros, or without the
-    /// text that a display format puts before it.
+    /// Finds a recorded number of the operator that differs from `number` only by leading zeros, or
+    /// by a prefix that a spreadsheet's display format added.
     pub(super) fn twin(&self, operator: Hash, number: &str) -> Option<&String> {
         let bare = without_zeros(number);
         let stored = bare.trim_start_matches(|it: char| !it.is_ascii_digit());

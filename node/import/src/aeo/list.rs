@@ -38,11 +38,12 @@ pub struct List {
     pub errors: Vec<RowError>,
     /// Headings of the columns that are not read.
     pub unread: Vec<String>,
-    /// The unread columns about which a person should be asked before authorizations are granted.
+    /// The unread columns that the user should review before authorizations are granted.
     pub unknown: Vec<UnknownColumn>,
-    /// Facts about the reading that the user should check.
+    /// Notices about how the file was read, which the user should check.
     pub notices: Vec<Notice>,
-    /// Lines with a name whose city and country are not a complete address, and are not read.
+    /// Numbers of the lines that have a name but an incomplete address. Their city and country are
+    /// ignored.
     pub unaddressed: Vec<u64>,
     /// The sender of an XML message.
     pub sender: Option<String>,
@@ -63,8 +64,8 @@ impl List {
         List::read_as(&mut input, mapping, accept_irregular_rfc, false)
     }
 
-    /// Reads a file. A trial for a draft also examines the unread columns of invalid rows, which a
-    /// later run may grant.
+    /// Reads a file. With `is_trial`, which a draft mapping sets, the unread columns of invalid
+    /// rows are checked too, because those rows may become valid in a later run.
     pub(super) fn read_as(
         mut input: impl Read + Seek,
         mapping: &Mapping,
@@ -197,9 +198,11 @@ fn check_count(errors: &[RowError]) -> Result<(), Error> {
     Err(Error::new("bad-rows", message, hint.as_str()))
 }
 
-/// Turns each row into an error whose number an earlier row has, for the same operator also with
-/// other leading zeros. The earlier row becomes one too. A row that equals the earlier one is only
-/// left out, with a notice.
+/// Removes the rows that repeat an earlier row's number. For the same operator, numbers that differ
+/// only by leading zeros count as equal.
+///
+/// An exact duplicate is dropped with a notice. Any other repetition is an error, and so is the
+/// earlier row if their other values differ.
 fn remove_repeated(
     rows: &mut Vec<Row>,
     errors: &mut Vec<RowError>,

@@ -11,17 +11,18 @@ use super::{
     succession::{is_in_force, successor},
 };
 
-/// The reference of a suspension for an absence. A later list that has the authorization again
-/// reinstates it.
+/// The reference that marks a suspension caused by absence from an import file. A later file that
+/// lists the authorization again reinstates it.
 pub(super) const NOT_LISTED: &str = "not-listed";
 
-/// Absent authorizations that raise no suspicion, however short the list is.
+/// Up to this many missing authorizations are exempt from the [`ONE_IN`] check.
 const FEW: usize = 3;
 
-/// A list that lacks more than one in so many authorizations in force may be truncated.
+/// A file may be truncated if it lacks more than 1/N of the authorizations in force. This is N.
 const ONE_IN: usize = 10;
 
-/// What a client knows about a list, and what its user decided.
+/// The client's information on whether an import file is complete, and the user's choices about
+/// missing authorizations.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Completeness {
     /// The reason with which the absent authorizations are suspended.
@@ -37,17 +38,18 @@ pub struct Completeness {
 /// The authorizations that have not ended or expired, and that a list lacks.
 #[derive(Debug)]
 pub struct Missing {
-    /// By number, each with the row of the batch route that suspends it.
+    /// The missing authorizations, sorted by number. Each has the batch request that suspends it,
+    /// if it is to be suspended.
     pub authorizations: Vec<(StandingAuthorization, Option<Value>)>,
     /// Number of the member's authorizations that are in force, or will be.
     pub in_force: usize,
-    /// The reason why none is suspended, although the user asked for that.
+    /// The reason why the requested suspensions are refused.
     pub refusal: Option<Error>,
 }
 
 impl Missing {
-    /// Compares the numbers of a list with the member's authorizations, each of which has its
-    /// number of versions.
+    /// Compares the numbers in an import file with the member's authorizations. `issued` yields
+    /// each authorization with its count of versions.
     pub fn of<'a>(
         numbers: &[String],
         issued: impl Iterator<Item = (&'a StandingAuthorization, usize)>,
@@ -70,7 +72,7 @@ impl Missing {
                 absent.push((it, versions));
             }
         }
-        // A row also lists the successor of its authorization.
+        // A row for an authorization that is no longer in force also covers its successor.
         while let Some(StandingAuthorization { authorization: old, .. }) = replaceable.pop() {
             let next = successor(&old.number).and_then(|it| unlisted.get(it.as_str()).copied());
             if let Some(next) = next.filter(|it| it.authorization.operator != old.operator) {
@@ -79,8 +81,8 @@ impl Missing {
             }
         }
         absent.retain(|it| unlisted.contains_key(it.0.authorization.number.as_str()));
-        // A spreadsheet may have dropped the zeros of a number. Only a person can tell, so it is
-        // not suspended.
+        // A spreadsheet may have dropped a number's leading zeros. Only the user can decide that,
+        // so such an authorization is not suspended.
         let unpadded: BTreeSet<_> = unknown.into_iter().map(without_zeros).collect();
         let is_due = |it: &StandingAuthorization| {
             counts(it) && !unpadded.contains(&without_zeros(&it.authorization.number))
@@ -119,7 +121,8 @@ impl Completeness {
             return Some(Error::new("unread-rows", message, "correct the invalid rows"));
         }
         let is_many = (due > FEW && due * ONE_IN > in_force) || due * 2 > in_force;
-        // Another import may have suspended some since the user confirmed their number.
+        // A lower count than the user confirmed is fine: another import may have made some of the
+        // suspensions in the meantime.
         (is_many && self.expected.is_none_or(|it| it < due)).then(|| {
             let message = format!("the file lacks {due} of the {in_force} authorizations in force, and may be truncated");
             Error::new("truncated-list", message, "check that the file is complete, and then confirm that number")

@@ -1,12 +1,11 @@
-//! The decision on an imported company name: whether the operator's `aeo` record is filed, and why
-//! not.
+//! Decides whether an imported company name is filed in the operator's `aeo` record.
 
 use precinto_protocol::aeo::Scheme;
 use serde_json::{Value, json};
 
 use super::{Holder, details::renamed, row::Row};
 
-/// What the node has of an operator's `aeo` record.
+/// The state of an operator's `aeo` record on this node.
 #[derive(Clone, Copy, Debug)]
 pub enum NamedRecord<'a> {
     /// A version with this document awaits approval.
@@ -22,7 +21,7 @@ pub enum NamedRecord<'a> {
     },
 }
 
-/// What the name in a row means for the operator's record.
+/// The change that a row's name causes in the operator's record.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Naming {
     /// The record already has the name.
@@ -94,7 +93,7 @@ impl Naming {
         }
     }
 
-    /// Has the record of a merged operator list all these identifiers.
+    /// Adds `identifiers` to the record of a merged operator, if the record lacks them.
     #[must_use]
     pub fn merging(mut self, record: NamedRecord<'_>, identifiers: &[(Scheme, String)]) -> Naming {
         let add = |document: &mut Value| {

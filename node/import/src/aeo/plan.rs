@@ -23,45 +23,48 @@ use crate::RowError;
 /// The user's choices for a whole list.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct PlanOptions {
-    /// The reason with which the list's statuses apply. Without one, a row whose status differs is
-    /// invalid.
+    /// The reason to record when the file's statuses are applied. If it is `None`, a row whose
+    /// status differs from the ledger is invalid.
     pub statuses: Option<ReasonClass>,
     /// Whether a row may return to the terms of an earlier version.
     pub restore: bool,
     /// Whether differing terms and names are only reported.
     pub no_amend: bool,
-    /// The meaning of a new first day that is not evidently a renewal. Without one, such a row is
-    /// in conflict.
+    /// The meaning of a new first day that is not evidently a renewal. If it is `None`, such a row
+    /// is a conflict.
     pub first_day: Option<FirstDay>,
-    /// The reason with which the import suspends what the list lacks, and reinstates what it lists
-    /// again.
+    /// The reason to record when suspending authorizations that the file lacks, and when
+    /// reinstating those that it lists again.
     pub suspend_missing: Option<ReasonClass>,
 }
 
-/// What the ledger says about one row.
+/// The ledger state that is needed to plan one row.
 #[derive(Debug)]
 pub struct Facts {
     /// The number to which the row applies: its own, or that of a successor.
     pub number: String,
     /// The operator of the authorization with that number.
     pub operator: Option<Hash>,
-    /// That operator's identifier, if the row has another one and the caller may know it.
+    /// The identifier of `operator`, if it differs from the row's identifier and the caller may see
+    /// it.
     pub identifier: Option<(Scheme, String)>,
-    /// The operators of which the member has declared the row's identifier an alias.
+    /// The operators for which the member has declared the row's identifier as an alias.
     pub(super) aliased: Vec<Hash>,
-    /// Whether the authorization was annulled as a correction, while no person had suspended it.
+    /// Whether the authorization was annulled as a correction, and had no manual suspension at that
+    /// time.
     pub(super) was_mistyped: bool,
     /// The lookup tag of the row's identifier.
     pub tag: Option<Hash>,
-    /// The member's authorization with the row's number, or else those of the row's operator.
+    /// The member's authorization with the row's number, and its other authorizations for the row's
+    /// operator.
     pub ledger: Ledger,
     /// The versions of the authorization with the row's number, or else of its [`Facts::twin`].
     pub timeline: Option<Timeline>,
     /// The history to which the timeline belongs.
     history: Vec<standing::Recorded>,
-    /// The ledger's day.
+    /// The current date, by ledger time.
     pub today: Date,
-    /// Whether the channel's contract has the renewing revision.
+    /// Whether the channel's `aeo` contract supports renewals.
     pub renews: bool,
     /// Another member that has granted the row's number to the row's operator.
     pub partner: Option<MemberId>,
@@ -130,8 +133,8 @@ impl Facts {
         self.ledger.insert(present.authorization.number, recorded);
     }
 
-    /// Returns the spans after a new last day that would keep their status, if an amendment
-    /// recorded that day now.
+    /// Returns the periods after `last_day` that would keep their old status if an amendment set
+    /// that last day now.
     fn kept_after(&self, last_day: Date) -> Vec<KeptStatus> {
         let Some(Timeline { moments, now_ms, .. }) = &self.timeline else { return Vec::new() };
         let reach_ms = if self.renews { MAX_EFFECTIVE_DISTANCE_MS } else { 0 };
@@ -145,7 +148,7 @@ impl Facts {
         kept
     }
 
-    /// Adds the operators to which the row's identifier leads. Call this before
+    /// Adds the operators that the row's identifier resolves to. Call this before
     /// [`Facts::add_history`].
     pub fn add_operators(&mut self, member: &str, row: &Row, found: &[FoundOperator]) {
         let aliased = found.iter().filter(|it| it.via.iter().any(|via| via.member == member));
@@ -164,8 +167,8 @@ impl Facts {
         }
     }
 
-    /// Returns an authorization for the comparison with a row, in which an alias counts as the
-    /// operator.
+    /// Converts an authorization for comparison with a row. If the row names the operator by an
+    /// alias, the result has the alias's lookup tag.
     fn recorded(&self, row: &Row, authorization: &StandingAuthorization) -> Recorded {
         let recorded = Recorded::from(authorization);
         let alias = self.listed(row).filter(|_| self.aliased.contains(&recorded.operator));
@@ -173,8 +176,9 @@ impl Facts {
     }
 }
 
-/// Returns the start of the latest suspension that lacks the reference of an import, and that
-/// applies at `now_ms`, is scheduled then, or was replaced without a reinstatement.
+/// Returns the start of the latest manual suspension, meaning one that no import made. A suspension
+/// counts if it is in effect at `now_ms`, is scheduled for later, or was replaced without a
+/// reinstatement.
 fn manual_ms(history: &[standing::Recorded], now_ms: u64) -> Option<u64> {
     let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
     let at_ms = now_ms.max(moments.first()?.effective_ms);
@@ -194,7 +198,7 @@ fn manual_ms(history: &[standing::Recorded], now_ms: u64) -> Option<u64> {
     relevant.into_iter().map(|at| moments[at].effective_ms).max()
 }
 
-/// What an import does with a row.
+/// The actions that an import takes for a row.
 #[derive(Debug, PartialEq)]
 pub struct Plan {
     /// `new`, `amend`, `unchanged`, or `status` for a row that has only a [`Plan::status`].
@@ -203,13 +207,14 @@ pub struct Plan {
     pub changes: Vec<Change>,
     /// The kind of the amendment.
     pub amendment: Option<Amendment>,
-    /// The spans after the row's last day that the amendment does not reach.
+    /// The periods after the row's last day that keep their old status, because the amendment
+    /// cannot be backdated that far.
     pub kept: Vec<KeptStatus>,
     /// For a grant: another member that has granted this number to this operator.
     pub partner: Option<MemberId>,
-    /// The row of the batch route that grants or amends the authorization.
+    /// The batch request entry that grants or amends the authorization.
     pub request: Option<Value>,
-    /// What the import does about a status that differs from the ledger.
+    /// The status change, if the row's status differs from the ledger.
     pub status: Option<StatusChange>,
     /// The status of the authorization after the import.
     pub standing: Standing,
@@ -283,7 +288,8 @@ impl Refusal {
         }
         match decided {
             Ok(status) => Refusal { status: status.filter(StatusChange::suspends), ..self },
-            // The status of an authorization that may be another firm's explains nothing.
+            // Keep the original error. The authorization may belong to another firm, so an error
+            // about its status would mislead.
             Err(_)
                 if matches!(self.cause, Some("number-taken" | "other-tag" | "similar-number")) =>
             {
@@ -295,11 +301,11 @@ impl Refusal {
 }
 
 impl Plan {
-    /// Plans a row. The caller then has the contract try [`Plan::first_request`].
+    /// Plans a row. The caller should then simulate [`Plan::first_request`] against the contract.
     ///
     /// # Errors
-    /// If the row's status or terms contradict the ledger. No such refusal holds back the row's
-    /// suspension.
+    /// If the row's status or terms contradict the ledger. A suspension that the row states still
+    /// applies, and is in [`Refusal::status`].
     pub fn of(row: &Row, facts: &Facts, options: PlanOptions) -> Result<Plan, Refusal> {
         let mut plan = Plan::compare(&facts.row(row), facts, options)
             .map_err(|it| it.with_suspension(row, facts, options))?;
@@ -307,7 +313,8 @@ impl Plan {
             let to = facts.number.clone();
             plan.changes.push(Change { field: "number", from: row.number.clone(), to });
         }
-        // An alias selects no authorization, so the number alone does.
+        // The contract cannot find an authorization by an alias, so the request names only the
+        // number.
         let request = plan.request.as_mut().and_then(Value::as_object_mut);
         if let Some(request) = request.filter(|_| facts.is_merged()) {
             request.retain(|field, _| field != "scheme" && field != "identifier");
@@ -318,7 +325,7 @@ impl Plan {
     fn compare(row: &Row, facts: &Facts, options: PlanOptions) -> Result<Plan, Refusal> {
         let Facts { tag, today, renews, .. } = *facts;
         let known = facts.ledger.get(&row.number).zip(facts.timeline.as_ref());
-        // Only the earlier versions show that a row would undo an amendment.
+        // Dropping the earlier versions disables the check that a row would undo an amendment.
         let forgotten = known.filter(|_| options.restore || options.no_amend).map(|(it, _)| {
             Ledger::from_iter([(
                 row.number.clone(),
@@ -368,8 +375,8 @@ impl Plan {
             Some(((recorded, _), amendment)) => Some(row.request(Some((recorded, amendment)))),
             None => (verdict == "new" && !is_skipped).then(|| row.request(None)),
         };
-        // The days after the old last day stay a gap until the day from which the list says that it
-        // is valid, and as far as the ledger cannot date them.
+        // An extension may leave a gap after the old last day. Validity resumes at the row's
+        // `status_since`, but no earlier than the contract allows backdating.
         let old_end = known
             .and_then(|it| it.0.terms.valid_until)
             .filter(|_| amends == Some(Amendment::Extension));
@@ -428,7 +435,7 @@ impl Plan {
         })
     }
 
-    /// Returns the request that the import sends first, if the row writes.
+    /// Returns the first request that the import sends; `None` if the row changes nothing.
     pub fn first_request(&self) -> Option<&Value> {
         self.request.as_ref().or_else(|| self.status.as_ref()?.request.as_ref())
     }

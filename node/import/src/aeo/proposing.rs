@@ -17,7 +17,7 @@ use crate::{
     placeholder::is_placeholder,
 };
 
-/// The registers whose identifiers have a check digit.
+/// The schemes whose identifiers have a check digit.
 const CHECKED: [Scheme; 9] = [
     Scheme::ArCuit,
     Scheme::BrCnpj,
@@ -30,13 +30,13 @@ const CHECKED: [Scheme; 9] = [
     Scheme::UyRut,
 ];
 
-/// Fewest different identifiers that show their register. One number in eleven passes a check by
-/// chance.
+/// Minimum number of distinct valid identifiers for inferring their scheme. One number in eleven
+/// passes a check by chance.
 const MIN_CHECKED: usize = 3;
 
 pub(crate) struct Lists;
 
-/// Whether each name of a set passes a test.
+/// Whether the text is a non-empty list of names that all pass `test`.
 fn is_set(text: &str, test: impl Fn(&str) -> bool) -> bool {
     let mut names = text
         .split(['+', ',', ';', '/', '|', '\n'])
@@ -62,8 +62,8 @@ fn is_understood(field: &str, text: &str) -> Option<bool> {
     })
 }
 
-/// Returns the only register whose check digit fits nearly all values of a column, alone or with a
-/// column of check digits. A heading such as `RUT` decides among several.
+/// Infers the scheme of a column: the only scheme whose check digit fits nearly all values, alone
+/// or joined with the column `digits`. If several fit, a heading such as `RUT` decides.
 fn register(column: &Column, digits: Option<&Column>) -> Option<Scheme> {
     let fits = |scheme: &Scheme, digits: Option<&Column>| {
         let rows = column.first.iter().enumerate().filter(|it| !it.1.is_empty());

@@ -1,4 +1,5 @@
-//! Statuses outside the columns: in titles, notes, subheadings, comments, names and numbers.
+//! Detects statuses that are written outside the status column: in titles, notes, subheadings,
+//! comments, names and numbers.
 
 use precinto_tabular::{Head, Remedy, Row, RowKind};
 
@@ -13,7 +14,7 @@ use crate::{
     problem::{Examples, shortened},
 };
 
-/// Most remarks that one refusal names.
+/// Maximum number of remarks that one refusal names.
 const MAX_NAMED: usize = 50;
 
 /// The remarks of a list that may state a status. Each stops the import until the user declares it
@@ -22,14 +23,14 @@ pub(super) struct Remarks<'a> {
     mapping: &'a Mapping,
     /// The cause of the refusal, with its line.
     first: Option<(String, Option<u64>)>,
-    /// The texts with which the user can declare the open remarks harmless.
+    /// The unresolved remarks, spelled as the user must list them under `harmless`.
     open: Vec<String>,
     harmless: Examples,
 }
 
 impl<'a> Remarks<'a> {
-    /// Starts with the texts above the rows, which may give all rows of a list without statuses
-    /// one.
+    /// Checks the sheet's name and the titles and comments above the rows. In a file without a
+    /// status column, such a text may state the status of all rows.
     pub(super) fn new(head: &Head, mapping: &'a Mapping, has_statuses: bool) -> Remarks<'a> {
         let mut remarks =
             Remarks { mapping, first: None, open: Vec::new(), harmless: Examples::default() };
@@ -45,8 +46,8 @@ impl<'a> Remarks<'a> {
         remarks
     }
 
-    /// Examines a note or an invalid row. If it gives other rows a status, skipping it would grant
-    /// those rows.
+    /// Checks a note or an invalid row. It may state the status of other rows, which would be
+    /// granted as valid if it were simply skipped.
     pub(super) fn add_row(&mut self, row: &Row) {
         if is_remark(row) && row.cells.iter().any(|it| is_adverse(it.text())) {
             let kind = if row.kind == RowKind::Note { "note" } else { "subheading" };
@@ -54,8 +55,8 @@ impl<'a> Remarks<'a> {
         }
     }
 
-    /// Adds a remark. A comment is named with the `number` of its row, because it may return on
-    /// another row.
+    /// Adds a remark. A cell comment is identified together with its row's `number`, because the
+    /// same text may later appear on another row.
     pub(super) fn add(&mut self, kind: &str, line: Option<u64>, text: &str, number: Option<&str>) {
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
         let name = number.map_or(text.clone(), |it| format!("{it}: {text}"));

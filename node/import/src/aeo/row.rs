@@ -20,9 +20,9 @@ use crate::Place;
 /// The terms of an authorization, as a list states them.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct ListedTerms {
-    /// Sorted, unique, not empty.
+    /// The authorization types: sorted, unique and not empty.
     pub types: Vec<AeoType>,
-    /// Sorted, unique, not empty.
+    /// The roles in the supply chain: sorted, unique and not empty.
     pub roles: Vec<SupplyChainRole>,
     /// Last day of validity, if it has one.
     pub valid_until: Option<Date>,
@@ -32,10 +32,11 @@ pub struct ListedTerms {
     pub publish: bool,
 }
 
-/// What the format of a file cannot say. A known authorization keeps these values.
+/// The values that a file's format cannot express. An existing authorization keeps its recorded
+/// values for them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Omissions {
-    /// Whether the file has no consent, which is then "no" in the row's terms.
+    /// Whether the file omits the consent. The row's terms then have "no".
     pub consent: bool,
     /// Whether the file does not say if the identifier is published, which is then "no" in the
     /// row's terms.
@@ -69,7 +70,7 @@ pub struct Row {
     pub since: Since,
     /// The user's decision on the row's status.
     pub decision: Option<Decision>,
-    /// What the file cannot say.
+    /// The values that the file's format cannot express.
     pub omissions: Omissions,
     /// The operator's legal name.
     pub name: Option<String>,
@@ -91,8 +92,8 @@ impl Row {
         terms
     }
 
-    /// Returns the row of the batch route that amends `amends`, or grants the authorization if
-    /// there is none.
+    /// Returns the batch request entry for this row: an amendment of `amends` if it is given, and
+    /// otherwise a grant.
     pub fn request(&self, amends: Option<(&Recorded, Amendment)>) -> Value {
         let terms = match amends {
             None => Cow::Borrowed(&*self.terms),

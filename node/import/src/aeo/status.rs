@@ -1,5 +1,5 @@
 //! Statuses in an import file. A row whose status disagrees with the ledger is invalid, unless the
-//! user has the import apply statuses.
+//! user chooses to apply the file's statuses.
 
 use std::collections::BTreeSet;
 
@@ -26,7 +26,7 @@ pub enum Listed {
     Ended,
 }
 
-/// A status as a row writes it.
+/// A status cell and its meaning.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct Status {
     /// Heading of its column.
@@ -40,7 +40,7 @@ pub struct Status {
 /// The time since which a row's status applies. Only a change of status needs it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Since {
-    /// The list does not say.
+    /// The file gives no time.
     Unstated,
     /// At some time of this day.
     Day(Date),
@@ -95,7 +95,7 @@ const HEADINGS: &str =
 /// Beginnings of words in a heading that marks or dates a status, such as `Revoked on` or `Activo`.
 const MARKS: &str = "suspen revo annul anul cancel withdr cassa inactiv inativ inactif";
 
-/// Whole words of such headings.
+/// Complete words that have the same effect in a heading as [`MARKS`].
 const FLAGS: &str = "active activo activa ativo ativa actif vigente baja retirado retire";
 
 fn is_in(list: &str, word: &str) -> bool {
@@ -107,7 +107,7 @@ pub(super) fn is_heading(heading: &str) -> bool {
     words(heading).any(|word| is_in(HEADINGS, &word) || word.contains("status"))
 }
 
-/// Whether a heading marks or dates a status in another way than by naming it.
+/// Whether a heading names a status flag or a status date, such as `Suspended` or `Revoked on`.
 pub(super) fn is_mark(heading: &str) -> bool {
     let marks =
         |word: String| MARKS.split(' ').any(|it| word.starts_with(it)) || is_in(FLAGS, &word);

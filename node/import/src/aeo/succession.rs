@@ -57,15 +57,15 @@ impl Facts {
         self.is_merged() || self.operator == self.listed(row)
     }
 
-    /// Returns the operator's number that a spreadsheet may have turned into the row's unknown
-    /// number.
+    /// If the row's number is unknown, returns a recorded number of the same operator that a
+    /// spreadsheet may have altered into it.
     pub fn twin(&self, row: &Row) -> Option<&String> {
         let is_unknown = !self.ledger.contains_key(&self.number);
         self.ledger.twin(self.listed(row).filter(|_| is_unknown)?, &self.number)
     }
 
-    /// Returns the number of the successor, if the row may apply to one. [`Facts::yields_to`]
-    /// decides.
+    /// Returns the successor's number if the row may apply to a successor. [`Facts::yields_to`]
+    /// makes the final decision.
     pub fn successor(&self, row: &Row) -> Option<String> {
         let standing = self.ledger.get(&self.number)?.standing;
         let is_listed_ended = row.status.as_ref().is_some_and(|it| it.listed == Listed::Ended);
@@ -73,8 +73,8 @@ impl Facts {
         if is_meant || is_in_force(standing) { None } else { successor(&self.number) }
     }
 
-    /// Whether the row applies to the successor with these facts, which the import may have to
-    /// grant.
+    /// Whether the row applies to `successor` instead of this authorization. The successor need not
+    /// exist yet; the import then grants it.
     pub fn yields_to(&self, row: &Row, successor: &Facts) -> bool {
         match successor.operator {
             Some(operator) => Some(operator) != self.operator,
@@ -82,7 +82,7 @@ impl Facts {
         }
     }
 
-    /// Returns the reason and the hint for a row whose number another operator has.
+    /// Returns the reason and the hint for a row whose number belongs to another operator.
     pub(super) fn other_operator(&self, row: &Row) -> (String, String) {
         let tagged = |tag: Option<Hash>| {
             let tag = tag.map(|it| it.to_hex()).unwrap_or_default();

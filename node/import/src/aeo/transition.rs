@@ -20,11 +20,11 @@ use crate::RowError;
 
 const NOT_GRANTED: &str = "not-granted";
 
-/// The reference of a change that a row's status causes. A row without a date may end such a
-/// suspension.
+/// The reference that marks a status change as made by an import. A row without a date may end a
+/// suspension that has this reference.
 pub(super) const FROM_LIST: &str = "from-list";
 
-/// The versions of an authorization, as far as a change of status depends on them.
+/// The parts of an authorization's history that a status change depends on.
 #[derive(Clone, Debug)]
 pub struct Timeline {
     /// One moment for each version, oldest first.
@@ -35,28 +35,29 @@ pub struct Timeline {
     pub has_proposal: bool,
     /// Whether the authorization is suspended only because an earlier list lacked it.
     pub was_missing: bool,
-    /// Whether a person, and no import, made the present suspension or a scheduled one.
+    /// Whether the current suspension, or a scheduled one, was made manually instead of by an
+    /// import.
     pub is_manual: bool,
-    /// The start of a person's scheduled suspension, if an import's suspension has replaced it.
+    /// The start of a manually scheduled suspension that an import's suspension has replaced.
     pub displaced_ms: Option<u64>,
 }
 
-/// What an import does about a row whose status differs from the ledger.
+/// The action that an import takes for a row whose status differs from the ledger.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct StatusChange {
     /// With a request: `suspend`, `grant-suspended`, `reinstate` or `revoke`. Without one:
     /// `proposal-pending`, `already-recorded`, `kept`, `expired` or `not-granted`.
     pub code: &'static str,
-    /// The change, or the reason why none is due, for people.
+    /// A human-readable description of the change, or of the reason why none is needed.
     pub detail: String,
-    /// The day on which the suspension or reinstatement began that the change ends. An outdated
-    /// list would undo it.
+    /// The start day of the suspension or reinstatement that this change ends. It lets the user
+    /// notice an outdated file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub undoes: Option<String>,
-    /// The time from which the change counts, if the row dates it.
+    /// The effective time of the change, if the row has a date.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub effective_ms: Option<u64>,
-    /// The row of the batch route that makes the change. Send it only after the row's grant or
+    /// The batch request entry that makes the change. Send it only after the row's grant or
     /// amendment is committed.
     #[serde(skip)]
     pub request: Option<Value>,
@@ -67,9 +68,9 @@ pub struct StatusChange {
 pub struct Statuses {
     /// The reason that every change records.
     pub reason: ReasonClass,
-    /// The ledger's day.
+    /// The current date, by ledger time.
     pub today: Date,
-    /// Whether the channel's contract has the renewing revision.
+    /// Whether the channel's `aeo` contract supports renewals.
     pub renews: bool,
 }
 
@@ -83,8 +84,7 @@ impl Timeline {
         first_day(&self.moments).start_ms().max(self.now_ms)
     }
 
-    /// Returns the status that an authorization with this `standing` has while its last day has not
-    /// passed.
+    /// Returns the status that the authorization would have if it had not expired.
     pub(super) fn unexpired(&self, standing: Standing) -> Standing {
         match (standing, self.present().status) {
             (Standing::Expired, Some(AeoStatus::Suspended)) => Standing::Suspended,
@@ -122,13 +122,15 @@ pub(super) fn earliest_ms(today: Date) -> u64 {
 }
 
 impl Statuses {
-    /// Decides on the status of a row. `known` is absent for a new authorization, and `amends` says
-    /// whether the import gives a known one the row's terms. Returns `None` if the row's status
-    /// agrees with the ledger.
+    /// Decides the status change for a row. Returns `None` if the row's status agrees with the
+    /// ledger.
+    ///
+    /// `known` is `None` for a new authorization. `amends` says whether the import also amends the
+    /// known authorization to the row's terms.
     ///
     /// # Errors
-    /// If no change leads to the row's status, the list is older than the ledger, a scheduled
-    /// change contradicts it, or a row without a date would end a suspension that a person made.
+    /// If no change leads to the row's status, the file is older than the ledger, a scheduled
+    /// change contradicts the row, or a row without a date would end a manual suspension.
     pub fn decide(
         self,
         row: &Row,
@@ -159,7 +161,8 @@ impl Statuses {
         if has_ended || listed == Listed::Expired {
             return Err(differs);
         }
-        // The days between the row's date and the last day have the row's status.
+        // An expired authorization still needs the change if the row's status began before its last
+        // day ended.
         let began_in_time = |last: Date| {
             row.since
                 .span_ms()
@@ -186,8 +189,11 @@ impl Statuses {
         Ok(Some(change))
     }
 
-    /// Decides by the timeline alone, which may be newer than the standing and which the request's
-    /// guard protects. Returns `None` if no change leads to the listed status.
+    /// Decides the status change for an existing authorization. Returns `None` if no change leads
+    /// to the listed status.
+    ///
+    /// Only the timeline is used. It may be newer than [`Recorded::standing`], and the request's
+    /// `follows` field guards it against concurrent changes.
     fn of_known(
         self,
         row: &Row,
@@ -225,7 +231,8 @@ impl Statuses {
             }
             _ => {}
         }
-        // The row would undo this change. Its date says nothing about a suspension for its absence.
+        // The time of the status change that the row would undo. An older row is refused, unless
+        // the authorization was suspended only for being missing from a file.
         let undone_ms =
             (listed != Listed::Ended && deciding_at(moments, at_ms).status > 0).then_some(began_ms);
         let is_older = row.since.span_ms().zip(undone_ms).is_some_and(|(since, it)| since.1 < it);

@@ -1,4 +1,4 @@
-//! The columns of a list that no field reads. They must not hide a status.
+//! Checks that the columns which an import does not read contain no status.
 
 use precinto_tabular::{Cell, Head, Remedy, Spelling, fold};
 
@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{Error, mapping::label, placeholder::is_marker, problem::shortened};
 
-/// Different values that are kept of an unknown column.
+/// Maximum number of distinct sample values for an unknown column.
 const SAMPLES: usize = 5;
 
 /// A column with values that the import does not understand, and that the user has neither mapped
@@ -17,18 +17,18 @@ const SAMPLES: usize = 5;
 pub struct UnknownColumn {
     /// The heading, or the position if there is none.
     pub heading: String,
-    /// The start of the first different values.
+    /// The first distinct values, shortened.
     pub samples: Vec<String>,
 }
 
-/// What a heading says about its column.
+/// The kind of column that a heading suggests.
 #[derive(Clone, Copy, PartialEq)]
 enum Subject {
     /// A status, such as `Condición`.
     Status,
-    /// A mark or the date of a suspension or a revocation.
+    /// A flag or a date for a suspension or a revocation.
     Mark,
-    /// A level or a place.
+    /// A level or a place, where the Spanish `Baja` does not mean "deregistered".
     Level,
     Other,
 }
@@ -110,7 +110,7 @@ pub(super) fn is_adverse(text: &str) -> bool {
         || (DOUBTFUL.finds(&all) && text.split([';', ':', '(', ')', '\n']).flat_map(|it| it.split(" - ")).any(is_status))
 }
 
-/// Whether there are words of a list, and no others except fillers.
+/// Whether all `words` other than fillers are in `list`, and there is at least one such word.
 fn is_only(list: &Phrases, words: impl Iterator<Item = String>) -> bool {
     let mut words = words.filter(|it| !FILLERS.finds(it)).peekable();
     words.peek().is_some() && words.all(|it| list.finds(&it))

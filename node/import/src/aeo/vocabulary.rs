@@ -41,7 +41,7 @@ const STATUSES: [(Listed, &str); 4] = [
     ),
 ];
 
-/// Words that speak against a valid authorization wherever they are in a text.
+/// Words that suggest that an authorization is not valid, wherever they occur in a text.
 pub(super) static ADVERSE: LazyLock<Phrases> = LazyLock::new(|| {
     Phrases::new(
         "suspended,revoked,annulled,cancelled,canceled,withdrawn,inactive,deactivated,terminated,not valid,not active,\
@@ -94,7 +94,8 @@ pub(super) static SINCE: LazyLock<Phrases> = LazyLock::new(|| {
     )
 });
 
-/// Headings of a column in which only a valid status or a yes is harmless.
+/// Headings of status columns. In such a column, any value other than a valid status or "yes" is
+/// suspicious.
 pub(super) static HEADINGS: LazyLock<Phrases> = LazyLock::new(|| {
     Phrases::new(
         "status,estado,statut,situação,situación,condition,condición,condição,valid,enabled,válido,habilitado,حالة,الحالة,\
@@ -103,7 +104,8 @@ pub(super) static HEADINGS: LazyLock<Phrases> = LazyLock::new(|| {
     )
 });
 
-/// Headings of a column in which `Baja` is a level or a place.
+/// Headings of columns in which the Spanish `Baja` means "low" or a place, instead of
+/// "deregistered".
 pub(super) static LEVELS: LazyLock<Phrases> = LazyLock::new(|| {
     Phrases::new(
         "riesgo,risk,prioridad,nivel,criticidad,frecuencia,planta,piso,city,town,ciudad,localidad,zona",
@@ -141,7 +143,7 @@ pub(super) fn status(text: &str) -> Option<Listed> {
     BY_WORDS.get(&words(text).collect::<Vec<_>>()).copied()
 }
 
-/// A list of words and phrases. Each has a space at the ends where a word must end.
+/// A matcher for words and phrases. A space at either end of a pattern requires a word boundary.
 pub(super) struct Phrases(AhoCorasick);
 
 impl Phrases {
@@ -154,7 +156,7 @@ impl Phrases {
         Phrases(AhoCorasick::new(list.split(',').map(pattern)).expect("the lists are small"))
     }
 
-    /// Returns the largest number of these words, from the first on, that one entry matches.
+    /// Returns the length, in words, of the longest entry that matches at the start of `words`.
     pub(super) fn leading(&self, words: &[String]) -> Option<usize> {
         let first = words.first()?;
         let text = format!(" {} ", words.join(" "));

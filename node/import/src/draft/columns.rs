@@ -1,4 +1,4 @@
-//! The different values of each column of a file.
+//! Collects the distinct values of each column of a file.
 
 use std::{
     collections::BTreeMap,
@@ -12,10 +12,11 @@ use crate::{
     mapping::{is_same, label},
 };
 
-/// Columns that are examined. The others get no proposal.
+/// Maximum number of columns that are examined. Later columns get no proposal.
 const MAX_COLUMNS: usize = 256;
 
-/// Different values that are kept of a column. A column with more has no codes.
+/// Maximum number of distinct values to store for a column. A column with more is not treated as a
+/// column of codes.
 const MAX_VALUES: usize = 1000;
 
 /// Longest value that is kept, in bytes.
@@ -29,13 +30,13 @@ pub(crate) struct Column {
     pub heading: String,
     /// The name by which a mapping refers to the column.
     pub name: String,
-    /// The first different values, in the order of the file, each with its number of rows.
+    /// The first distinct values, in the order of the file, each with its number of rows.
     pub values: Vec<(Cell, u64)>,
-    /// The text of the first rows, to compare with that of another column.
+    /// The column's text in the first rows, for comparing columns row by row.
     pub first: Vec<String>,
-    /// Whether the column has further values.
+    /// Whether the column has values that are not stored in `values`.
     pub is_cut: bool,
-    /// Whether a row has no value.
+    /// Whether the column is empty in any row.
     pub has_gaps: bool,
     indexes: BTreeMap<String, usize>,
 }
@@ -73,7 +74,7 @@ impl Column {
         }
     }
 
-    /// Returns the share of the rows with a kept value in which the value passes a test.
+    /// Returns the share of rows whose value passes `test`, among the rows counted in `values`.
     pub(crate) fn share(&self, test: impl Fn(&Cell) -> bool) -> f64 {
         let all: u64 = self.values.iter().map(|it| it.1).sum();
         let passed: u64 = self.values.iter().filter(|it| test(&it.0)).map(|it| it.1).sum();
@@ -85,7 +86,7 @@ impl Column {
         self.share(|it| test(it.text())) > 0.5
     }
 
-    /// Whether no kept value is in two rows.
+    /// Whether each stored value occurs in exactly one row.
     pub(crate) fn is_unique(&self) -> bool {
         !self.values.is_empty() && self.values.iter().all(|it| it.1 == 1)
     }
@@ -112,7 +113,7 @@ impl Column {
     }
 }
 
-/// Returns conventions under which only a value's form can be wrong.
+/// Returns default parsing conventions with the zone UTC, so that only a malformed value fails.
 pub(crate) fn spelling(decimal: Option<DecimalSign>) -> Spelling {
     Spelling::new(Format::default(), DayOrder::default(), None, Some("UTC"), decimal)
         .expect("UTC is a zone")

@@ -54,24 +54,25 @@ fn without_preposition(mut name: &str) -> &str {
 }
 
 impl Labels {
-    /// Returns the list of a name, such as `countries`, `units` or `field`.
+    /// Returns the list with this name, such as `countries`, `units` or `field`.
     pub(crate) fn named(name: &str) -> Option<&'static Labels> {
         LISTS.get(name)
     }
 
-    /// Returns the longest list whose codes are all among these.
+    /// Returns the longest list whose codes are all in `codes`.
     pub(crate) fn of_codes(codes: &[&str]) -> Option<&'static Labels> {
         let fitting =
             LISTS.values().filter(|list| list.codes.iter().all(|it| codes.contains(&it.0)));
         fitting.max_by_key(|it| it.codes.len())
     }
 
-    /// Returns all codes that have a name.
+    /// Returns all codes with this name.
     pub(crate) fn all(&self, name: &str) -> &[&'static str] {
         self.by_name.get(&fold(name)).map_or(&[], Vec::as_slice)
     }
 
-    /// Returns the only code that has a name, in the singular or the plural.
+    /// Returns the code with this name, in the singular or the plural; `None` unless exactly one
+    /// code matches.
     pub(crate) fn code(&self, name: &str) -> Option<&'static str> {
         let forms =
             [name.to_owned(), format!("{name}s"), name.trim_end_matches(['s', 'S']).to_owned()];

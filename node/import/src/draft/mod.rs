@@ -27,13 +27,14 @@ use crate::{
     records::{self, Records},
 };
 
-/// Values of a column that a draft shows.
+/// Number of sample values that a draft shows for each column.
 const SAMPLES: usize = 3;
 
-/// Most values that a draft lists for a column that is not read, unless they are known names.
+/// Maximum number of values that a draft lists for an unread column. The limit does not apply if
+/// the values are known names of codes.
 const MAX_LISTED: usize = 25;
 
-/// What a file holds.
+/// The kind of data in an import file.
 #[derive(Clone, Copy, Debug)]
 pub enum Kind {
     /// A list of authorizations.
@@ -117,18 +118,19 @@ pub struct DraftField {
     /// The different values of a coded column, each with its translation if one is known. Empty if
     /// the import understands all values as they are.
     pub codes: Vec<(String, Option<String>)>,
-    /// The other field, and those of its values, that require this field.
+    /// The condition under which this field is required: another field, and its values that trigger
+    /// the requirement.
     pub condition: Option<(String, Vec<String>)>,
-    /// The `when` of a constant for this field, which describes a column that some rows leave
-    /// empty.
+    /// The [`Rule::when`] to use if the user gives this field a constant. It names a related field
+    /// that some rows leave empty.
     pub when: Option<String>,
-    /// The sources among which the user may choose for an open field, from the likeliest.
+    /// Suggested sources for a field that has none, the most likely first.
     pub offers: Vec<Rule>,
-    /// A rule that the value must meet, for people.
+    /// A human-readable rule that the value must meet.
     pub note: Option<&'static str>,
 }
 
-/// The reading of one value of a coded column.
+/// The interpretation of one value of a coded column.
 pub(crate) enum Reading {
     /// The import understands the value as it is.
     Understood,
@@ -136,12 +138,12 @@ pub(crate) enum Reading {
     Unknown,
 }
 
-/// A file behind one type.
+/// Combines `Read` and `Seek`, so that a file can be passed as a trait object.
 pub(crate) trait Input: Read + Seek {}
 
 impl<T: Read + Seek> Input for T {}
 
-/// What a draft needs to know about one kind of import.
+/// The rules of one kind of import, from which a draft is built.
 pub(crate) trait Subject {
     /// Returns the field that the import finds for a heading, or for a key of a mapping.
     fn field(&self, heading: &str) -> Option<String>;
@@ -263,7 +265,7 @@ impl<'a> Sources<'a> {
         })
     }
 
-    /// Proposes the only free column that passes a test for a field.
+    /// Proposes a column for a field, if exactly one free column passes `test`.
     pub(crate) fn find(&mut self, field: &str, test: impl Fn(&Column) -> bool) {
         if let [only] = Vec::from_iter(self.free.iter().copied().filter(|it| test(it)))[..] {
             self.assign(field, only);
@@ -337,9 +339,11 @@ fn translate(
     all
 }
 
-/// Returns the values of a column that is not read, if they are few or mostly the names of one open
-/// field's codes. For another column, returns translations of its placeholders. The user can then
-/// assign the column without a second draft.
+/// Prepares the `codes` of an unread column, so that the user can assign the column without a
+/// second draft.
+///
+/// Returns all values if they are few, or if most of them name the codes of an `open` field.
+/// Otherwise returns only translations for the column's placeholders.
 fn foresee(subject: &dyn Subject, open: &[&str], column: &Column) -> Vec<(String, Option<String>)> {
     let code = |field: &str, value: &str| match subject.read(field, value)? {
         Reading::Translated(code) => Some(code),
@@ -444,7 +448,8 @@ impl Draft {
         let required =
             fields.iter().filter(|it| it.state == State::Required).map(|it| it.name.as_str());
         let notices = questions.find(&mut input, subject, required);
-        // The next file may lack the values that show its conventions.
+        // Record the detected conventions in the mapping, because the next file may lack the values
+        // that reveal them.
         for cause in notices.iter().filter(|it| it.remedy.is_none()).filter_map(|it| it.cause) {
             match cause {
                 "day-first" => mapping.days = Some(DayOrder::DayFirst),
@@ -472,8 +477,8 @@ impl Draft {
         Ok(Draft { mapping, columns, fields, optional, adds_sources, questions: questions.open })
     }
 
-    /// Whether the draft spares the user more than the one option that the import's error already
-    /// names.
+    /// Whether the draft offers more than the single option that the import's error already
+    /// suggests.
     pub fn is_useful(&self) -> bool {
         let translates = |it: &DraftField| {
             it.codes.iter().any(|(value, to)| to.as_ref().is_some_and(|it| it != value))

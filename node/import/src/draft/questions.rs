@@ -1,5 +1,7 @@
-//! Finds the open decisions of a file. The import itself is tried, with a provisional answer to
-//! each decision that stops it, so a draft asks exactly what later runs would ask one at a time.
+//! Finds the decisions that the user must make about a file.
+//!
+//! The import is tried repeatedly, with a provisional answer to each question that stops it. A
+//! draft therefore asks exactly the questions that later runs would ask one at a time.
 
 use std::io::{Read, Seek};
 
@@ -10,14 +12,14 @@ use serde_json::{Value, json};
 use super::Subject;
 use crate::{Mapping, Notice, RowError, Rule, Source};
 
-/// Most trials. Each settles at least one option or one column.
+/// Maximum number of trial imports. Each settles at least one option or one column.
 const MAX_TRIALS: usize = 24;
 
-/// Most entries that a question about a list offers.
+/// Maximum number of values in a question whose option takes a list.
 const MAX_ENTRIES: usize = 50;
 
-/// The errors of rows that show an open decision. For other errors, an option is only one possible
-/// cause.
+/// Codes of the row errors that always need a decision. For other errors, a missing option is only
+/// one possible cause.
 const UNDECIDED: [&str; 12] = [
     "ambiguous-date",
     "ambiguous-number",
@@ -38,7 +40,7 @@ const UNDECIDED: [&str; 12] = [
 pub struct Question {
     /// Code of the error that the import gives without the decision.
     pub code: String,
-    /// The reason to ask, for people.
+    /// A human-readable reason for the question.
     pub detail: String,
     /// Advice for the decision.
     pub hint: String,
@@ -131,7 +133,8 @@ impl Questions {
         let empty = Source(Rule { value: Some("".into()), ..Rule::default() });
         for name in required {
             self.answers.fields.insert(name.into(), empty.clone());
-            // No trial can show that a column which the user has yet to choose needs a zone.
+            // The user has not chosen this column yet, so no trial can reveal that it needs a zone.
+            // Ask now.
             if name == "controlled" && self.answers.zone.is_none() {
                 self.add(Question {
                     code: "no-zone".into(),

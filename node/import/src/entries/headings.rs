@@ -41,7 +41,8 @@ const PARTIES: [(Option<SupplyChainRole>, &str); 6] = [
     (None, ANY_PARTY),
 ];
 
-/// What a heading says about its column, from the best source of entries to the worst.
+/// The content of a column according to its heading, ordered from the best way to identify an
+/// operator to the worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Content {
     Identifier,
@@ -78,8 +79,8 @@ pub(crate) fn content(heading: &str) -> Option<Content> {
     }
 }
 
-/// Whether a heading names the country of a party. The origin and the destination are those of the
-/// goods.
+/// Whether a heading names the country of a party. Origin and destination do not match, because
+/// they describe the goods.
 pub(super) fn is_country(heading: &str) -> bool {
     let words = words(heading);
     let is_known = |it: &String| {

@@ -26,19 +26,19 @@ use crate::{
     sheets,
 };
 
-/// Most entries of a file.
+/// Maximum number of entries of a file.
 pub const MAX_ENTRIES: usize = 10_000;
 
-/// Most lines above the headings.
+/// Maximum number of lines above the headings.
 const MAX_TITLES: usize = 20;
 
-/// Most columns of a file.
+/// Maximum number of columns of a file.
 const MAX_COLUMNS: usize = 512;
 
-/// Columns that an error names.
+/// Maximum number of columns that an error lists.
 const MAX_NAMED: usize = 30;
 
-/// The parts of an entry, as the request of a check names them.
+/// The parts of an entry, named as in the request of a list check.
 pub const PARTS: [&str; 4] = ["identifier", "number", "name", "country"];
 
 /// Parts of an entry, each with the position of its column.
@@ -49,7 +49,7 @@ pub type Columns = Vec<(&'static str, usize)>;
 pub struct Entry {
     /// Line of the file, from 1.
     pub line: u64,
-    /// The row's value as its author sees it; empty if the row has values only in other columns.
+    /// The displayed value of the chosen column; empty if the row has values only in other columns.
     pub text: String,
     /// The row's values in the columns that are read, by part. Empty values are left out.
     pub parts: BTreeMap<String, String>,
@@ -72,7 +72,7 @@ pub struct Entries {
     pub party: Option<Party>,
     /// The role to check: the requested one, or else that of the party.
     pub role: Option<SupplyChainRole>,
-    /// Facts about the reading that the user should check.
+    /// Notices about how the file was read, which the user should check.
     pub notices: Vec<Notice>,
 }
 
@@ -84,7 +84,7 @@ pub fn read(file: &[u8], column: Option<&str>) -> Result<Entries, Error> {
     Sheet::read(file, column, &Options::default())?.entries(&BTreeMap::new(), None)
 }
 
-/// Whether a text is a code with many digits, which neither a heading nor a part of a name is.
+/// Whether a text is a code with many digits, and so cannot be a heading or a part of a name.
 fn is_code(text: &str) -> bool {
     let text = ascii(text);
     let digits = text.bytes().filter(u8::is_ascii_digit).count();
@@ -186,8 +186,7 @@ impl Sheet {
         &self.lines[self.heading.map_or(0, |at| at + 1)..]
     }
 
-    /// Whether the separator at which the lines were split divides columns, and not the parts of
-    /// names.
+    /// Whether the separator really divides columns, instead of occurring inside names.
     fn is_table(&self) -> bool {
         let (rows, Some(first)) = (self.rows(), self.lines.get(self.heading.unwrap_or(0))) else {
             return false;
@@ -234,9 +233,11 @@ impl Sheet {
         self.rows().iter().map(move |it| it.cell(column)).filter(|it| !it.is_empty())
     }
 
-    /// Returns the entries of one party: that of the column that the user named, or else the only
-    /// party, or the one with `role`. `parts` has the user's column for a part, or an empty text if
-    /// none is to be read.
+    /// Returns the entries of one party. The party is the one that the user's column describes, or
+    /// else the file's only party, or else the party with `role`.
+    ///
+    /// `parts` maps a part to the column that the user chose for it; an empty string means that the
+    /// part is not read.
     ///
     /// # Errors
     /// `bad-columns`, with the choices, if the named column does not exist, or no single party or
@@ -320,8 +321,8 @@ impl Sheet {
         })
     }
 
-    /// Returns the columns of the parts, one of which is `column`, and the headings that may be
-    /// those of a part too.
+    /// Assigns `column` and the related columns to the parts of an entry. Also returns the headings
+    /// that were too ambiguous to assign.
     fn companions(
         &self,
         column: usize,
@@ -339,8 +340,8 @@ impl Sheet {
             columns.insert(part.as_str(), self.choose(Some(name), |_| true)?);
         }
         if !columns.values().any(|at| *at == column) {
-            // Any part takes the only cell of a row, so the order matters only beside other
-            // columns.
+            // A row's only cell is matched against every part, so this choice matters only if other
+            // columns are read too.
             let own = part_of(column).filter(|it| *it != "country");
             let own = own
                 .or_else(|| self.values(column).next().filter(|it| !is_code(it)).map(|_| "name"));
@@ -384,7 +385,8 @@ impl Sheet {
         }
         let mut columns: Vec<_> =
             PARTS.into_iter().filter_map(|it| Some((it, *columns.get(it)?))).collect();
-        // A scheme applies to the identifier, which is the part of a list with one column.
+        // A single column is always passed as the identifier, so that a requested scheme applies to
+        // it.
         if let [only] = &mut columns[..] {
             only.0 = PARTS[0];
         }

@@ -10,10 +10,12 @@ use super::{
 };
 use crate::{aeo, problem::shortened};
 
-/// The party of columns that name none, beside another party's columns with the same content.
+/// The party for columns whose headings name none, when a named party has its own columns of the
+/// same kind.
 const UNNAMED: &str = "operator";
 
-/// Most digits of a number that can be a complete identifier both with and without its check digit.
+/// A number with up to this many digits can be a valid identifier both with and without its check
+/// digit.
 const MAX_UNCLEAR_DIGITS: usize = 10;
 
 /// A party of the consignments.
@@ -69,7 +71,7 @@ impl Sheet {
         owners
     }
 
-    /// Returns the one of several parties that has `role`; `None` if the file leaves no choice.
+    /// Returns the party that has `role`; `None` if the file has fewer than two parties.
     ///
     /// # Errors
     /// `bad-columns`, with the parties, unless exactly one party has the role.
@@ -99,8 +101,8 @@ impl Sheet {
         Err(Error::new("bad-columns", message, "choose the party to check").with(remedy))
     }
 
-    /// Returns the column with the check digits of the identifiers in `column`. Either its heading
-    /// names their party, or it follows them before another identifier or party.
+    /// Finds the check digit column for the identifiers in `column`. That column either follows
+    /// `column`, before any other identifier or party, or has a heading that names the same party.
     pub(super) fn check_digits(&self, column: usize) -> Option<usize> {
         let headings = &self.head.headings;
         let owners = self.owners();
@@ -117,8 +119,10 @@ impl Sheet {
     }
 }
 
-/// Joins an identifier and the cell with its check digit. Without the digit, a short number could
-/// be another operator's complete identifier, so it then ends with the hyphen that shows the gap.
+/// Joins an identifier and its check digit.
+///
+/// If the digit is missing, a short number gets a trailing hyphen to mark it as incomplete. It
+/// could otherwise match another operator's complete identifier.
 pub(super) fn with_check_digit(text: &str, digit: &str) -> String {
     let digit = if digit.chars().all(char::is_alphanumeric) { digit } else { "" };
     let has_digit = text.rsplit_once('-').is_some_and(|it| matches!(it.1.trim().len(), 1 | 2));

@@ -19,14 +19,14 @@ pub(super) struct Derived {
     counts: BTreeMap<[u8; DIGITS / 2], u32>,
 }
 
-/// Whether partners may be denied a field. They see a reference, and could test guesses of such a
-/// value against its digest.
+/// Whether a field may be withheld from partners. Such a field must stay out of the digest:
+/// partners see the reference, and could use it to test guesses of the value.
 pub(super) fn is_private(field: &str) -> bool {
     field.starts_with("operators/") || field.ends_with("/remarks") || field.ends_with("/note")
 }
 
-/// Returns the problem of a digest that lacks a column which the records have. Two different rows
-/// could then get one reference, and the second would replace the first.
+/// Returns a problem if the digest omits an imported column. Two different rows could then get the
+/// same reference, and the second would replace the first.
 pub(super) fn check(binding: &Binding, headings: &[String]) -> Option<String> {
     let digested = binding.fields.iter().find_map(|it| it.digested())?;
     let read = binding.fields.iter().filter(|it| !is_private(&it.name)).flat_map(|it| it.columns());
@@ -39,8 +39,8 @@ pub(super) fn check(binding: &Binding, headings: &[String]) -> Option<String> {
     (!lacking.is_empty()).then_some(problem)
 }
 
-/// Warns of the columns of a digest that the records lack. A mapping with such columns must keep
-/// its references.
+/// Warns about digest columns that are not imported. This is not an error, because removing them
+/// from an existing mapping would change its references.
 pub(super) fn notice(binding: &Binding, headings: &[String]) -> Option<Notice> {
     let digested = binding.fields.iter().find_map(|it| it.digested())?;
     let mut unread = Examples::default();

@@ -1,5 +1,5 @@
-//! Whole records as a table that imports as the same documents. docs/using/EXPORT.md defines the
-//! layout.
+//! Exports records as a table that can be imported again without changes. docs/using/EXPORT.md
+//! defines the layout.
 
 use std::collections::BTreeMap;
 
@@ -15,11 +15,11 @@ use super::{
 };
 use crate::Mapping;
 
-/// Heading of the column that marks an export. Its cells name the empty lists and objects, which no
-/// other cell can.
+/// Heading of the column that marks an export. Its cells list the record's empty arrays and
+/// objects, which ordinary cells cannot express.
 pub(super) const MARKER: &str = "precinto_export";
 
-/// Digits that a spreadsheet keeps.
+/// Number of significant digits that a spreadsheet preserves.
 const MAX_DIGITS: usize = 15;
 
 /// The cells of a row that have a value, by heading.
@@ -40,8 +40,8 @@ impl Export {
         Export { record_type, shape: Shape::of(record_type), columns }
     }
 
-    /// Returns the rows of a document. Each of several declaration lines has a row of its own,
-    /// because 999 lines exceed the columns of a sheet.
+    /// Returns the rows of a document. If it has several declaration lines, each gets its own row,
+    /// because 999 lines would need more columns than a sheet has.
     pub fn rows(&mut self, mut document: Value) -> Vec<ExportedRow> {
         let is_split =
             self.record_type == RecordType::ControlResult && document[LINES].get(1).is_some();
@@ -79,7 +79,7 @@ impl Export {
             let is_amount =
                 || matches!(self.shape.find(name), Some((_, Kind::Decimal(_) | Kind::Integer)));
             let is_number = self.columns.entry(name.into()).or_insert_with(is_amount);
-            // The number 1250.50 is read as 1250.5, which is another document.
+            // A spreadsheet would turn 1250.50 into 1250.5, which changes the document.
             *is_number &= text.bytes().filter(u8::is_ascii_digit).count() <= MAX_DIGITS
                 && !(text.contains('.') && text.ends_with('0'));
             row.insert(name.into(), text);
@@ -103,8 +103,8 @@ fn each_value(pointer: &str, value: &Value, see: &mut impl FnMut(&str, &Value)) 
     }
 }
 
-/// Returns a JSON string for text that a spreadsheet or the reader could alter. `_x` begins an
-/// escape of XLSX.
+/// Returns the text for a cell. Text that a spreadsheet or the reader could alter is quoted as a
+/// JSON string. That includes `_x`, which begins an escape in XLSX.
 fn cell(text: &str) -> String {
     let is_visible = |it: char| it.is_alphanumeric() || it.is_ascii_graphic();
     let is_fragile = text.contains(['\t', '\r'])
@@ -123,8 +123,8 @@ fn path(name: &str) -> Vec<Step> {
     name.split('/').map(step).collect()
 }
 
-/// Whether the values of an export are still spelled as in records. Another separator reveals a
-/// spreadsheet's locale.
+/// Whether an export's values can be taken verbatim. A separator other than the comma shows that a
+/// spreadsheet saved the file in its own locale.
 pub(super) fn is_exact(head: &Head, mapping: &Mapping) -> bool {
     !matches!(head.format, Format::Delimited(separator) if separator != b',')
         && mapping.fields.is_empty()
@@ -132,7 +132,7 @@ pub(super) fn is_exact(head: &Head, mapping: &Mapping) -> bool {
         && mapping.decimal.is_none()
 }
 
-/// Returns the value of an exported cell, unless the cell is read as in any table.
+/// Returns the exact value of an exported cell; `None` if the cell needs ordinary parsing.
 pub(super) fn value(cell: &Cell, kind: &Kind, is_exact: bool) -> Option<Value> {
     match (cell, kind) {
         (_, Kind::Integer | Kind::Boolean) => None,
@@ -148,8 +148,8 @@ pub(super) fn value(cell: &Cell, kind: &Kind, is_exact: bool) -> Option<Value> {
     }
 }
 
-/// Returns the empty lists and objects that a cell of [`MARKER`] names, or `None` if it has
-/// anything else. `names` are those of [`Shape::names`].
+/// Parses a cell of the [`MARKER`] column into the empty arrays and objects that it lists. Returns
+/// `None` if the cell holds anything else. `names` comes from [`Shape::names`].
 pub(super) fn empty_fields(cell: &Cell, names: &[String]) -> Option<Vec<(Vec<Step>, Value)>> {
     let text = if cell.is_empty() { "{}" } else { cell.text() };
     let fields: BTreeMap<String, Value> = serde_json::from_str(text).ok()?;

@@ -17,7 +17,7 @@ use crate::{
     steps::Class,
 };
 
-/// Unknown columns that an error names.
+/// Maximum number of unknown columns that an error lists.
 const MAX_NAMED: usize = 30;
 
 pub(super) struct Layout {
@@ -47,7 +47,7 @@ pub(super) fn key_of(record_type: RecordType) -> &'static str {
     }
 }
 
-/// Returns the required fields that these fields lack, except those that the import or the node
+/// Returns the required fields that are not in `present`, except those that the import or the node
 /// fills in.
 pub(super) fn missing(record_type: RecordType, shape: &Shape, present: &[&[Step]]) -> Vec<String> {
     let mut missing = Vec::new();
@@ -64,13 +64,13 @@ pub(super) fn missing(record_type: RecordType, shape: &Shape, present: &[&[Step]
     missing
 }
 
-/// Returns the class of a field, in a table whose records the field `key` identifies.
+/// Returns the class of the field `name`. `key` is the field that identifies a record.
 pub(super) fn class(shape: &Shape, key: &str, name: &str) -> Class {
     shape.find(name).filter(|_| name != key).map_or(Class::Key, |it| it.1.class())
 }
 
-/// Returns the field without which a field means nothing: the amount of a currency, or the
-/// identifier of a scheme.
+/// Returns the field that `name` qualifies, such as the amount for a currency, or the identifier
+/// for a scheme. `name` has no meaning without that field.
 pub(super) fn qualified(name: &str) -> Option<String> {
     match name.rsplit_once('/')? {
         (parent, "currency" | "unit") => Some(format!("{parent}/amount")),

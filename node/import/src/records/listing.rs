@@ -13,7 +13,7 @@ use serde_json::value::RawValue;
 use super::{Record, RecordType, Refused, Summary, rivals, tree::Tree};
 use crate::{Place, RowError};
 
-/// A line of such a file.
+/// One line of an export.
 #[derive(Deserialize)]
 pub struct Listed {
     member: String,
@@ -28,7 +28,7 @@ pub struct Listed {
 }
 
 impl Listed {
-    /// Reads a JSON document, unless it is not a line of an export.
+    /// Parses a line of an export. Returns `None` for any other text.
     pub fn read(text: &str) -> Option<Listed> {
         text.contains("\"transaction\"").then(|| serde_json::from_str(text).ok()).flatten()
     }
@@ -86,7 +86,7 @@ pub(super) fn documents(
     if !read(4)?.contains(&b'{') {
         return Ok(None);
     }
-    // The start of the file ends inside a line, which counts as one bad document.
+    // This prefix may end in the middle of a line, which only makes its last document invalid.
     let start = json_documents(&read(2 * MAX_ROW_BYTES as u64)?).unwrap_or_default();
     if start.first().and_then(|it| Listed::read(&it.1)).is_none() {
         return Ok(None);
@@ -102,7 +102,7 @@ pub(super) fn read<E>(
 ) -> Result<Summary, E> {
     let listed: Vec<_> =
         lines.iter().map(|(line, text)| (Place::from(*line), Listed::read(text))).collect();
-    // Two members may use one reference.
+    // Check each owner separately, because two members may use the same reference.
     let owners: BTreeSet<&str> =
         listed.iter().filter_map(|it| Some(it.1.as_ref()?.member.as_str())).collect();
     let of_owner = |owner: &str| {

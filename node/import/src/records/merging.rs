@@ -14,7 +14,7 @@ use crate::{
     problem::{Examples, misread},
 };
 
-/// Rows of one record: more than the 999 lines of the longest declaration.
+/// Maximum number of rows in one record. The longest declaration has 999 lines.
 const MAX_ROWS: usize = 2_000;
 
 /// The rows that repeat values of their record.
@@ -22,7 +22,7 @@ const MAX_ROWS: usize = 2_000;
 pub(super) struct Repeats {
     /// Rows whose repeated values count once.
     pub once: Examples,
-    /// Rows that became a further declaration line without the user's decision.
+    /// Rows that were counted as an additional declaration line by default.
     pub further: Examples,
 }
 
@@ -58,8 +58,8 @@ impl Group {
         }
     }
 
-    /// Returns the record. One bad row refuses all of it, because the others alone would be a
-    /// different record.
+    /// Builds the record. A single bad row invalidates the whole record, because the remaining rows
+    /// would form a different record.
     pub(super) fn finish(
         mut self,
         columns: &Arc<[String]>,
@@ -154,7 +154,8 @@ impl Group {
         let mut seen: BTreeMap<String, (Value, Place)> = BTreeMap::new();
         // The previous row's lines as they were written, with their numbers.
         let mut written: Vec<(Value, Value)> = Vec::new();
-        // The number and the row of each different line that was written without a number.
+        // For each distinct line that has no number in the file: its assigned number and its first
+        // row.
         let mut firsts: BTreeMap<String, (Value, Place)> = BTreeMap::new();
         for tree in &mut self.trees {
             let has_finding = tree.entries("irregularities").next().is_some();

@@ -55,7 +55,7 @@ pub(crate) use proposing::Records;
 pub struct Record {
     /// Place of the first row.
     pub place: Place,
-    /// Lines of the rows.
+    /// Line numbers of the record's rows.
     pub lines: Vec<u64>,
     /// The document, possibly without the fields that the node fills in.
     pub document: Value,
@@ -100,8 +100,9 @@ pub struct Origins {
 }
 
 impl Origins {
-    /// Returns the row and the column of a JSON pointer into the document. For a field that has no
-    /// cell, the row is the first of its nearest values, and the column is the field's name.
+    /// Returns the row and the column for a JSON pointer into the document. If the field has no
+    /// cell, returns the first row of its nearest neighbours in the document, and the field's name
+    /// as the column.
     pub fn locate(&self, pointer: &str) -> (Place, String) {
         let shared = |other: &str| {
             other.split('/').zip(pointer.split('/')).take_while(|(a, b)| a == b).count()
@@ -124,7 +125,7 @@ pub struct Refused {
     pub reference: Option<String>,
     /// Place of the first row.
     pub place: Place,
-    /// Lines of the rows.
+    /// Line numbers of the record's rows.
     pub lines: Vec<u64>,
     /// The errors, by line.
     pub errors: Vec<RowError>,
@@ -144,13 +145,13 @@ impl Refused {
 /// The result of reading a whole table.
 #[derive(Debug)]
 pub struct Summary {
-    /// The form of the file.
+    /// The file's format and headings.
     pub head: Head,
     /// Each field with the heading of its column.
     pub columns: Vec<(String, String)>,
     /// Headings of the columns that the mapping does not use.
     pub unread: Vec<String>,
-    /// Facts about the reading that the user should check.
+    /// Notices about how the file was read, which the user should check.
     pub notices: Vec<Notice>,
     /// Number of rows, without those that a notice reports as skipped.
     pub rows: u64,
@@ -228,11 +229,11 @@ struct Reader {
     layout: Layout,
     columns: Arc<[String]>,
     group: Option<Group>,
-    /// The first line of each reference, by a digest, so that memory does not depend on the
-    /// references' length.
+    /// The first row of each reference. The key is the reference's digest, so that memory use does
+    /// not depend on its length.
     first_lines: BTreeMap<[u8; 16], Place>,
     repeated: Repeats,
-    /// References whose display format adds to the stored number.
+    /// References that a spreadsheet displays differently from their stored number.
     formatted: Examples,
     strays: Option<Strays>,
     derived: Option<Derived>,

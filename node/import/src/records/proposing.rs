@@ -25,7 +25,8 @@ const HS: &str = "lines/0/hs";
 const FINDING: &str = "irregularities/0/type";
 const DRUG: &str = "irregularities/0/drug/type";
 
-/// The values of a control result's field that require further fields. A field precedes those that
+/// Conditional requirements of a control result, as `(field, values, required fields)`: any of the
+/// values makes the other fields required. A field's entry precedes the entries of the fields that
 /// it requires.
 pub(super) const CONDITIONS: [(&str, &[&str], &[&str]); 5] = [
     ("kind", &["dismissal"], &["selection/suspicions/0/type", "selection/suspicions/0/verdict"]),
@@ -83,7 +84,8 @@ fn is_reference(text: &str) -> bool {
     text.len() <= 64 && text.bytes().all(|it| it.is_ascii_alphanumeric() || b"./_:-".contains(&it))
 }
 
-/// Whether a field is too special for a proposal by its label, such as `Type` or `Identifier`.
+/// Whether a field is too specialized to be proposed from a generic label, such as `Type` or
+/// `Identifier`.
 fn is_remote(field: &str) -> bool {
     ["/checked/", "/suspicions/", "identifiers/", "operators/", "author/", "entered", "/model"]
         .iter()
@@ -270,8 +272,8 @@ impl Records {
     }
 }
 
-/// Returns the nearest field of the same object or entry whose column has gaps. A constant must be
-/// left out with it.
+/// Returns the `when` condition for a constant `field`: the nearest field of the same object or
+/// list entry, if that field's column has empty cells. The constant must be omitted in those rows.
 fn anchor(sources: &Sources<'_>, field: &str) -> Option<String> {
     let is_optional = |parent: &&str| !["selection", "author", "controls"].contains(parent);
     let parents = field.rmatch_indices('/').map(|it| &field[..it.0]).filter(is_optional);

@@ -1,5 +1,4 @@
-//! Finds conflicting documents (*rivals*): different documents with the same reference in one file
-//! or request.
+//! Finds conflicting documents: different documents with the same reference in one file or request.
 
 use std::collections::BTreeMap;
 
@@ -9,9 +8,11 @@ use serde_json::Value;
 
 use super::layout::key_of;
 
-/// Returns the place of each JSON document that has a rival, with the place of one rival. Chance
-/// would decide which of them stays on record. The node compares the documents of one request, and
-/// a client those of a whole file.
+/// Maps the position of each conflicting JSON document to the position of one document that it
+/// conflicts with.
+///
+/// If both were filed, chance would decide which becomes the newest version. The node checks the
+/// documents of one request, and a client checks a whole file.
 pub fn rivals<'a, Place: Copy + Ord>(
     record_type: RecordType,
     documents: impl Iterator<Item = (Place, &'a str)>,

@@ -45,7 +45,7 @@ impl Shape {
         Shape::read(&root, &root)
     }
 
-    /// Returns the shape of a `place` in the schema `root`.
+    /// Returns the shape of the subschema `place` within the schema `root`.
     pub(super) fn read(root: &Value, place: &Value) -> Shape {
         let definition =
             place["$ref"].as_str().and_then(|it| it.strip_prefix("#/$defs/")).unwrap_or_default();
@@ -60,7 +60,7 @@ impl Shape {
                 is_required: base["required"]
                     .as_array()
                     .is_some_and(|it| it.iter().any(|it| it == name)),
-                // A reference may narrow a property of its definition.
+                // A schema with a `$ref` may narrow a property of the referenced definition.
                 shape: Shape::read(root, place["properties"].get(name).unwrap_or(general))
                     .named(name),
             };
@@ -88,7 +88,8 @@ impl Shape {
         })
     }
 
-    /// Adds what the schema says only in words: the value `found` is "written as the field is".
+    /// Applies a rule that the schema states only in a description: under a numeric field, the
+    /// value `found` is written like the field itself.
     fn named(mut self, name: &str) -> Shape {
         if let (Shape::Object(properties), "value" | "quantity" | "duty_rate" | "tax_rate") =
             (&mut self, name)
@@ -126,7 +127,7 @@ impl Shape {
         }
     }
 
-    /// Returns the type of a field, whose name has no numbers of entries.
+    /// Returns the type of a field. `name` must omit list indices, as in `lines/hs`.
     pub(super) fn kind_mut(&mut self, name: &str) -> Option<&mut Kind> {
         let (first, rest) = name.split_once('/').unwrap_or((name, ""));
         match self {

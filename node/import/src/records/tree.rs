@@ -29,13 +29,14 @@ pub(super) enum Source {
     Constant,
 }
 
-/// The list whose entries have numbers. An entry that appears again is the same entry.
+/// The only list whose entries are numbered. A repeated entry of this list is therefore never a new
+/// entry.
 pub(super) const LINES: &str = "lines";
 
-/// The merging of one row into its record.
+/// The options and the results of merging one row into its record.
 #[derive(Default)]
 pub(super) struct Merge {
-    /// Whether a repeated entry with an amount is a further entry.
+    /// Whether a repeated entry with an amount counts as an additional entry.
     pub counts_repeats: bool,
     pub conflicts: Vec<Conflict>,
     /// Whether the record gained a value.
@@ -47,7 +48,8 @@ pub(super) struct Merge {
 #[derive(Debug)]
 pub(super) enum Tree {
     Leaf(Value, Origin),
-    /// An object, or a list if its steps are entries. Entries keep their order, and gaps close.
+    /// An object, or a list if its keys are [`Step::Entry`]. List entries keep their order, and
+    /// gaps between their indices are removed.
     Branch(BTreeMap<Step, Tree>),
 }
 
@@ -94,7 +96,7 @@ impl Tree {
     /// agree.
     pub(super) fn merge(&mut self, other: Tree, is_numbered: bool, merge: &mut Merge) {
         match (self, other) {
-            // The empty list or object of an export, which a further row fills.
+            // An export's empty list or object is replaced when a later row has values for it.
             (own @ Tree::Leaf(..), other @ Tree::Branch(_)) => {
                 (*own, merge.has_added) = (other, true)
             }
@@ -124,9 +126,10 @@ impl Tree {
         }
     }
 
-    /// Removes the entries whose merged cells continue an amount of the `previous` row. Adds to
-    /// `shared` the merged amounts of entries that differ, each of which would count the whole
-    /// amount.
+    /// Removes the entries that only repeat an amount of the `previous` row through a merged cell.
+    ///
+    /// If entries that differ share a merged amount, each would count the whole amount. The origins
+    /// of such amounts are added to `shared`.
     pub(super) fn remove_copies(
         &mut self,
         previous: &Tree,
@@ -146,7 +149,7 @@ impl Tree {
         });
     }
 
-    /// Whether merged cells make this entry the same one as an equal entry of the previous row.
+    /// Whether merged cells show that this entry continues an equal entry of the previous row.
     pub(super) fn is_continued(&self) -> bool {
         let is_whole = || self.find(&|it| it.source == Source::Own).is_none();
         self.find(&|it| it.source == Source::Copy && (it.is_amount || is_whole())).is_some()

@@ -47,16 +47,16 @@ fn split(heading: &str) -> (&str, Vec<&str>) {
     (name, end.split(is_gap).filter(is_word).collect())
 }
 
-/// Returns the name in a heading that ends with a metric unit of mass, and the scale that gives
-/// kilograms.
+/// If a heading ends with a metric unit of mass, returns the heading without the unit, and the
+/// power of ten that converts to kilograms.
 pub(super) fn of_mass(heading: &str) -> Option<(&str, i8)> {
     let (name, words) = split(heading);
     let [unit] = words[..] else { return None };
     Some((name, scale(code(unit)?, "KGM")?))
 }
 
-/// Refuses an amount that its format or heading states in another unit than the record would have.
-/// `text` returns a field of the same row.
+/// Checks that the unit in an amount's display format or heading matches the unit that the record
+/// would have. `text` returns the value of another field in the same row.
 pub(super) fn check(
     field: &BoundField,
     cell: &Cell,
@@ -89,7 +89,8 @@ pub(super) fn check(
             && symbol.len() == 3
             && symbol.bytes().all(|it| it.is_ascii_uppercase())
             && symbol != "CFA";
-        // A scale of money stands for thousands, not for another unit.
+        // For money in the right currency, `scale` means thousands and not a unit conversion, so it
+        // is not checked.
         if let Some(unit) =
             code(symbol).or(is_code.then_some(symbol)).filter(|it| !is_money || *it != filed)
         {

@@ -13,7 +13,7 @@ use crate::{
     steps::{Class, RESTORE_DECIMALS, without_fraction},
 };
 
-/// Decimals that a number of a record can have.
+/// Maximum number of decimals of a number in a record.
 const MAX_DECIMALS: usize = 9;
 
 /// The type of a field.
@@ -29,7 +29,7 @@ pub(super) enum Kind {
     Date,
     /// A chapter, heading or subheading of the Harmonized System.
     Hs,
-    /// Such a code, or the subheading with which a national code begins.
+    /// An HS code, or a national code that is cut to its HS subheading.
     LeadingHs,
     /// A national code that extends a subheading.
     TariffLine,
@@ -97,8 +97,9 @@ impl Kind {
     }
 }
 
-/// Reads a number. Beside a unit or a currency, the number is rewritten only in a file with decimal
-/// commas, where it would otherwise change its meaning. Any other text stays as it is.
+/// Reads a text that usually holds a number. A bare number is normalized. A number with a unit or a
+/// currency is rewritten only if the file uses decimal commas, which would be misread later. Any
+/// other text is unchanged.
 fn figure(cell: &Cell, spelling: &Spelling) -> Result<String, Misread> {
     let Cell::Text(text) = cell else { return Ok(cell.text().into()) };
     let number = text.trim_matches(|it: char| !it.is_numeric());

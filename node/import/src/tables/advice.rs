@@ -8,7 +8,7 @@ use precinto_tabular::{Error, Remedy};
 use super::{Choices, List, layout::is_default_heading, prepare};
 use crate::RowError;
 
-/// Rows by which the column of the codes is recognized.
+/// Number of rows that are sampled to find the code column.
 const SAMPLE_ROWS: usize = 500;
 
 /// Choices with which a file can be published. The publisher must check them.
@@ -20,8 +20,9 @@ pub struct Advice {
     pub errors: Vec<RowError>,
 }
 
-/// Tries a publication with the first sheet that could hold the table, the column that has the most
-/// codes, and its bad rows accepted. Returns `None` unless that succeeds.
+/// Searches for options with which the file can be published. As needed, it chooses the first
+/// candidate sheet, chooses the column with the most codes, and skips bad rows. Returns `None` if
+/// the file is still refused.
 pub fn advise(bytes: &[u8], version: (TableKind, &str, &str), given: &Choices) -> Option<Advice> {
     let mut choices = given.clone();
     let mut advice = Advice { remedies: Vec::new(), errors: Vec::new() };
@@ -65,7 +66,7 @@ fn code_column(bytes: &[u8], list: List, choices: &Choices) -> Option<String> {
         headings = head.headings;
         Ok::<(), Option<Error>>(())
     };
-    // The sample ends with an error.
+    // The callback returns an error to stop after the sample, so the result is ignored.
     let _ =
         precinto_tabular::read(Cursor::new(bytes), &choices.options, is_known, start, |(), row| {
             counts.resize(row.cells.len(), 0);

@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{Layout, Table, find_column, hs, name_lines, scan};
 
-/// Number of codes from which a table that names its editions lists a whole edition, and not only
-/// the changes. An edition has over 5,000 subheadings, and a revision changes some hundred.
+/// A table that names its editions and has at least this many codes lists a whole edition, and not
+/// only the changes. An edition has over 5,000 subheadings, and a revision changes a few hundred.
 const WHOLE_EDITION: usize = 4000;
 
 /// A correlation table, read in one direction.
@@ -22,8 +22,8 @@ pub struct Correlation {
 }
 
 impl Correlation {
-    /// Reads the file of a version that has this `source`, to convert codes between the editions of
-    /// two years.
+    /// Reads a published table to convert codes from the HS edition `from` to the edition `to`.
+    /// `source` is the version's source text, which may include a layout.
     ///
     /// # Errors
     /// If the file is unreadable, lacks one of the two columns, has no rows, or its headings name

@@ -6,14 +6,14 @@ use serde_json::{Value, json};
 
 use super::{Layout, Usage};
 
-/// The text of a required field about which a publication says nothing.
+/// The text for a required field that the publication leaves empty.
 const NOT_STATED: &str = "not stated";
 
-/// Returns the document that describes a version, whose file has `bytes` bytes. The format and the
-/// columns come from `content`.
+/// Returns the document that describes a version. `bytes` is the size of its file. The format and
+/// the columns come from `content`.
 ///
-/// The schema is narrower than a publication. Texts and counts are fitted to its limits, and a file
-/// without headings is described as one column.
+/// The record's schema is stricter than the rules for publishing. Texts and counts are therefore
+/// fitted to its limits, and a file without headings is described as one column.
 pub fn describe(publish: &Publish, bytes: u64, content: Option<&[u8]>) -> Value {
     let Publish { name, kind, edition } = publish;
     let split = Layout::split(&edition.source).ok();

@@ -5,14 +5,14 @@ use precinto_tabular::Cell;
 use super::hs;
 use crate::{Place, RowError, problem::misread, steps::RESTORE_DECIMALS};
 
-/// The codes of a tariff with an odd number of digits, and the complete codes that may begin with
-/// them.
+/// Collects a tariff's codes with an odd number of digits. Such a code is a group if a complete
+/// code begins with it.
 #[derive(Default)]
 pub(super) struct Groups {
     complete: Vec<String>,
     candidates: Vec<Candidate>,
-    /// Headings that are stored as numbers. Beside the number 2715.11, the number 2716 may have
-    /// been 2716.00.
+    /// Four-digit codes that are stored as numbers. If the column also has numbers such as 2715.11,
+    /// then 2716 may have been 2716.00.
     numbers: Vec<(Place, String)>,
     has_decimals: bool,
 }
@@ -26,8 +26,8 @@ struct Candidate {
 }
 
 impl Groups {
-    /// Notes the code of a row. Returns true if the code may be a group, which [`Groups::errors`]
-    /// decides.
+    /// Records the code of a row. Returns true if the code may be a group; [`Groups::errors`]
+    /// decides that later.
     pub(super) fn defers(&mut self, place: Place, cell: &Cell) -> bool {
         let is_decimal = matches!(cell, Cell::Number(it) if it.contains('.'));
         self.has_decimals |= is_decimal;
@@ -59,8 +59,8 @@ impl Groups {
             .retain(|it| !complete.get(it.next).is_some_and(|next| next.starts_with(&it.digits)));
         complete.sort_unstable();
         let keeps_zeros = complete.first().is_some_and(|it| it.starts_with('0'));
-        // A distant code counts only if no leading zero can be missing: 70200 may be 0702.00,
-        // although 7020.00 exists.
+        // A longer code elsewhere in the table confirms a group only if no leading zero can be
+        // missing: 70200 may be 0702.00, although 7020.00 exists.
         candidates.retain(|Candidate { cell, digits, .. }| {
             let is_whole = cell.text() != digits || (keeps_zeros && matches!(cell, Cell::Text(_)));
             let longer = complete.get(complete.partition_point(|it| it < digits));

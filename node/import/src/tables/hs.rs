@@ -49,8 +49,8 @@ pub(super) fn digits(text: &str) -> Result<String, Misread> {
     if is_two_codes || before_hyphen.is_some_and(|count| count < SUBHEADING) {
         return Err(malformed());
     }
-    // The first six digits come in pairs. National digits need not, but then only a separator or
-    // a leading zero shows that no zero was lost.
+    // The first six digits come in pairs. A national code may have an odd length, but only if a
+    // separator or a leading zero shows that no zero was lost.
     let mut start = 0;
     for group in groups {
         let end = start + group.len();

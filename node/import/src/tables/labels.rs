@@ -1,4 +1,5 @@
-//! The descriptions in a table of labels, which decide whether two tables mean the same by a code.
+//! The descriptions in a table of labels. They decide whether a code has the same meaning in two
+//! tables.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +22,7 @@ const HEADINGS: [&str; 13] = [
     "texto",
 ];
 
-/// Adds the description in a row to those of `label`. A repeated label gets all its descriptions.
+/// Records a row's description for `label`. The descriptions of a repeated label are joined.
 pub(super) fn describe(
     descriptions: &mut BTreeMap<String, String>,
     label: &str,

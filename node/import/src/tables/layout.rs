@@ -1,7 +1,7 @@
 //! The layout of a published file: its sheet, heading row, encoding and code columns.
 //!
-//! The ledger has the layout at the end of a version's `source`, as `layout={...}`. Every module of
-//! the contract stores that text, endorsers sign it, and proofs cover it.
+//! The ledger stores the layout at the end of a version's `source`, as `layout={...}`. Every
+//! release of the contract stores that text, endorsers sign it, and proofs cover it.
 
 use std::{collections::BTreeSet, fmt, io::Cursor};
 
@@ -12,11 +12,11 @@ use super::{List, list::HEADINGS, name_lines};
 
 const MARKER: &str = "layout={";
 
-/// The contract's limit.
+/// The contract's limit on the length of `source`.
 const MAX_SOURCE_BYTES: usize = 200;
 
-/// How every partner reads a file. A layout with an unknown key is refused, so a later release can
-/// add keys safely.
+/// The settings with which every partner reads a published file. A layout with an unknown key is
+/// refused, so a later release can add keys safely.
 #[serde_with::skip_serializing_none]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -75,8 +75,8 @@ impl Layout {
         Ok(source)
     }
 
-    /// Returns the positions of the code columns, of which there must be `count` if that is
-    /// specified.
+    /// Returns the positions of the code columns. If `count` is given, the layout must have exactly
+    /// that many.
     pub(super) fn positions(&self, head: &Head, count: Option<usize>) -> Result<Vec<usize>, Error> {
         let exist = self.columns.iter().all(|it| (1..=head.headings.len()).contains(it));
         if !exist || count.is_some_and(|it| it != self.columns.len()) {
@@ -123,20 +123,20 @@ fn invalid(cause: impl fmt::Display) -> Error {
     Error::new("bad-layout", message, "upgrade Precinto, or publish the file again")
 }
 
-/// Whether the publisher accepted a row as bad.
+/// Whether the row is a bad row that the publisher chose to skip.
 pub(super) fn is_accepted(layout: Option<&Layout>, row: &Row) -> bool {
     layout.is_some_and(|it| it.skip.contains(&row.line))
 }
 
-/// Whether the default reading knows a heading. Published versions depend on these names, so they
-/// never change.
+/// Whether a heading is recognized in a file without a layout. Published versions depend on these
+/// names, so they never change.
 pub(super) fn is_default_heading(list: Option<List>, heading: &str) -> bool {
     let heading = fold(heading);
     let own = list.map(List::headings).unwrap_or_default();
     heading == "from" || HEADINGS.iter().chain(own).any(|known| *known == heading)
 }
 
-/// Runs the table reader with a layout, or for the default reading.
+/// Reads a table with its layout, or with the default settings if it has none.
 pub(super) fn scan<S>(
     bytes: &[u8],
     list: Option<List>,

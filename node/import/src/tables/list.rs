@@ -1,4 +1,4 @@
-//! The tables that check records, and the normal form of their codes.
+//! The code lists against which records are validated, and the normal form of their codes.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use super::{find_column, hs};
 /// Folded headings of the code column in any table.
 pub(super) const HEADINGS: [&str; 2] = ["code", "codigo"];
 
-/// The codes of records that a table checks.
+/// A kind of code that is validated against a published table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum List {
     /// ISO 3166-1 alpha-2.
@@ -31,7 +31,8 @@ pub enum List {
 }
 
 impl List {
-    /// Returns what a table checks. Nodes recognize taxonomies by kind, and other tables by name.
+    /// Returns the code list that a table supplies. Nodes recognize taxonomies by kind, and other
+    /// tables by name.
     pub fn of(kind: TableKind, name: &str) -> Option<List> {
         match name {
             "countries" => Some(List::Countries),
@@ -78,7 +79,7 @@ impl List {
         find_column(headings, &[&HEADINGS[..], self.headings()].concat())
     }
 
-    /// Returns the codes of a cell as records write them; none for an empty cell or a total.
+    /// Returns a cell's codes, spelled as in records. An empty cell or a total has no codes.
     pub(super) fn codes(self, text: &str) -> Result<Vec<String>, Misread> {
         match self {
             _ if text.is_empty() => Ok(Vec::new()),

@@ -1,4 +1,4 @@
-//! The codes by which a node checks records, from a table that is already published.
+//! Loads the codes of a published table, against which a node validates records.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -24,11 +24,11 @@ pub struct Loaded {
 
 /// Reads the codes of a published table.
 ///
-/// A table with errors is used only if release 0.1 checked records by it. It then accepts
-/// every code that it accepted in that release, and the codes that its bad rows may have meant.
+/// A table with errors is used only if release 0.1 could use it too. The result then has every code
+/// that release 0.1 accepted, and the codes that the bad rows may have meant.
 ///
 /// # Errors
-/// If records cannot be checked by the table.
+/// If records cannot be validated against the table.
 pub fn load(
     bytes: &[u8],
     list: List,

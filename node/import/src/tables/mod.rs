@@ -1,10 +1,12 @@
-//! Reference tables, as `table publish`, `table diff`, `table correlate` and nodes read them.
+//! Reads reference tables, for nodes and for `table publish`, `table diff` and `table correlate`.
 //!
-//! A published file stays byte for byte, because the ledger holds its digest. Every reader must
-//! therefore interpret the file in the same way: by the version's [`Layout`], or by the default
-//! reading if the version has none. The default reading is that of the releases without layouts,
-//! and never changes. Publishing is strict ([`prepare`], [`Table::refusal`]). Loading is lenient
-//! ([`load`]), because earlier releases published tables without checking them.
+//! A published file is never altered, because the ledger holds its digest. Every reader must
+//! therefore interpret the file in the same way: by the version's [`Layout`], or by the *default
+//! reading* if the version has none. The default reading is the behaviour of the releases before
+//! layouts existed, and never changes.
+//!
+//! Publishing is strict ([`prepare`], [`Table::refusal`]). Loading is lenient ([`load`]), because
+//! earlier releases published tables without checking them.
 
 mod advice;
 mod contents;
@@ -48,7 +50,7 @@ const MAX_UNDERSTOOD: usize = 100;
 /// Maximum number of errors in [`Table::errors`].
 const MAX_ERRORS: usize = 1000;
 
-/// Maximum number of readings after the first that skip further bad rows.
+/// Maximum number of additional passes that skip newly found bad rows.
 const MAX_ROUNDS: usize = 3;
 
 /// Maximum number of lines that a message names.
@@ -69,7 +71,7 @@ pub struct Table {
     /// Place and normalized codes of the first 100 rows that have codes. A row of a correlation
     /// table has two codes, `from` and `to`, of which one may be empty.
     pub understood: Vec<(Place, Vec<String>)>,
-    /// The codes of records that the table checks, if any.
+    /// The code list that the table supplies for validating records, if any.
     pub list: Option<List>,
     /// Year of the HS edition, if the table checks HS codes.
     pub edition: Option<String>,
@@ -99,11 +101,11 @@ pub struct Table {
     hidden: Vec<Place>,
     /// Lines with a cell that is struck through or has no usable value.
     doubtful: Vec<Place>,
-    /// The start of the first texts that are not ASCII.
+    /// The first few non-ASCII values, shortened, for checking a guessed encoding.
     sample: Vec<String>,
 }
 
-/// What Precinto does with the codes of a table.
+/// The purpose for which Precinto uses a table's codes.
 #[derive(Clone, Copy, PartialEq)]
 enum Usage {
     Checking(List),
@@ -135,7 +137,7 @@ impl Usage {
         Ok(table)
     }
 
-    /// Returns the layout with the line of each row that it skips.
+    /// Returns the layout with `skip_bad` expanded into the line numbers of the skipped rows.
     fn listing_skipped(
         self,
         bytes: &[u8],
@@ -158,7 +160,7 @@ impl Usage {
     }
 }
 
-/// Names the first of these lines: "line 2", "lines 2, 3".
+/// Formats line numbers for a message: "line 2", "lines 2, 3". A long list is abbreviated.
 pub fn name_lines(lines: impl IntoIterator<Item = impl Into<Place>>) -> String {
     let lines: BTreeSet<Place> = lines.into_iter().map(Into::into).collect();
     let first: Vec<String> = lines.iter().take(MAX_NAMED).map(Place::to_string).collect();
@@ -195,7 +197,8 @@ impl Table {
         Place { line: row.line, position: self.head.shares_lines.then_some(row.position as u32) }
     }
 
-    /// Describes what the publisher should check, including the encoding if it `is_guessed`.
+    /// Returns the notices for the publisher. `is_guessed` adds a notice about the guessed
+    /// encoding.
     fn notices(&self, is_guessed: bool) -> Vec<Notice> {
         let kinds = [
             ("accepted-rows", "accepted bad rows admit no code", &self.accepted),
@@ -272,7 +275,7 @@ impl Table {
         }
     }
 
-    /// Counts a row if the publisher accepted it as bad, and returns whether that is so.
+    /// If the publisher chose to skip this bad row, counts it and returns true.
     fn accepts(&mut self, layout: Option<&Layout>, row: &Row) -> bool {
         let is_accepted = is_accepted(layout, row);
         if is_accepted {
@@ -388,7 +391,7 @@ fn checking(bytes: &[u8], list: List, layout: Option<&Layout>) -> Result<Table, 
     Ok(table)
 }
 
-/// Reads a table whose codes mean nothing to Precinto.
+/// Reads a table whose codes Precinto does not interpret.
 fn other(bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error> {
     let start = |head| {
         let positions = layout.map(|it| it.positions(&head, None)).transpose()?;
@@ -402,7 +405,7 @@ fn other(bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error> {
     })
 }
 
-/// Reads such a table by the default reading, or a JSON document such as a schema.
+/// Reads a table that has no special usage and no layout, or a JSON document such as a schema.
 fn other_or_document(bytes: &[u8]) -> Result<Table, Error> {
     let text = bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes).trim_ascii_start();
     let document = || {

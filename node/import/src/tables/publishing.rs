@@ -23,7 +23,7 @@ pub struct Choices {
     /// Headings or numbers (from 1) of the code columns. A correlation table has the older edition
     /// first.
     pub columns: Vec<String>,
-    /// Whether the publisher accepts all bad rows. They admit no code.
+    /// Whether the publisher accepts all bad rows. Such rows contribute no codes.
     pub skip_bad: bool,
     /// Deprecated: the lines of the bad rows that the publisher accepts.
     pub accept_rows: Vec<u64>,
@@ -47,7 +47,7 @@ impl Publication {
     /// replaced.
     ///
     /// # Errors
-    /// If the text leaves no room for the layout.
+    /// If the text and the layout together are too long.
     pub fn source(&self, text: &str) -> Result<String, Error> {
         let (text, _) = Layout::split(text)?;
         self.layout.as_ref().map_or_else(|| Ok(text.to_owned()), |it| it.append_to(text))
@@ -182,8 +182,8 @@ fn ambiguous() -> Error {
     )
 }
 
-/// Finds the headings and the code columns. The headings of a table that `is_plain` are sought as
-/// in the default reading first.
+/// Finds the headings and the code columns. `is_plain` means that the file is valid without a
+/// layout; the default headings then take precedence.
 fn detect(
     bytes: &[u8],
     usage: Usage,

@@ -16,8 +16,8 @@ use crate::{
     problem::{Examples, shortened},
 };
 
-/// Folded headings of the currency's code, by preference: beside `Code`, the column `Currency` has
-/// names.
+/// Folded headings of the currency code column, in order of preference. If a table has both `Code`
+/// and `Currency`, the latter holds names.
 const CURRENCY_HEADINGS: &str = "iso4217 iso isocode codigoiso codeiso currencycode code codigo currency moneda divisa moeda devise monnaie";
 
 /// Folded headings of the number of units that a rate is quoted for.
@@ -27,10 +27,10 @@ const UNIT_HEADINGS: &str = "units unit unidades unidad unidade unites unite";
 const LEADING_WORDS: &str = "exchange rate rates value price currency units tipo tasa taxa de do cambio cotizacion cotacao valor \
     unidades taux change cours valeur unites";
 
-/// Rows of the largest table. ISO 4217 has fewer than 200 currencies.
+/// Maximum number of rows. ISO 4217 has fewer than 200 currencies.
 const MAX_ROWS: usize = 10_000;
 
-/// Rates that the notice of a publication shows.
+/// Maximum number of rates in the notice for the publisher.
 const MAX_SHOWN: usize = 5;
 
 const HEADING_HINT: &str = "name the column `per USD` if it has the units of each currency for one USD, or `in USD` if it \
@@ -50,11 +50,11 @@ impl ExchangeRates {
     /// Name of the table that risk models use.
     pub const NAME: &str = "exchange-rates";
 
-    /// Reads the file of a version that has this `source`.
+    /// Reads a published table. `source` is the version's source text, which may include a layout.
     ///
     /// # Errors
-    /// If the file is unreadable, or with `no-rates` if its headings or any of its rates have no
-    /// certain meaning.
+    /// If the file is unreadable, or with `no-rates` if its headings or any of its rates are
+    /// ambiguous.
     pub fn read(bytes: &[u8], source: &str) -> Result<ExchangeRates, Error> {
         read(bytes, Layout::split(source)?.1.as_ref()).map(|(rates, _)| rates)
     }
@@ -111,8 +111,8 @@ struct Quotation {
 }
 
 impl Quotation {
-    /// Reads a heading. Any further word, as in `per 100 USD`, could change the meaning, so such a
-    /// heading has none.
+    /// Parses a heading. Returns `None` if it has any additional word, as in `per 100 USD`, which
+    /// could change the meaning.
     fn of(heading: &str) -> Option<Quotation> {
         let words = currency::words(heading);
         let is_leading = |word: &&str| LEADING_WORDS.split(' ').any(|it| it == *word);
@@ -174,8 +174,8 @@ impl Columns {
         unusable(format!("{heading} {text:?} {reason}"), hint).at(row.line)
     }
 
-    /// Refuses an unread column that looks like numbers of units, without which some rates would be
-    /// 100 times too high.
+    /// Refuses an unread column that seems to give the units of each quotation, such as 1 or 100.
+    /// Ignoring it would make some rates 100 times too high.
     fn check_unread(&self, rows: &[Row]) -> Result<(), Error> {
         let is_unread = |at: &usize| *at != self.rate && Some(*at) != self.units;
         for at in (0..self.head.headings.len()).filter(is_unread) {

@@ -1,4 +1,5 @@
-//! Files about which the user must decide: each stop names an option, and that option ends it.
+//! Files that need a decision from the user. Each error names an option, and setting that option
+//! resolves the error.
 
 use std::io::Cursor;
 
@@ -165,7 +166,7 @@ fn a_column_in_which_only_some_typed_dates_can_be_swapped_is_refused() {
     for options in ["", "typed_dates = 'swap'"] {
         assert_asks(list(&file, options), "typed_dates", &["keep"]);
     }
-    // One date that a person typed hides no conversion in the next column either.
+    // A manually entered date must not hide the conversion that the next column reveals.
     let rows = [HEADINGS, "UY1|A-1|@2026-01-03|28/02/2031", "UY2|A-2|@2026-12-21|30/06/2031"];
     assert_asks(list(&sheet(Format::Xlsx, &rows), ""), "typed_dates", &["keep"]);
 }

@@ -1,4 +1,5 @@
-//! A completed draft imports its file, and an export imports as it was filed.
+//! Tests that a completed draft mapping imports its file, and that an export imports as the
+//! original documents.
 
 use std::{collections::BTreeSet, io::Cursor};
 

@@ -1,5 +1,5 @@
-//! Random tables in random layouts and formats. Each gives the result of its clean file, unless it
-//! has a trap: then the refusal names the cause.
+//! Imports random tables in random layouts and formats. Each must give the same result as its clean
+//! file. A table with a `Trap` must instead be refused, with an error that names the cause.
 #![allow(clippy::unwrap_used)]
 
 mod decisions;

@@ -180,7 +180,7 @@ impl Layout {
                 top += run.len();
             }
         }
-        // The trap is in a further row, which would be valid without it.
+        // The trap is in an additional row that is otherwise valid.
         if let Some(trap) = self.trap {
             extra[0] = "X-1".into();
             match trap {

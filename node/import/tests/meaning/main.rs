@@ -1,4 +1,4 @@
-//! The meaning of cells that depends on their column, their file, or what the sheet shows.
+//! Tests of cells whose meaning depends on their column, their file, or the sheet's formatting.
 #![allow(clippy::unwrap_used)]
 
 mod declarations;
@@ -16,7 +16,8 @@ use precinto_import::{Error, Mapping, Notice, RowError, aeo::List, records};
 use precinto_records::RecordType;
 use serde_json::{Value, json};
 
-/// Returns a mapping with constants for the fields that neither it nor the `headings` have.
+/// Parses a mapping, and adds `constants` for the fields that are in neither the mapping nor
+/// `headings`.
 fn mapping(text: &str, headings: &str, constants: &[(&str, &str)]) -> Mapping {
     let mut mapping: Mapping = toml::from_str(text).unwrap();
     for (field, value) in constants {

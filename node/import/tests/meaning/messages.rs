@@ -36,7 +36,8 @@ fn edited(from: &str, to: &str) -> String {
     MESSAGE.replace(from, to)
 }
 
-/// Returns the sample with further parties, each of which is its own party with texts replaced.
+/// Returns the sample with additional parties. Each is a copy of the sample's party with one list
+/// of `edits` applied.
 fn with_parties(edits: &[&[(&str, &str)]]) -> String {
     let party =
         &MESSAGE[MESSAGE.find("<MasterDataParty>").unwrap()..MESSAGE.find("</AIP>").unwrap()];

@@ -1,4 +1,5 @@
-//! What a workbook shows: formats, marks, merged cells and notes.
+//! Tests of a workbook's appearance: display formats, hidden and struck rows, merged cells and
+//! notes.
 
 use std::io::{Cursor, Write};
 

@@ -139,7 +139,7 @@ fn only_a_suspension_overrides_a_scheduled_change() {
     let lifted = Known(Standing::Suspended, &[(Suspend, "2026-05-10"), (Reinstate, "2026-07-01")]);
     let announced = Known(Standing::Valid, &[(Amend, "2026-01-01"), (Suspend, "2026-07-01")]);
     let ending = Known(Standing::Valid, &[(Withdraw, "2026-07-01")]);
-    // A colleague suspended it after the standing was read.
+    // A colleague suspended the authorization after its status was read.
     let overtaken = Known(Standing::Valid, SUSPENDED.1);
     check(&[
         ("valid,,", Some(lifted), "error status-scheduled"),

@@ -34,24 +34,24 @@ const ROLES: [(&str, SupplyChainRole); 10] = [
     ("TR", SupplyChainRole::TerminalOperator),
 ];
 
-/// The code of any AEO. It stands for the other roles, which an export names in the attribute
-/// `name`.
+/// The generic role code for an AEO. An export uses it for roles that have no code, and names the
+/// role in the attribute `name`.
 const ANY_ROLE: &str = "DFW";
 
 /// Type of a registered address.
 const REGISTERED: &str = "4";
 
-/// Characters of a party's name.
+/// Maximum length of a party's name, in characters.
 pub(super) const MAX_NAME: usize = 70;
 
-/// Whether the sender of a message is a member: its id, its country, or the country with an agency,
-/// as in `UY-DNA`.
+/// Whether `sender` identifies the member: by its id, by its country, or by the country and an
+/// agency, as in `UY-DNA`.
 pub fn is_sent_by(sender: &str, member: &str, country: &str) -> bool {
     let first = sender.split(|it: char| !it.is_alphabetic()).next().unwrap_or_default();
     sender.eq_ignore_ascii_case(member) || crate::country(first) == Some(country)
 }
 
-/// Returns the country whose tax register a scheme is.
+/// Returns the country code of a national tax identifier scheme.
 fn register_of(scheme: Scheme) -> Option<String> {
     let (country, _) = scheme.name().split_once('-').filter(|_| scheme != Scheme::UsMid)?;
     Some(country.to_ascii_uppercase())

@@ -35,14 +35,14 @@ const ROLES_AT: usize = 3;
 const TYPES_AT: usize = 4;
 const STATUS_AT: usize = 10;
 
-/// The functions addition, change, replacement and original (list 1225), whose parties state what
-/// applies.
+/// The accepted message functions (list 1225): addition, change, replacement and original. Only in
+/// these do the parties describe current authorizations.
 const FUNCTIONS: [&str; 4] = ["2", "4", "5", "9"];
 
 /// The functions of a message that need not have all authorizations.
 const PARTIAL_FUNCTIONS: [&str; 2] = ["2", "4"];
 
-/// The elements that are read, by their parent.
+/// The known child elements of the header. The next constants list them for other parents.
 const OF_HEADER: [&str; 4] =
     ["FunctionalReferenceID", "TypeCode", "PackageTypeCode", "MasterDataRecipient"];
 const OF_PARTY: [&str; 6] =
@@ -51,13 +51,13 @@ const OF_ADDRESS: [&str; 3] = ["TypeCode", "CityName", "CountryCode"];
 const OF_DOCUMENT: [&str; 5] =
     ["EffectiveDateTime", "ExpirationDateTime", "ID", "StatusCode", "TypeCode"];
 
-/// Most names of ignored elements that are retained.
+/// Maximum number of names of ignored elements that are retained.
 const MAX_IGNORED: usize = 100;
 
-/// Most bytes of all rows, which stay in memory until the last party is merged.
+/// Maximum number of bytes of all rows, which stay in memory until the last party is merged.
 const MAX_BYTES: usize = 512 << 20;
 
-/// Bytes that a row or an error takes beside its texts, approximately.
+/// Approximate memory overhead of a row or an error, in bytes, without its text.
 const FRAME_BYTES: usize = 512;
 
 /// A message as a table, with one row for each authorization.
@@ -74,7 +74,7 @@ pub struct Message {
     /// The errors of the other rows.
     pub(in crate::aeo) errors: Vec<RowError>,
     pub(in crate::aeo) notices: Vec<Notice>,
-    /// The user's mapping, without the translations of codes that the rows already have.
+    /// The user's mapping, without the code translations that were already applied to the rows.
     pub(in crate::aeo) mapping: Mapping,
 }
 
@@ -82,7 +82,6 @@ pub struct Message {
 struct Draft {
     line: u64,
     cells: Vec<Cell>,
-    /// Column, value and cause of each error.
     errors: Vec<(usize, String, Misread)>,
 }
 
@@ -125,7 +124,7 @@ impl Message {
 }
 
 impl Reader<'_> {
-    /// Takes a child of the root.
+    /// Processes a child of the root element.
     fn add(&mut self, element: &Element) -> Result<(), Error> {
         match element.name.as_str() {
             "FunctionCode" if FUNCTIONS.contains(&element.text.as_str()) => {
@@ -305,8 +304,8 @@ impl Reader<'_> {
         }
     }
 
-    /// Adds an authorization, or the role of a further party to the authorization with this key.
-    /// That party need not repeat the name and the address.
+    /// Adds an authorization. If one with the same key exists, adds only this party's role to it;
+    /// the party need not repeat the name and the address.
     fn add_draft(&mut self, key: Option<[String; 3]>, draft: Draft) -> Result<(), Error> {
         let Draft { line, cells, mut errors } = draft;
         self.bytes += errors.iter().map(|it| FRAME_BYTES + it.1.len()).sum::<usize>();

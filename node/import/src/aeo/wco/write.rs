@@ -173,7 +173,7 @@ fn escaped(text: &str) -> Result<String, Error> {
             '>' => result += "&gt;",
             '"' => result += "&quot;",
             '\'' => result += "&apos;",
-            // A parser would turn a literal one into a line feed.
+            // An XML parser would turn a literal carriage return into a line feed.
             '\r' => result += "&#13;",
             '\t' | '\n' | ' '..='\u{fffd}' | '\u{10000}'.. => result.push(character),
             _ => {

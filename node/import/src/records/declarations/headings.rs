@@ -26,7 +26,8 @@ pub(super) const ROLES: [(&str, &str); 7] = [
     ("courier", "courier"),
 ];
 
-/// Words before or after a role, for its two fields.
+/// Words that a heading combines with a role to name the operator's `value` or `scheme`, as in
+/// `Importer ID`.
 const OPERATOR_WORDS: [(&str, &str); 2] = [
     (
         "value",
@@ -101,7 +102,7 @@ const HEADINGS: [(&str, &str); 26] = [
     ("place", "locode unlocode"),
 ];
 
-/// Further folded spellings of codes: the field, the code, and its words.
+/// Additional spellings of codes, as `(field, code, folded spellings)`.
 const CODE_WORDS: [(&str, &str, &str); 8] = [
     ("direction", "import", "im importacion importacao importation"),
     ("direction", "export", "ex exportacion exportacao exportation"),
@@ -142,7 +143,7 @@ static FIELDS: LazyLock<BTreeMap<String, (String, bool)>> = LazyLock::new(|| {
         }
     }
     for (role, name) in ROLES.iter().flat_map(|it| it.1.split(' ').map(|name| (it.0, name))) {
-        // Beside `Importer ID`, the column `Importer` has names.
+        // Low precedence: if the table also has `Importer ID`, the column `Importer` holds names.
         fields.insert(name.into(), (format!("{role}/value"), false));
         for (part, words) in OPERATOR_WORDS {
             for heading in words.split(' ').flat_map(|it| [[name, it], [it, name]]) {

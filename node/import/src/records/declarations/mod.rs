@@ -1,8 +1,8 @@
 //! Tables whose rows are the lines of declarations (`schemas/declaration/1.json`), for scoring.
 //!
-//! The reader is that of records. A declaration is not stored, so its table may be an analyst's
-//! plain sheet: it has everyday headings, one column for each operator, whole tariff codes, and
-//! further columns that are only reported.
+//! This module reuses the reader for records. Declarations are not stored, so the format is more
+//! lenient and accepts an analyst's plain sheet: everyday headings, one column for each operator,
+//! and full tariff codes. Unknown columns are only reported.
 
 mod headings;
 mod plan;
@@ -33,7 +33,7 @@ pub struct Declaration {
     reference: Option<String>,
     /// Place of the first row.
     pub place: Place,
-    /// Lines of the rows.
+    /// Line numbers of the declaration's rows.
     pub lines: Vec<u64>,
     /// The document, as JSON.
     pub text: String,
@@ -92,7 +92,7 @@ pub fn read(
     Ok((all, summary))
 }
 
-/// Validates a declaration, and places its validation errors in the table.
+/// Validates a declaration, and maps each validation error to its row and column.
 fn checked(mut record: Record) -> Result<Declaration, Refused> {
     list_operators(&mut record.tree);
     let document = record.tree.value();
@@ -129,8 +129,8 @@ fn list_operators(tree: &mut Tree) {
     }
 }
 
-/// Names the column of an empty cell, for which a validation error has only the field, such as
-/// `lines/3/hs`.
+/// Replaces the field path in an error, such as `lines/3/hs`, with the column's heading. The
+/// validation error of an empty cell has only the path.
 fn name_column(error: &mut RowError, columns: &[(String, String)]) {
     if columns.iter().any(|(_, heading)| *heading == error.field) {
         return;

@@ -31,7 +31,7 @@ pub struct Plan {
     /// The required fields that have no source.
     pub missing: Vec<String>,
     pub(super) notices: Vec<Notice>,
-    /// The key of the default of each field that has one.
+    /// For each field that takes its value from a default, the key of that default.
     defaulted: BTreeMap<String, String>,
 }
 
@@ -105,7 +105,8 @@ impl Plan {
         self.defaulted.insert(name, key.into());
     }
 
-    /// Maps `Customs value` in a table that also has `Value`, which is then reported as not read.
+    /// Prefers a specific heading such as `Customs value` to a vague one such as `Value`. The vague
+    /// column is then reported as unread.
     fn prefer_exact_headings(&mut self, head: &Head) -> Result<(), Error> {
         let bound = self.mapping.bind_partly(head, field)?;
         let (guessed, mapped): (Vec<_>, Vec<_>) =
@@ -128,8 +129,8 @@ impl Plan {
         Ok(())
     }
 
-    /// Gives the table's column of currencies to the amounts that have no currency. Without such a
-    /// column, returns the fields of their currencies.
+    /// Applies the table's currency column to every amount that has no currency. If there is no
+    /// such column, returns the currency fields that still need a source.
     fn share_currency(&mut self, bound: &Binding, names: &mut BTreeSet<String>) -> Vec<String> {
         let amounts = bound.fields.iter().filter_map(|it| Some((currency_field(&it.name)?, it)));
         let lacking = amounts.filter(|(name, _)| !names.contains(name));
@@ -175,7 +176,8 @@ impl Plan {
         }
     }
 
-    /// Refuses the table if a row's error is that of a default, which every other row has too.
+    /// Refuses the whole table if a row's error comes from a default, because every row would have
+    /// that error.
     pub(super) fn check_default(&self, error: &RowError) -> Result<(), Error> {
         let Some(key) = self.defaulted.get(&error.field) else { return Ok(()) };
         let message = format!("the default for {key} is invalid: {}", error.reason);
@@ -193,7 +195,8 @@ fn currency_field(name: &str) -> Option<String> {
     SHAPE.find(&currency).is_some().then_some(currency)
 }
 
-/// Returns the required fields that these fields lack. The reader numbers the lines itself.
+/// Returns the required fields that are not in `names`. Line numbers are not required, because the
+/// reader assigns them.
 pub(super) fn missing(names: &[&String]) -> Vec<String> {
     let paths: Vec<_> = names.iter().filter_map(|it| SHAPE.find(it)).map(|it| it.0).collect();
     let mut missing = Vec::new();

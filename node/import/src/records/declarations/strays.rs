@@ -1,5 +1,5 @@
-//! Finds the declarations that may have lost a line to a row whose reference cannot be read. Such a
-//! declaration would get the score of its other lines, which may be far too low.
+//! Finds declarations that may be incomplete because an adjacent row has no readable reference.
+//! Without that row, the declaration's score may be far too low.
 
 use precinto_tabular::{Row, RowKind};
 
@@ -9,7 +9,7 @@ use crate::{RowError, records::layout::Layout};
 pub(in crate::records) struct Strays {
     /// Columns of the fields that all rows of a declaration have in common, without the reference.
     common: Vec<usize>,
-    /// Column of the lines' numbers.
+    /// Index of the column with the declaration's line numbers.
     number: Option<usize>,
     /// The previous row, with its reference.
     previous: Option<(Row, Option<String>)>,
@@ -31,8 +31,8 @@ impl Strays {
         }
     }
 
-    /// Takes the next row. Returns an error for the declaration of the previous row, and one for
-    /// that of this row.
+    /// Processes the next row. Returns two optional errors: for the previous row's declaration, and
+    /// for this row's declaration.
     pub(in crate::records) fn add(
         &mut self,
         layout: &Layout,
