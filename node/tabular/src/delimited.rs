@@ -1,7 +1,7 @@
 //! Delimited text: RFC 4180 with any separator and line end.
 //!
-//! The `csv` crate accepts an unclosed quote and text after a closing quote, either of which hides
-//! rows.
+//! The `csv` crate is not used, because it accepts an unclosed quote and text after a closing
+//! quote. Either can silently swallow rows.
 
 use crate::{
     Cell, Error, Format, Head, MAX_COLUMNS, MAX_ROW_BYTES, Options, Row, formula,
@@ -80,7 +80,7 @@ fn layout(
                 && sample.add_title(title)
             {}
         }
-        // The line above the named one may be an upper row of headings, or any text.
+        // The line above the user's heading row may be an upper row of headings, or any other text.
         if let Some(named @ 2..) = options.heading_row
             && let Ok(Some(above)) = Parser::new(source, separator, named - 1)?.next()
             && above.number + above.breaks < named
@@ -88,8 +88,8 @@ fn layout(
             sample.add(above);
         }
         let mut parser = Parser::new(source, separator, first_line)?;
-        // An error ends the sample. If the separator is the right one, the error returns when the
-        // rows are read.
+        // A parse error only ends the sample. If this separator is chosen, the error is reported
+        // when the rows are read.
         let stopped = loop {
             match parser.next().map(|line| line.is_some_and(|it| sample.add(it))) {
                 Ok(true) => {}
@@ -234,7 +234,7 @@ impl<'a> Parser<'a> {
                 "is never closed: text follows the next quote, on line {closed}"
             )));
         }
-        // In `"El Sol" SA` the quotes hide no separator, and belong to the text.
+        // In `"El Sol" SA`, the quotes enclose no separator, so they are part of the text.
         field.insert(quoted, b'"');
         field.insert(0, b'"');
         Ok(())

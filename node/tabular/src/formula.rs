@@ -4,8 +4,8 @@
 
 use std::borrow::Cow;
 
-/// Characters after which a spreadsheet can begin a cell, whichever separator it splits the file
-/// at.
+/// Characters after which a spreadsheet may start a new cell, depending on the separator that it
+/// assumes.
 const BREAKS: [char; 5] = [',', ';', '\t', '\r', '\n'];
 
 /// Escapes a CSV cell with an apostrophe wherever a spreadsheet could begin a formula.
@@ -22,7 +22,7 @@ pub fn harmless(text: &str) -> Cow<'_, str> {
         .collect()
 }
 
-/// Returns the text that [`harmless`] escaped.
+/// Reverses the escaping of [`harmless`].
 pub(crate) fn restored(text: &str) -> Cow<'_, str> {
     if !text.contains('\'') {
         return text.into();

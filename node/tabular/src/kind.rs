@@ -10,7 +10,7 @@ const SAMPLE_BYTES: u64 = 4096;
 const SAVE: &str = "save the table as CSV or XLSX";
 const EXTRACT: &str = "extract the table, and pass the extracted file";
 
-/// Signature, description and hint of files that are not read.
+/// Unsupported file types, as `(magic bytes, description, hint)`.
 const SIGNATURES: &[(&[u8], &str, &str)] = &[
     (b"%PDF-", "a PDF document", "export the table from its source as CSV or XLSX"),
     (b"\x1f\x8b", "a gzip archive", EXTRACT),
@@ -31,9 +31,9 @@ const SIGNATURES: &[(&[u8], &str, &str)] = &[
 ];
 
 pub(crate) enum Kind {
-    /// Text, with its encoding if the first bytes prove it.
+    /// Text, with its encoding if the first bytes identify it.
     Text(Option<&'static Encoding>),
-    /// An XML document, with its encoding if the first bytes prove it.
+    /// An XML document, with its encoding if the first bytes identify it.
     Xml(Option<&'static Encoding>),
     Workbook(Format),
     /// A table in a format that is not read, with the error that says so.

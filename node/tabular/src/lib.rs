@@ -112,19 +112,19 @@ pub fn read<S, E: From<Error>>(
     }
 }
 
-/// A file behind one type. The readers are then compiled once, in this crate, and not for each
-/// caller.
+/// Combines `Read` and `Seek` for use as a trait object. The readers are then compiled once, in
+/// this crate, and not for each caller.
 trait Input: Read + Seek {}
 
 impl<T: Read + Seek> Input for T {}
 
-/// What [`visit_table`] passes to its visitor.
+/// An item that [`visit_table`] passes to its visitor.
 enum Item {
     Head(Box<Head>),
     Row(Row),
 }
 
-/// Why [`visit_table`] ended early.
+/// The reason why [`visit_table`] ended early.
 enum Stop {
     Reader(Error),
     Visitor,
@@ -144,7 +144,8 @@ fn visit_table(
     visit: &mut dyn FnMut(Item) -> Result<(), Stop>,
 ) -> Result<(), Stop> {
     let mut position = 0;
-    // The visitor is the readers' state, so that only one closure holds it.
+    // Both closures need the visitor, but only one can capture it. `start` therefore returns it as
+    // the state that `row` receives.
     let start = move |head| {
         let visit = visit;
         visit(Item::Head(Box::new(head)))?;
@@ -219,7 +220,7 @@ fn visit_lines(
     }
 }
 
-/// Recognizes a file that is within the limit of size.
+/// Checks the file's size, and recognizes its kind.
 fn kind_of(input: &mut (impl Read + Seek)) -> Result<Kind, Error> {
     if input.seek(SeekFrom::End(0)).map_err(Error::io)? > MAX_FILE_BYTES {
         return Err(Error::too_large(format!("the file has more than {MAX_FILE_BYTES} bytes")));

@@ -17,10 +17,10 @@ pub struct Options {
     /// cells, marks, notes or second heading row, and no guess of a Mac or DOS encoding. Tables
     /// that those releases published need this.
     pub as_stored: bool,
-    /// Whether to leave [`Head::other_sheets`] empty, which spares reading them.
+    /// Whether to skip reading the other sheets, and leave [`Head::other_sheets`] empty.
     pub ignores_sheets: bool,
-    /// Number of headings that an earlier pass over the same sheet found, which spares the search
-    /// for its last column.
+    /// The number of headings, if an earlier pass over the same sheet found it. This avoids another
+    /// search for the last column.
     pub width: Option<usize>,
 }
 
@@ -181,8 +181,8 @@ pub struct Head {
 pub struct OtherSheet {
     /// Name of the sheet.
     pub name: String,
-    /// Number of lines with a value. For a sheet that is damaged or exceeds a limit, the lines
-    /// before the fault.
+    /// Number of lines with a value. If the sheet is damaged or exceeds a limit, only the lines
+    /// before the error count.
     pub rows: u64,
     /// The lines of a sheet that holds only a few sentences; `None` if the sheet may hold rows of a
     /// table.
@@ -198,7 +198,7 @@ pub enum RowKind {
     /// One text that is merged across columns. It may qualify the rows below it.
     Title,
     /// A note or a total below the last row of data, or a line with values only to the right of the
-    /// headings. A caller that skips it reports it.
+    /// headings. A caller that skips such a row must report it to the user.
     Note,
 }
 

@@ -7,7 +7,7 @@ use encoding_rs::{Decoder, DecoderResult};
 use crate::{Error, encoding::Charset};
 
 pub(crate) const CHUNK_BYTES: u64 = 64 << 10;
-/// Returns an error that another encoding may settle.
+/// Returns an error that suggests choosing another encoding.
 pub(crate) fn encoding_error(code: &'static str, message: impl Into<String>) -> Error {
     let hint = "save the file as UTF-8, or name its encoding, such as windows-1252, macroman, cp850 or euc-kr";
     Error::new(code, message, hint).with(crate::Remedy::open("encoding"))
@@ -76,7 +76,7 @@ enum Rest {
 pub(crate) struct Text<'a> {
     input: &'a mut dyn Input,
     encoding: Charset,
-    /// A DOS code page needs no state.
+    /// `None` for a DOS code page, which is decoded without state.
     decoder: Option<Decoder>,
     raw: Vec<u8>,
     decoded: String,
@@ -96,7 +96,7 @@ impl Text<'_> {
         self.offset
     }
 
-    /// Returns the next bytes without consuming them, and no bytes at the end of the file.
+    /// Returns the next bytes without consuming them. The slice is empty at the end of the file.
     pub(crate) fn chunk(&mut self) -> Result<&[u8], Error> {
         while self.at == self.decoded.len() {
             match self.rest {
@@ -112,14 +112,15 @@ impl Text<'_> {
     }
 
     fn decode(&mut self) -> Result<(), Error> {
-        // The last two bytes wait for the next chunk, so that the final chunk contains a final
-        // Ctrl-Z.
+        // Hold back the last two bytes, so that a trailing Ctrl-Z is always in the final chunk,
+        // where it is removed.
         (&mut *self.input).take(CHUNK_BYTES).read_to_end(&mut self.raw).map_err(Error::io)?;
         let last = (self.raw.len() as u64) < CHUNK_BYTES;
         let length = if last { self.raw.len() } else { self.raw.len() - 2 };
         self.at = 0;
         self.decoded.clear();
-        // A byte decodes to at most three, and the decoder may hold the start of a character.
+        // One input byte decodes to at most three bytes, and the decoder may hold the start of a
+        // character.
         self.decoded.reserve(length * 3 + 32);
         let raw = &self.raw[..length];
         let result = match &mut self.decoder {

@@ -20,7 +20,7 @@ use crate::{
 
 /// Deepest nesting of elements.
 const MAX_DEPTH: usize = 32;
-/// Most attributes of one element.
+/// Maximum number of attributes of one element.
 const MAX_ATTRIBUTES: usize = 64;
 /// Longest XML declaration, in bytes.
 const MAX_DECLARATION_BYTES: u64 = 1024;
@@ -122,7 +122,7 @@ pub fn xml_elements(
 }
 
 fn malformed(cause: impl ToString, line: u64) -> Error {
-    // A library's message can quote the file.
+    // The parser's message may quote the file, so sanitize and shorten it.
     let cause: String = cause.to_string().chars().filter(|it| !it.is_control()).take(200).collect();
     let hint = "correct the file, or have its source write it again";
     Error::new("bad-xml", format!("the XML document is not well formed: {cause}"), hint).at(line)
@@ -157,8 +157,8 @@ fn add_text(open: &mut [Element], text: &str, line: u64) -> Result<(), Error> {
     Ok(())
 }
 
-/// Returns the encoding that the first bytes prove, the user names or the document declares, or
-/// else UTF-8.
+/// Chooses the encoding. In order of precedence: the file's first bytes, the user's option, the XML
+/// declaration, and UTF-8.
 fn choose(
     input: &mut dyn Input,
     marked: Option<&'static Encoding>,
@@ -204,8 +204,8 @@ fn has_utf8(input: &mut dyn Input) -> Result<bool, Error> {
     }
 }
 
-/// Decoded text that fails when one child of the root grows too long, because the parser buffers
-/// whole tags and texts.
+/// A reader of decoded text that fails when one child of the root grows too long. This bounds
+/// memory, because the parser buffers whole tags and texts.
 struct Bounded<'a> {
     text: Text<'a>,
     /// Offset at which the current child starts.

@@ -1,5 +1,7 @@
-//! Distinguishes the encodings of the Latin alphabet by the words that they give. The detector of
-//! web pages knows neither Mac nor DOS encodings, and needs more text than a column of names has.
+//! Chooses among the encodings of the Latin alphabet, by how plausible the decoded words are.
+//!
+//! The general detector, `chardetng`, knows neither Mac nor DOS encodings, and needs more text than
+//! a column of names provides.
 
 use std::collections::BTreeSet;
 
@@ -56,8 +58,8 @@ impl Words {
     /// Returns the detector's `guess`, unless another encoding gives more plausible words.
     pub(super) fn improve(mut self, guess: Charset) -> Charset {
         self.pass(b' ');
-        // Other scripts have long runs of non-ASCII bytes, or alternate them with ASCII. Vietnamese
-        // combines accents.
+        // Keep the guess for other scripts, which have long or frequent runs of non-ASCII bytes,
+        // and for Vietnamese, which uses combining accents.
         let runs = || self.words.iter().flat_map(|it| it.split(u8::is_ascii)).map(<[u8]>::len);
         let high = runs().sum::<usize>();
         let single = runs().filter(|it| *it == 1).count();
@@ -77,7 +79,8 @@ impl Words {
             Charset::Dos852,
         ];
         let scored = rivals.into_iter().rev().map(|it| (self.score(it, false), it));
-        // Most Western words are also plausible in windows-1250, but not as words of one language.
+        // Most Western words also look plausible in windows-1250, so that encoding wins only if all
+        // its plausible words fit one language.
         let better = scored.filter(|((plausible, alike, _), it)| {
             *plausible > to_beat
                 && plausible * 5 >= count * 4
@@ -86,8 +89,8 @@ impl Words {
         better.max_by_key(|it| it.0).map_or(guess, |it| it.1)
     }
 
-    /// Returns the number of plausible words, the most words of one language, and how usual that
-    /// language is.
+    /// Returns the number of plausible words, the number of words in the best-fitting language, and
+    /// that language's rank (higher is more common).
     fn score(&self, charset: Charset, is_guess: bool) -> (usize, usize, usize) {
         let words: Vec<String> = self.words.iter().map(|it| charset.decode(it)).collect();
         // Hungarian `ő` is `õ` in windows-1252. Estonian has that letter, but no acute accents.

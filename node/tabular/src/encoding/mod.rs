@@ -13,14 +13,14 @@ use crate::{
     text::{CHUNK_BYTES, Input, Lines, Source, encoding_error},
 };
 
-/// Number of chunks with non-ASCII text that the detector, which is slow, receives.
+/// Maximum number of non-ASCII chunks to pass to the detector, which is slow.
 const DETECTED_CHUNKS: usize = 4;
-/// Longest part of a run that is examined.
+/// Maximum number of bytes to examine in one run of non-ASCII bytes.
 const MAX_RUN_BYTES: usize = 240;
 /// Usual non-ASCII characters of Spanish, Portuguese, French and German text, in lower case.
 const WESTERN: &str = "áàâãäçéèêëíîïñóôõöúùûüßœ¿¡ºª°«»‘’“”–—…€£§©®´·\u{a0}";
 
-/// An encoding of the web, or a DOS code page, which `encoding_rs` lacks.
+/// An encoding from `encoding_rs`, or a DOS code page, which that crate lacks.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Charset {
     Web(&'static Encoding),
@@ -53,7 +53,7 @@ impl Charset {
 }
 
 /// Returns an encoding in which the whole file is valid, and whether it is a guess. `marked` is the
-/// encoding that the first bytes prove.
+/// encoding that the file's first bytes identify, such as by a byte order mark.
 pub(crate) fn choose(
     input: &mut dyn Input,
     marked: Option<&'static Encoding>,
@@ -180,7 +180,8 @@ struct Runs {
 impl Runs {
     fn count(&mut self, run: &[u8], in_word: bool, line: u64) {
         match std::str::from_utf8(run) {
-            // Outside Latin-1, two bytes prove nothing: `É` and a no-break space are valid UTF-8.
+            // A two-byte sequence outside Latin-1 is no evidence of UTF-8. For example, `É`
+            // followed by a no-break space in windows-1252 is also valid UTF-8.
             Ok(_) if run.len() == 2 && run[0] > 0xc3 => {}
             Ok(text) => {
                 self.utf8 += 1;

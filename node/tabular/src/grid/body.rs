@@ -3,7 +3,8 @@
 use super::{Headings, Line};
 use crate::{Cell, Row, RowKind, fold};
 
-/// Most notes below a table. Earlier ones count as data.
+/// Maximum number of notes below a table. If there are more such lines, the earlier ones count as
+/// data.
 const MAX_NOTES: usize = 100;
 const MAX_NOTE_BYTES: usize = 8192;
 /// First words of a row of totals, folded.
@@ -24,8 +25,8 @@ const TOTALS: [&str; 14] = [
     "합계",
 ];
 
-/// The rows below the headings. A line that looks like a note waits until it is known whether data
-/// follows.
+/// Builds the rows below the headings. A line that looks like a note is buffered, because it is a
+/// note only if no data follows.
 pub(crate) struct Body {
     headings: Headings,
     /// Number of columns up to the last one that has a heading.
@@ -91,8 +92,8 @@ impl Body {
         self.waiting.into_iter().map(|row| Row { kind: RowKind::Note, ..row })
     }
 
-    /// Whether a line is a note if no data follows: it is mostly empty, and is a total, has a
-    /// label, or is prose that is set apart from the table.
+    /// Whether a line looks like a closing note. It must be mostly empty, and be a total, a
+    /// labelled text, or prose that is set apart from the table.
     fn is_note(&self, line: &Line) -> bool {
         let filled = line.filled();
         let columns = self.named;

@@ -12,7 +12,8 @@ use crate::{Cell, Error, Format, Head, MAX_ROW_BYTES, Options, Remedy};
 
 /// Number of non-empty lines among which the headings are sought.
 const SAMPLE_LINES: usize = 100;
-/// Most full-width lines that count as titles. Below more of them, a known word is a value.
+/// Maximum number of full-width title lines above the headings. If more precede a line with one
+/// known heading, that word is taken as data.
 const MAX_WIDE_TITLES: usize = 10;
 
 /// The cells of a line, before the headings are known.
@@ -20,14 +21,15 @@ const MAX_WIDE_TITLES: usize = 10;
 pub(crate) struct Line {
     pub(crate) number: u64,
     pub(crate) cells: Vec<Cell>,
-    /// Number of further lines of a text file over which the cells extend.
+    /// Number of line breaks inside the cells, in a text file.
     pub(crate) breaks: u64,
     pub(crate) hidden: bool,
     /// The columns of [`Row::struck`](crate::Row::struck), in order.
     pub(crate) struck: Vec<usize>,
     /// The columns of [`Row::copies`](crate::Row::copies), in order.
     pub(crate) copies: Vec<usize>,
-    /// The merged ranges that have a value and several columns. The value is in the first.
+    /// The non-empty merged ranges that span several columns. Each has its value in its first
+    /// column.
     pub(crate) spans: Vec<Area>,
 }
 
@@ -102,7 +104,7 @@ pub(crate) struct Sample {
     as_stored: bool,
     lines: Vec<Line>,
     bytes: usize,
-    /// The first of the lines above the sample, within the same limits.
+    /// The lines above the sample, up to the same limits as `lines`.
     above: Vec<Line>,
     above_bytes: usize,
 }
@@ -120,7 +122,7 @@ impl Sample {
         }
     }
 
-    /// Adds a non-empty line, and returns whether the sample takes more.
+    /// Adds a non-empty line. Returns false once the sample is full.
     pub(crate) fn add(&mut self, line: Line) -> bool {
         let first = self.heading_row.unwrap_or(0);
         if line.number >= first {

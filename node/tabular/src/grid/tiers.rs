@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::{Headings, Line};
 use crate::Cell;
 
-/// Most rows of headings above or below the row that was found.
+/// Maximum number of rows of headings above or below the row that was found.
 pub(super) const MAX_TIERS: usize = 2;
 
 /// Extends the headings that were found in `lines[at]` with the rows of headings above and below.
@@ -51,11 +51,11 @@ pub(super) fn join(
     headings.line = lines[last].number;
 }
 
-/// Longest heading that extends over several columns, each of which gets a copy, in bytes.
+/// Maximum length, in bytes, of a heading that spans several columns. Each column gets a copy.
 const MAX_GROUP_BYTES: usize = 256;
 
-/// Returns for each column the column whose heading extends over it. In a line without merged
-/// cells, a heading extends over the empty cells to its right.
+/// Returns, for each column, the index of the column whose heading spans it. In a line without
+/// merged cells, a heading spans the empty cells to its right.
 fn owners(line: &Line, width: usize) -> Vec<usize> {
     let mut owners: Vec<usize> = (0..width).collect();
     let mut extend = |at: usize| {
@@ -70,7 +70,8 @@ fn owners(line: &Line, width: usize) -> Vec<usize> {
     owners
 }
 
-/// Whether `lower` completes the headings of `upper`. A row of data must never pass.
+/// Whether `lower` is a second row of headings below `upper`. This must never be true for a row of
+/// data.
 fn is_lower(upper: &Line, lower: &Line, is_known: &dyn Fn(&str) -> bool) -> bool {
     if lower.number != upper.number + 1 || upper.filled() < 2 {
         return false;
@@ -92,7 +93,7 @@ fn is_lower(upper: &Line, lower: &Line, is_known: &dyn Fn(&str) -> bool) -> bool
     if !lower.copies.is_empty() && !upper.spans.is_empty() {
         return true;
     }
-    // The lower row is empty below each of these headings.
+    // Count the headings that span only one column. The lower row is empty below them.
     let singles =
         (0..upper.width()).filter(|at| !upper.text(*at).is_empty() && !is_grouped(*at)).count();
     let is_word = |at: &usize| matches!(&lower.cells[*at], Cell::Text(it) if it.starts_with(char::is_alphabetic));

@@ -14,14 +14,14 @@ use crate::{
     Cell, Error, Format, Head, MAX_COLUMNS, MAX_DOCUMENT_BYTES, MAX_ROW_BYTES, Row, text::Source,
 };
 
-/// Place of the rows or documents in a file.
+/// The arrangement of the rows or documents in a file.
 #[derive(Clone, Copy, PartialEq)]
 enum Layout {
-    /// One on each line.
+    /// JSON Lines: one value on each line.
     Lines,
     /// The elements of an array.
     Array,
-    /// Objects of any number of lines, one after another.
+    /// Consecutive objects, each of which may span several lines.
     Objects,
     /// The elements of the only array in the file's only object.
     Wrapped,
@@ -157,8 +157,7 @@ fn each<E: From<Error>>(
     }
 }
 
-/// Distinguishes JSON Lines from a document by the start of the file. Either can have a syntax
-/// error there.
+/// Detects the layout from the start of the file, even if that part has a syntax error.
 fn layout(source: &mut Source<'_>) -> Result<Layout, Error> {
     let mut text = source.text()?;
     let mut start = Vec::new();
@@ -185,7 +184,8 @@ fn layout(source: &mut Source<'_>) -> Result<Layout, Error> {
     Ok(if is_lines { Layout::Lines } else { Layout::Objects })
 }
 
-/// Whether the file is one object whose only array holds the rows, and not one row that has a list.
+/// Whether the file is a wrapper object whose only array holds the rows. Otherwise the object is a
+/// single row, and the array is one of its fields.
 fn is_wrapper(source: &mut Source<'_>, is_known: &dyn Fn(&str) -> bool) -> Result<bool, Error> {
     let mut scanner = Scanner { text: source.text()?, limit: MAX_ROW_BYTES };
     let mut array = None;

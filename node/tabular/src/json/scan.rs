@@ -17,7 +17,7 @@ pub(super) struct Scanner<'a> {
 }
 
 impl Scanner<'_> {
-    /// Returns the next non-empty line, which may not be JSON.
+    /// Returns the next non-empty line, without checking that it is JSON.
     pub(super) fn line(&mut self) -> Result<Option<Value>, Error> {
         while self.text.next_visible()?.is_some() {
             let line = self.text.line();
@@ -97,7 +97,8 @@ impl Scanner<'_> {
         Err(syntax(&format!("expected `{}`", char::from(byte)), self.text.line()))
     }
 
-    /// Moves to the next entry of an array or object, or past its `close` and then returns false.
+    /// Moves to the next entry of an array or object. If there is none, consumes the `close`
+    /// bracket and returns false.
     pub(super) fn has_entry(&mut self, is_first: bool, close: u8) -> Result<bool, Error> {
         if self.text.next_visible()?.is_none() {
             return Err(syntax(

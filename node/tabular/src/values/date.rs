@@ -16,8 +16,8 @@ pub(super) const SERIAL: &str = "excel";
 /// The values of the option `days` that settle an ambiguous date.
 const DAY_ORDERS: [&str; 2] = ["day-first", "month-first"];
 
-/// Folded names in English, Spanish, Portuguese, French, German, Italian, Turkish and Russian,
-/// except those that begin another name of their month.
+/// Folded month names in English, Spanish, Portuguese, French, German, Italian, Turkish and
+/// Russian. Names match by prefix, so a name that is a prefix of a listed one is omitted.
 const MONTHS: [&str; 12] = [
     "january enero janeiro janvier janner gennaio ocak январь января",
     "february febrero fevereiro fevrier febbraio subat февраль февраля",
@@ -104,7 +104,7 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
         }
     };
     found.ok_or_else(|| match !is_digits(second) && month(second).is_none() {
-        // A pattern reads only English names.
+        // Do not suggest `date_format`, because a pattern supports only English month names.
         true => Misread {
             hint: "write the month as a number, as in YYYY-MM-DD".into(),
             remedy: None,

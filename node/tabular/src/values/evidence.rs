@@ -8,13 +8,13 @@ use crate::{Cell, Remedy};
 /// Longest value that counts as evidence, in bytes.
 const MAX_BYTES: usize = 100;
 
-/// What the values of a file show about its conventions.
+/// Collects evidence about a file's conventions from its values.
 #[derive(Debug)]
 pub struct Evidence {
     spelling: Spelling,
-    /// For the point and for the comma.
+    /// Evidence for a decimal point (index 0) and for a decimal comma (index 1).
     decimal: Witnesses,
-    /// For the day first and for the month first.
+    /// Evidence for day-first (index 0) and for month-first (index 1) dates.
     days: Witnesses,
     /// A number with a decimal comma in a column that need not hold numbers.
     stray_comma: Option<Witness>,
@@ -31,13 +31,13 @@ pub struct Finding {
     pub value: String,
     /// Line of that value.
     pub line: u64,
-    /// The finding, for people.
+    /// A human-readable description.
     pub detail: String,
     /// The option that overrides the decision.
     pub remedy: Option<Box<Remedy>>,
 }
 
-/// A value with its line.
+/// An example value, with its line number.
 #[derive(Clone, Debug)]
 pub(super) struct Witness(pub(super) String, pub(super) u64);
 
@@ -53,7 +53,8 @@ impl fmt::Display for Witness {
     }
 }
 
-/// The first values, with their lines, that fit only one of two conventions, or both with different
+/// Examples for a choice between two conventions. `only` has the first value that fits only the
+/// convention with that index. `ambiguous` has the first value that fits both, with different
 /// results.
 #[derive(Debug, Default)]
 struct Witnesses {
@@ -72,9 +73,11 @@ impl Witnesses {
         first.get_or_insert_with(|| Witness(text.into(), line));
     }
 
-    /// Returns the only convention that the values show, and explains a decision that matters. Each
-    /// convention has its name for people and its [`Finding::cause`]; `mixed` is the cause if the
-    /// values show both.
+    /// Returns the convention that the values support, unless they support both or neither. Adds a
+    /// finding to `notes` if they conflict, or if the choice affects an ambiguous value.
+    ///
+    /// Each convention is given as `(value, description, cause)`. `mixed` is the [`Finding::cause`]
+    /// for a conflict.
     fn decide<T: Copy>(
         &self,
         conventions: [(T, &str, &'static str); 2],
@@ -137,8 +140,8 @@ impl Evidence {
         }
     }
 
-    /// Adds a cell that may hold anything. An amount such as `1.250,50` there decides nothing, but
-    /// shows that the file's format does not imply a decimal point.
+    /// Adds a cell of any column. An amount such as `1.250,50` does not decide the decimal sign
+    /// here, but it stops the reader from assuming a decimal point because of the file's format.
     pub fn other(&mut self, cell: &Cell, line: u64) {
         let Some(text) = text_of(cell).filter(|_| self.stray_comma.is_none()) else { return };
         if text.contains(',') && number::readings(&ascii(text)) == [false, true] {

@@ -47,7 +47,8 @@ pub fn fold(text: &str) -> String {
             .collect();
     }
     let decomposed = DecomposingNormalizerBorrowed::new_nfkd().normalize_iter(text.chars());
-    // The voicing marks of kana distinguish words, and a few accents count as alphabetic.
+    // Keep the voicing marks of kana, which distinguish words. Drop combining accents explicitly,
+    // because Unicode classifies a few as alphabetic.
     let kept = |it: &char| {
         matches!(it, '\u{3099}' | '\u{309a}')
             || (it.is_alphanumeric() && !matches!(it, '\u{300}'..='\u{36f}'))
@@ -65,8 +66,8 @@ pub fn composed(text: &str) -> String {
 /// The zeros of the Arabic, Persian, Devanagari, Bengali, Thai, Lao, Myanmar and Khmer digits.
 const ZEROS: [u32; 8] = [0x660, 0x6f0, 0x966, 0x9e6, 0xe50, 0xed0, 0x1040, 0x17e0];
 
-/// Returns a code, a number or a date with ASCII in place of other digits and full-width
-/// characters, and without direction marks.
+/// Converts the digits of other scripts and full-width characters to ASCII, and removes direction
+/// marks. Intended for codes, numbers and dates.
 pub fn ascii(text: &str) -> Cow<'_, str> {
     if text.is_ascii() {
         return text.into();
@@ -116,7 +117,7 @@ pub enum DecimalSign {
 pub struct Misread {
     /// Stable name of the cause, by which a client can translate it.
     pub code: &'static str,
-    /// A predicate that follows the value, such as "is not a valid date".
+    /// The text that follows the value in a message, such as "is not a valid date".
     pub reason: String,
     /// Advice for the user.
     pub hint: String,

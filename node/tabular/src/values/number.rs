@@ -1,4 +1,4 @@
-//! Numbers, as digits. No value passes through floating point.
+//! Parses numbers as strings of digits. No value passes through floating point.
 
 use super::{DecimalSign, Misread, Spelling, ascii, is_digits};
 use crate::{Cell, Remedy};
@@ -112,8 +112,8 @@ impl Spelling {
     }
 }
 
-/// Returns whether a text with a point or a comma is a number with a decimal point, and with a
-/// decimal comma.
+/// Returns whether a text is a valid number with a decimal point (index 0), and with a decimal
+/// comma (index 1). Both are false if the text has neither sign.
 pub(super) fn readings(text: &str) -> [bool; 2] {
     match split(text) {
         Some((_, digits, None)) if digits.contains(['.', ',']) => {

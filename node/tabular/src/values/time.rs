@@ -52,7 +52,8 @@ impl Spelling {
     /// instant of its day.
     ///
     /// # Errors
-    /// If the cell is not a time, or has no offset and the zone does not give exactly one.
+    /// If the cell is not a time, or if it has no offset and the time zone does not determine a
+    /// unique offset.
     pub fn time(&self, cell: &Cell) -> Result<String, Misread> {
         let Written { at, offset, .. } = self.written(cell, self.days)?;
         let (at, offset) = match offset {
@@ -224,7 +225,8 @@ fn read_offset(text: &str) -> Option<Offset> {
     Offset::from_seconds(sign * (hours * 60 + minutes)).ok().filter(|_| hours < 24 && minutes < 60)
 }
 
-/// Writes an offset as RFC 3339 does, which has no seconds.
+/// Formats an offset for RFC 3339. Returns `None` if the offset has seconds, which RFC 3339 cannot
+/// express.
 fn written_offset(offset: Offset) -> Option<String> {
     let sign = if offset.is_negative() { '-' } else { '+' };
     let seconds = offset.seconds().abs();

@@ -1,8 +1,9 @@
 //! Finds the columns of a workbook that a spreadsheet converted only in part.
 //!
-//! A spreadsheet that opens a text file of another locale converts the values that fit its own
-//! conventions, with the wrong meaning, and leaves the others as text: `04/05/2026` becomes 5
-//! April, but `14/03/2026` stays.
+//! When a spreadsheet opens a text file from another locale, it converts the values that fit its
+//! own conventions, with the wrong meaning, and leaves the others as text: `04/05/2026` becomes 5
+//! April, but `14/03/2026` stays text. A *typed* cell is one that is stored as a date or a number
+//! instead of text.
 
 use serde::{Deserialize, Serialize};
 
@@ -33,7 +34,7 @@ pub enum TypedNumbers {
     Thousands,
 }
 
-/// The text and the typed cells of one column of dates or numbers.
+/// Evidence of whether a column of dates or numbers mixes text cells with typed cells.
 #[derive(Clone, Debug, Default)]
 pub struct Mixture {
     /// A text whose meaning depends on a convention: a date that ends with its year, or a number
@@ -43,10 +44,10 @@ pub struct Mixture {
     typed: Option<Witness>,
     /// A typed whole number, which may have been `12.000` or `1,250`.
     whole: Option<Witness>,
-    /// Whether a date that a spreadsheet would have converted is text.
+    /// Whether a text cell has a date that a spreadsheet could have converted.
     has_convertible_text: bool,
-    /// Whether a typed date has a day above 12. A person entered it, and may have entered others
-    /// that must not be swapped.
+    /// Whether a typed date has a day above 12. Such a date cannot come from a swap, so a person
+    /// entered it, and may have entered other dates that must not be swapped.
     has_late_day: bool,
     /// Whether the column holds dates.
     has_dates: bool,
@@ -54,10 +55,10 @@ pub struct Mixture {
     is_repaired: bool,
 }
 
-/// The words for one kind of conversion.
+/// The option name and the message texts for one kind of conversion.
 struct Conversion {
     option: &'static str,
-    /// The answers that keep the values, and that undo the conversion.
+    /// The option's two values: the first keeps the cells, and the second undoes the conversion.
     choices: [&'static str; 2],
     doubt: &'static str,
     /// The cause and the text of the finding about repaired values.
@@ -102,8 +103,8 @@ fn stored(cell: &Cell) -> Option<&str> {
     }
 }
 
-/// Returns a date that is text and ends with its year; whether it has two readings; and whether its
-/// year has four digits.
+/// Examines a text cell with a date that ends with its year. Returns the text, whether day and
+/// month are ambiguous, and whether the year has four digits.
 fn text_date(cell: &Cell) -> Option<(&str, bool, bool)> {
     let text = text_of(cell)?;
     let plain = ascii(text);
@@ -120,7 +121,7 @@ fn text_date(cell: &Cell) -> Option<(&str, bool, bool)> {
     ))
 }
 
-/// Whether a number with decimals may have been one with a sign between its thousands.
+/// Whether a number's decimal point may originally have been a thousands separator.
 fn may_be_thousands(value: &str) -> bool {
     let parts = value.trim_start_matches('-').split_once('.');
     parts.is_some_and(|(whole, decimals)| whole != "0" && whole.len() <= 3 && decimals.len() <= 3)
@@ -172,8 +173,8 @@ impl Mixture {
         }
     }
 
-    /// Settles the columns of dates of one file, each with its heading. `others` has the file's
-    /// other cells. Returns what the user should check.
+    /// Decides how to read the date columns of one file, each given with its heading. `others` has
+    /// the evidence from the file's other cells. Returns findings for the user to check.
     ///
     /// # Errors
     /// `mixed-cells`, if the file shows a conversion and the user has not decided, or if a column
@@ -186,7 +187,7 @@ impl Mixture {
         settle(columns, others, &DATES, decision.map(|it| it == TypedDates::Swap))
     }
 
-    /// Settles the columns of numbers of one file, like [`Mixture::settle_dates`].
+    /// Decides how to read the number columns of one file, like [`Mixture::settle_dates`].
     ///
     /// # Errors
     /// `mixed-cells`, if the file shows a conversion and the user has not decided.
@@ -222,16 +223,16 @@ impl Mixture {
     }
 }
 
-/// Stops at each column of typed values in a file whose text shows a conversion, unless the user
-/// decided whether to undo it.
+/// Applies the user's decision `undoes` to each column with typed values. Fails if the file shows a
+/// partial conversion and the user has not decided.
 fn settle(
     columns: &mut [(&str, &mut Mixture)],
     others: &Mixture,
     conversion: &Conversion,
     undoes: Option<bool>,
 ) -> Result<Vec<Finding>, Error> {
-    // First days of months are all converted, while their last days all stay text in the next
-    // column.
+    // The evidence may be in another column. For example, start dates on the 1st of a month are all
+    // converted, while end dates on the 31st all stay text.
     let all = columns.iter().map(|it| &*it.1).chain([others]);
     let left_over = all.filter(|it| !it.has_convertible_text).find_map(|it| it.text.clone());
     let mut findings = Vec::new();

@@ -14,10 +14,10 @@ use crate::{
 const MAX_PARTS: usize = 10_000;
 /// Largest part that describes the workbook, such as its styles, in bytes.
 const MAX_DESCRIPTION_BYTES: u64 = 16 << 20;
-/// Most XML tags in the shared strings. A plain string has four.
+/// Maximum number of XML tags in the shared strings. A plain string has four.
 const MAX_STRING_TAGS: u64 = 12_000_000;
-/// Largest product of the styles' tags and their longest tag: calamine copies fonts and formats
-/// into each style.
+/// Limit on the number of tags in the styles, multiplied by the length of the longest tag. It
+/// bounds memory, because calamine copies fonts and formats into each style.
 const MAX_STYLE_BYTES: u64 = 512 << 20;
 
 /// Recognizes a ZIP archive by the names of its parts.

@@ -14,7 +14,7 @@ pub(super) const MAX_CODE_BYTES: usize = 1024;
 /// Largest power of ten by which a format scales a number.
 const MAX_SCALE: i16 = 30;
 
-/// Returns the code of a format that workbooks name by number, as far as it matters here.
+/// Returns the code of a built-in format, simplified to the parts that affect a value's meaning.
 pub(super) fn built_in(id: u32) -> &'static str {
     match id {
         2 | 4 => "0.00",
@@ -77,7 +77,8 @@ impl DisplayFormat {
                     tokens.extend(chars.by_ref().take_while(|it| *it != '"').map(Token::Literal))
                 }
                 '\\' => tokens.extend(chars.next().map(Token::Literal)),
-                // Space of a character's width, and a character that fills the cell.
+                // `_x` adds a space as wide as `x`, and `*x` fills the cell with `x`. Neither
+                // affects the value.
                 '_' | '*' => _ = chars.next(),
                 '[' => {
                     section.bracket(&chars.by_ref().take_while(|it| *it != ']').collect::<String>())
@@ -162,7 +163,8 @@ impl DisplayFormat {
         let padded = tokens[..point].iter().filter(|it| **it == Token::Zero).count() > 1;
         let has_text =
             tokens.iter().any(|it| matches!(it, Token::Literal(it) if !it.is_whitespace()));
-        // An identifier in a column with two decimals is still a whole number.
+        // Do not add decimals to a whole number, which may be an identifier in a column formatted
+        // as `0.00`.
         if !padded && !has_text && *scale == 0 && !value.contains('.') {
             return None;
         }
@@ -182,7 +184,8 @@ impl DisplayFormat {
 }
 
 impl Section {
-    /// Takes a currency, a condition or a unit of duration. Colours and locales are ignored.
+    /// Parses the content of square brackets: a currency, a condition or a unit of duration.
+    /// Colours and locales are ignored.
     fn bracket(&mut self, content: &str) {
         let operand = content.trim_start_matches(['<', '=', '>']);
         if let Some(currency) = content.strip_prefix('$') {
@@ -195,7 +198,8 @@ impl Section {
     }
 }
 
-/// Writes all digits of a number into the tokens before the point, and those from the point on.
+/// Formats a number without dropping any digit. `before` has the tokens before the decimal point,
+/// and `after` has the rest.
 fn write((before, after): (&[Token], &[Token]), number: &str) -> String {
     let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
     let count = |tokens: &[Token]| tokens.iter().filter(|it| it.is_digit()).count();

@@ -8,11 +8,15 @@ use crate::{
     grid::{Area, Line},
 };
 
-/// Bytes that each cell of a merged range counts towards the limit, beside its text.
+/// Overhead, in bytes, that each cell of a merged range counts towards the size limit, in addition
+/// to its text.
 const MERGED_CELL_BYTES: usize = 8;
 
-/// Passes each line that shows a value of its own to `visit`, until that returns false. The cells
-/// have their row and column counted from 0. Formats and merged cells may add `max_text` bytes.
+/// Passes each line to `visit`, until it returns false. Lines that are empty, or that only continue
+/// merged cells, are skipped.
+///
+/// `cells` yields `(row, column, value)`, counted from 0. Display formats and merged cells may add
+/// at most `max_text` bytes of text.
 pub(super) fn assemble<E: From<Error>>(
     cells: impl Iterator<Item = Result<(u32, u32, Cell), Error>>,
     look: &Look,
@@ -32,7 +36,7 @@ pub(super) fn assemble<E: From<Error>>(
             );
             return Err(Error::too_large(message).at(line.number).into());
         }
-        // A line of copies only makes the row above it taller.
+        // A line that only continues merged cells is part of the row above.
         if line.filled() > line.copies.len() { visit(line) } else { Ok(true) }
     };
     let mut line = Line::default();
@@ -76,8 +80,7 @@ pub(super) fn assemble<E: From<Error>>(
 struct Merges<'a> {
     /// The ranges that start further down, in order.
     waiting: &'a [Area],
-    /// The ranges that cover the current line by their first column, with their value and whether
-    /// it is struck through.
+    /// The ranges that cover the current line, keyed by their first column.
     open: BTreeMap<u32, (Area, Cell, bool)>,
     added: u64,
 }

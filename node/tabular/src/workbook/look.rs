@@ -1,5 +1,5 @@
-//! The appearance of a sheet, whatever its format: all that its author sees beside the stored
-//! values.
+//! The appearance of a sheet, in any workbook format: display formats, strikethrough, merged cells,
+//! hidden rows and columns, and comments.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -12,9 +12,9 @@ use super::{
 };
 use crate::{Cell, Error, MAX_COLUMNS, MAX_ROW_BYTES, grid::Area};
 
-/// Most bytes of merged ranges, hidden ranges, comments and changes of style down a column.
+/// Memory limit, in bytes, for merged ranges, hidden ranges, comments and style changes.
 const MAX_LOOK_BYTES: usize = 96 << 20;
-/// Most different display formats. Excel allows about 250.
+/// Maximum number of different display formats. Excel allows about 250.
 const MAX_FORMATS: usize = 4096;
 
 /// The appearance of one cell.
@@ -61,7 +61,7 @@ impl Formats {
     }
 }
 
-/// How far the saved results of formulas can be trusted.
+/// The reliability of the saved results of formulas.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(super) enum Results {
     #[default]

@@ -31,16 +31,16 @@ use crate::{
     grid::{Body, Line, Sample},
 };
 
-/// Most sheets among which the table is sought.
+/// Maximum number of sheets among which the table is sought.
 const MAX_SHEETS: usize = 256;
 
-/// Bytes of shared text that cells may repeat for each inflated byte, beyond
-/// [`MAX_SHARED_STRINGS_BYTES`]. A cell takes about 35 bytes, so a table of any length can average
-/// 140 bytes in each cell.
+/// Limits the text that cells repeat from shared strings: this many bytes for each inflated byte of
+/// the workbook, plus [`MAX_SHARED_STRINGS_BYTES`]. A cell takes about 35 bytes of XML, so a table
+/// of any length can average 140 bytes of text per cell.
 const MAX_EXPANSION: u64 = 4;
 
-/// Length of a shared text above which the limits are checked in a first pass, before the caller
-/// spends time on rows.
+/// If a shared string is longer than this, a first pass checks the size limits before the caller
+/// receives any rows.
 const LONG_TEXT_BYTES: u64 = 4096;
 
 pub(crate) fn read<S, E: From<Error>>(
@@ -154,7 +154,7 @@ fn expanded(limit: u64) -> Error {
 }
 
 fn damaged(error: impl Display) -> Error {
-    // A library's message can quote the file.
+    // The library's message may quote the file, so sanitize and shorten it.
     let cause: String =
         error.to_string().chars().filter(|it| matches!(it, ' '..='~')).take(200).collect();
     let hint = "open the file in a spreadsheet, and save it as CSV or XLSX without a password";
@@ -171,7 +171,7 @@ struct Book<R> {
     values: Values<R>,
     /// The appearance of the chosen sheet. Without it, the stored values are read.
     look: Option<Look>,
-    /// Most bytes of repeated text in the cells of a sheet.
+    /// Maximum number of bytes of repeated text in the cells of a sheet.
     max_text: u64,
     /// The visible sheets with values, other than the chosen one.
     others: Vec<OtherSheet>,

@@ -2,13 +2,13 @@
 
 use crate::{Cell, OtherSheet, grid::Line};
 
-/// Most lines of a sheet that holds only prose.
+/// Maximum number of lines of a sheet that holds only prose.
 const MAX_PROSE_LINES: usize = 50;
 
-/// Longest line of such a sheet, in bytes.
+/// Maximum length of a line of prose, in bytes.
 const MAX_PROSE_BYTES: usize = 2048;
 
-/// Fewest words of a sentence. Most names of companies and goods are shorter.
+/// Minimum number of words of a sentence. Most names of companies and goods are shorter.
 const MIN_WORDS: usize = 7;
 
 impl OtherSheet {
@@ -35,7 +35,7 @@ impl OtherSheet {
 
     /// Ends the description. Returns `None` for a sheet without values.
     pub(super) fn finish(mut self, is_readable: bool) -> Option<OtherSheet> {
-        // A title alone may be a name.
+        // A sheet with only a title is not prose, because that line may be a company's name.
         self.prose.take_if(|lines| !is_readable || !lines.iter().any(|it| is_sentence(it)));
         (self.rows > 0 || !is_readable).then_some(self)
     }

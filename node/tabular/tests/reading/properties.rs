@@ -26,7 +26,7 @@ fn encode(text: &str, encoding: &str, has_mark: bool) -> Vec<u8> {
     }
 }
 
-/// Reads the bytes in both ways, and checks that an error is one line of text.
+/// Reads the bytes as a table and as JSON documents, and checks that any error is one line of text.
 fn survive(bytes: &[u8]) {
     for error in
         [read_with(bytes, &Options::default()).err(), json_documents(bytes).err()].iter().flatten()

@@ -14,7 +14,8 @@ fn numbers(format: Format, decimal: Option<DecimalSign>) -> Spelling {
     Spelling::new(format, DayOrder::YearFirst, None, None, decimal).unwrap()
 }
 
-/// Checks pairs of a cell and its value. A value that starts with `!` is a part of the refusal.
+/// Checks pairs of a cell and its expected value. An expected value that starts with `!` is text
+/// that the error must contain.
 #[track_caller]
 fn check<T: ToString>(read: impl Fn(&Cell) -> Result<T, Misread>, cases: &[(&str, &str)]) {
     for (written, expected) in cases {

@@ -1,5 +1,5 @@
-//! Bounds an ODS workbook. Calamine expands repeated rows and cells in memory, and silently drops
-//! those beyond a sheet.
+//! Checks the size limits of an ODS workbook before calamine reads it. Calamine expands repeated
+//! rows and cells in memory, and silently drops those beyond the maximum size of a sheet.
 
 use std::io::BufRead;
 
@@ -11,7 +11,7 @@ use quick_xml::{
 use crate::{Error, MAX_COLUMNS, MAX_ODS_CELLS, workbook::damaged};
 
 const MAX_ROWS: u64 = 1 << 20;
-/// Most bytes of text, with repeated cells expanded.
+/// Maximum number of bytes of text, with repeated cells expanded.
 const MAX_TEXT_BYTES: u64 = 64 << 20;
 /// Attributes whose text calamine keeps, or that give a cell a value.
 const VALUES: [&str; 6] = [
@@ -43,8 +43,8 @@ pub(in crate::workbook) fn check(content: impl BufRead) -> Result<(), Error> {
     reader.config_mut().expand_empty_elements = true;
     let mut buffer = Vec::new();
     let mut sheet = Sheet::default();
-    // Cells of earlier sheets, cells that calamine stores before it trims the sheets, and bytes of
-    // text.
+    // `earlier` counts the cells of earlier sheets, `stored` the cells that calamine stores before
+    // it trims the sheets, and `text` the bytes of text.
     let mut earlier = 0;
     let mut stored = 0;
     let mut text = 0_u64;

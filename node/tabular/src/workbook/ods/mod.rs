@@ -82,7 +82,7 @@ pub(super) fn look(input: impl Read + Seek, name: &str) -> Result<Look, Error> {
 struct Sheet {
     look: Look,
     styles: Styles,
-    /// Styles of the cells that name none.
+    /// The default style of each column, for cells without a style of their own.
     column_styles: Vec<Option<Style>>,
     row_style: Option<Style>,
     /// The rows and columns over which the current cell repeats.

@@ -12,11 +12,11 @@ use crate::{
 };
 
 const MAX_STYLES: usize = 200_000;
-/// Most bytes of names and formats.
+/// Maximum number of bytes of names and formats.
 const MAX_STYLE_BYTES: usize = 32 << 20;
 /// Longest chain of parent styles that is followed.
 const MAX_PARENTS: usize = 16;
-/// Most digits that a number style asks for on each side of the point.
+/// Maximum number of digits that a number style asks for on each side of the point.
 const MAX_PLACES: u32 = 100;
 
 /// A style of cells or text.
@@ -34,7 +34,8 @@ struct Number {
     /// Conditions, each with the style of the numbers that meet it.
     cases: Vec<(String, String)>,
     is_percentage: bool,
-    /// The digits before the point from the right, each with the text that follows it.
+    /// The digit placeholders before the decimal point, from right to left, each with the text that
+    /// follows it.
     places: Vec<String>,
     decimals: String,
     text: String,
@@ -101,7 +102,7 @@ impl Styles {
         Ok(())
     }
 
-    /// Returns a style with what it inherits.
+    /// Returns a style, including the properties that it inherits.
     pub(super) fn get(&mut self, name: &str, formats: &mut Formats) -> Result<Style, Error> {
         if let Some(style) = self.resolved.get(name) {
             return Ok(*style);

@@ -93,7 +93,8 @@ impl Xls {
             FORMAT => _ = self.codes.insert(record.u16()?.into(), record.text()?.0),
             // Cells name their style with 16 bits.
             XF if self.styles.len() <= u16::MAX.into() => self.styles.push(record.fields()?),
-            // One sheet beyond the limit refuses the workbook.
+            // Keep one sheet more than the limit, so that the caller detects the excess and refuses
+            // the workbook.
             BOUND_SHEET if self.sheets.len() <= MAX_SHEETS => {
                 let offset = record.u32()?;
                 let state = record.u8()?;
@@ -112,7 +113,7 @@ impl Xls {
                 self.sheets.extend((kind == 0).then_some((sheet, offset as usize)));
             }
             SST => {
-                // Some writers state wrong counts.
+                // Skip the counts, which some writers get wrong.
                 record.u64()?;
                 while record.has_more() {
                     if self.texts.len() == MAX_TEXTS {
@@ -141,7 +142,7 @@ impl Xls {
     }
 
     fn is_struck(&self, font: u32) -> bool {
-        // No font has the index 4.
+        // BIFF8 skips the font index 4.
         self.fonts.get((font - u32::from(font > 4)) as usize) == Some(&true)
     }
 

@@ -31,7 +31,8 @@ const STRING: u16 = 0x0207;
 const ROW: u16 = 0x0208;
 const RK: u16 = 0x027e;
 
-/// Most cells with values. They are held in memory, because writers save them in any order.
+/// Maximum number of cells with values. They are held in memory, because writers save them in any
+/// order.
 const MAX_CELLS: usize = 3_000_000;
 
 enum Value<'a> {
