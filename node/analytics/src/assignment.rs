@@ -14,7 +14,7 @@ use crate::{
     review::{allows_holdouts, review},
 };
 
-/// By scheme and canonical identifier: the firm of each operator that an alias concerns.
+/// The firm id of each operator that has a declared alias, by scheme and canonical identifier.
 type Aliases = BTreeMap<Scheme, BTreeMap<String, Hash>>;
 
 /// The input of a review.
@@ -30,7 +30,8 @@ pub struct Assignment {
 }
 
 impl Assignment {
-    /// Takes the results that a history has now. `tables` are those of its references.
+    /// Creates an assignment from a snapshot of the history's results. `tables` must be the tables
+    /// from which the history's references were built.
     pub fn new(
         member: &str,
         (history, tables): (&History, &PublishedTables),
@@ -127,7 +128,7 @@ impl Assignment {
     }
 }
 
-/// The encoding of shared text.
+/// The CBOR encoding of `Arc<str>`.
 pub(crate) mod text {
     use std::sync::Arc;
 

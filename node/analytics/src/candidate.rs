@@ -1,5 +1,5 @@
-//! The models that a review tests: built-in ones, which it runs, and external ones, whose scores
-//! the results have.
+//! The models that a review tests. The review runs a built-in model itself, and reads the scores of
+//! an external model from the control results.
 
 use precinto_protocol::aeo::Date;
 use serde::{Deserialize, Serialize};
@@ -9,7 +9,7 @@ use crate::{Model, ModelError, card::Card};
 /// A model that a team runs itself.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct External {
-    /// The name under which the results have the model's scores.
+    /// The name under which the model's scores are stored in control results.
     pub name: String,
     /// The day after the newest control in the model's manifest, as days since 1970. Every case
     /// with a training record begins before that day.
@@ -18,7 +18,8 @@ pub struct External {
     pub judged_from_ms: u64,
 }
 
-/// What a review needs of a registered model, besides a built-in model's file.
+/// The metadata of a registered model that a review needs. The file of a built-in model is passed
+/// separately.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Described {
     /// The card of a built-in model.
@@ -91,7 +92,8 @@ impl Candidate {
         external.or(self.card().map(after)).unwrap_or(Date(0))
     }
 
-    /// Returns the model that the card tested, and the first day of that test.
+    /// Returns the holdout model, whose evaluation is on the card, and the first day of its test
+    /// period.
     pub(crate) fn holdout(&self) -> Option<&(Box<Model>, Date)> {
         self.model()?.holdout.as_ref()
     }

@@ -40,7 +40,7 @@ pub struct Card {
     pub currency: Option<Currency>,
     /// The random controls on which the scores are calibrated, if there were enough.
     pub calibration: Option<Calibration>,
-    /// The heads for threats.
+    /// The heads that score individual threats.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub threats: Vec<ThreatCard>,
     /// Warnings for the approver.
@@ -156,7 +156,8 @@ pub struct Source {
     pub results: u64,
     /// Labelled lines.
     pub rows: u64,
-    /// Consignments with a finding. In feature version 2, results; in version 1, lines.
+    /// Number of consignments with a finding. Feature version 2 counts results instead, and version
+    /// 1 counts lines.
     pub findings: u64,
 }
 
@@ -183,18 +184,19 @@ pub struct Evaluation {
     pub findings: u64,
     /// The model first, then its baselines.
     pub methods: Vec<Performance>,
-    /// Pooled minus local; `None` without a local model.
+    /// The pooled model's metrics minus the local model's; `None` without a local model.
     pub gain: Option<Metrics>,
-    /// The model on parts of the test cases.
+    /// The model's performance on subsets of the test cases.
     pub segments: Vec<Segment>,
-    /// The model on the random controls among the test cases; `None` if the basis is `truth`.
+    /// The model's performance on the random controls among the test cases; `None` if the basis is
+    /// `truth`.
     pub random: Option<RandomControls>,
     /// The recovered duties and taxes by ranking; `None` without a head for revenue or without such
     /// amounts.
     pub money: Option<Recovered>,
 }
 
-/// The model on random controls, which resemble all declarations.
+/// The model's performance on random controls, which are representative of all declarations.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct RandomControls {
     /// Test cases.
@@ -225,11 +227,11 @@ pub struct Recovered {
 pub struct RecoveredShares {
     /// The share of the cases, in percent.
     pub percent: u8,
-    /// By the money at stake.
+    /// The share when cases are ranked by the money at stake.
     pub at_stake: Figure,
-    /// By the score for revenue.
+    /// The share when cases are ranked by the revenue score.
     pub score: Figure,
-    /// By the declared value alone.
+    /// The share when cases are ranked by the declared value alone.
     pub value: Figure,
 }
 
@@ -291,7 +293,7 @@ pub struct Estimate {
     pub high: Figure,
 }
 
-/// The model on a part of the test cases.
+/// The model's performance on a subset of the test cases.
 #[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Segment {

@@ -1,8 +1,8 @@
 //! Cases: a member's results about one consignment count as one control.
 //!
-//! A scan, the examination that follows it and a later audit are three results. A declaration at
-//! the border never sees any of them, and they show one irregularity. The case is therefore the
-//! first control, with the findings of all.
+//! For example, a scan, the examination that follows it and a later audit are three results, but
+//! they show a single irregularity. None of them is known yet when the declaration is scored at the
+//! border. A case therefore has the data of the first control and the findings of all controls.
 
 use std::{
     borrow::Cow,
@@ -22,11 +22,12 @@ use crate::{
 /// Days after which a container is taken to carry another consignment.
 const CONTAINER_DAYS: u64 = 14;
 
-/// Most results of one case. More come from a placeholder or from a fleet of containers, and stay
-/// separate.
+/// Maximum number of results in one case. Larger groups are caused by a placeholder identifier or a
+/// fleet of containers, so their results stay separate.
 const MAX_RESULTS: usize = 20;
 
-/// Most results among which an identifier is looked up. One that occurs more often links nothing.
+/// Maximum number of results that may share an identifier. A more frequent identifier links no
+/// results.
 const MAX_USES: usize = 200;
 
 /// An identifier of a consignment, within one member's results.
@@ -48,7 +49,8 @@ impl Identifier {
             is_number.then(|| Identifier { scheme, key: key((member, scheme.name(), value)) })
         };
         let mut all: Vec<_> = entries(&document["identifiers"]).filter_map(read).collect();
-        // A container's links cost the most to check, and another identifier may end the search.
+        // Containers go last: their links are the most expensive to check, and another identifier
+        // may end the search first.
         all.sort_by_key(|it| it.scheme == ConsignmentScheme::Container);
         all
     }
@@ -61,8 +63,8 @@ pub(crate) struct Results {
     by_identifier: BTreeMap<(Key, Fingerprint), Day>,
 }
 
-/// The day of a control (UTC), which spares unpacking the many results about other journeys of a
-/// container.
+/// The day of a control (UTC). The index stores it so that results about a container's other
+/// journeys can be skipped without unpacking them.
 type Day = u16;
 
 fn day(result: &ControlResult) -> Day {
@@ -75,10 +77,10 @@ type Records = Vec<Fingerprint>;
 /// A search for cases.
 #[derive(Default)]
 struct Search {
-    /// The record that counts as absent.
+    /// A record that the search treats as absent.
     without: Option<Fingerprint>,
-    /// Records that are known to be linked with more than [`MAX_RESULTS`]. A link to one of them
-    /// ends a search.
+    /// Records that are known to be linked with more than [`MAX_RESULTS`] results. The search stops
+    /// when it reaches such a record.
     crowded: BTreeSet<Fingerprint>,
 }
 
@@ -91,7 +93,7 @@ impl Results {
         self.by_record.values()
     }
 
-    /// Adds the result of a record that has none, and returns it.
+    /// Stores the result of a new record, and returns it unpacked.
     pub(crate) fn insert(&mut self, record: Fingerprint, packed: PackedResult) -> ControlResult {
         let result = packed.unpack();
         self.by_identifier
@@ -124,8 +126,8 @@ impl Results {
         })
     }
 
-    /// Returns the cases to uncount (-1) and then to count (1) as a record comes, or with the
-    /// `sign` -1 as it goes.
+    /// Returns the changes to the counts when a record is added (`sign` 1) or removed (`sign` -1):
+    /// first the cases to subtract (-1), then the cases to add (1).
     pub(crate) fn changes<'a>(
         &self,
         record: Fingerprint,
@@ -147,7 +149,8 @@ impl Results {
         let mut near = BTreeSet::new();
         for identifier in identifiers(result) {
             let others = self.uses(identifier.key, Some(record));
-            // With this record, the identifier becomes too frequent for all others.
+            // This record takes the identifier over `MAX_USES`, which unlinks all its other
+            // records.
             let is_last = others.len() == MAX_USES;
             let is_near = |it: &_| is_last || self.links(*identifier, result, *it);
             near.extend(others.into_iter().filter(is_near).map(|it| it.0));
@@ -172,7 +175,8 @@ impl Results {
             .map(|cases| cases.map(|it| self.joined(it).1).collect())
     }
 
-    /// Returns the records with an identifier; none if they are too many.
+    /// Returns the records that have an identifier, or an empty list if there are more than
+    /// [`MAX_USES`].
     fn uses(&self, key: Key, without: Option<Fingerprint>) -> Vec<(Fingerprint, Day)> {
         let all = self.by_identifier.range((key, Fingerprint(0))..=(key, Fingerprint(u64::MAX)));
         let all = all.map(|((_, record), day)| (*record, *day)).filter(|it| Some(it.0) != without);
@@ -229,8 +233,10 @@ impl Results {
         case
     }
 
-    /// Only a finding leads to further controls, so their kinds and details would give the outcome
-    /// away.
+    /// Merges results into one case, and returns the case with the record of its first control.
+    ///
+    /// Later controls contribute only their findings. They take place only after a finding, so
+    /// their kinds and details would leak the outcome.
     fn joined(&self, records: &[Fingerprint]) -> (Fingerprint, ControlResult) {
         let mut results: Vec<_> = records.iter().map(|it| (*it, self.unpacked(*it))).collect();
         results.sort_by_key(|(_, it)| (it.controlled_ms, it.known_ms, it.seed));
@@ -261,7 +267,7 @@ impl Results {
     }
 }
 
-/// Returns the cases of results in the order of their first controls' indices, each with that
+/// Groups results into cases. Returns each case with the index of its first control, sorted by that
 /// index.
 pub(crate) fn cases<'a>(
     results: impl Iterator<Item = &'a PackedResult>,
@@ -279,8 +285,8 @@ fn identifiers(result: &ControlResult) -> &[Identifier] {
     if result.label().is_some() { &result.identifiers } else { &[] }
 }
 
-/// Whether two results about one container are about one consignment. A container is used again,
-/// and may hold several.
+/// Whether two results about the same container concern the same consignment. Containers are
+/// reused, and one container may hold several consignments.
 fn is_one_journey(a: &ControlResult, b: &ControlResult) -> bool {
     let is_in_both = |own: &Identifier| {
         own.scheme != ConsignmentScheme::Container
@@ -289,6 +295,7 @@ fn is_one_journey(a: &ControlResult, b: &ControlResult) -> bool {
     a.controlled_ms.abs_diff(b.controlled_ms) <= CONTAINER_DAYS * DAY_MS
         && a.consignment.direction == b.consignment.direction
         && !a.consignment.has_other_importer(&b.consignment)
-        // Where both have an MRN, for example, that decides.
+        // If both results have a more specific identifier, such as an MRN, only that identifier can
+        // link them.
         && !a.identifiers.iter().any(is_in_both)
 }

@@ -54,13 +54,14 @@ pub struct Consignment {
 /// An operator in one role.
 #[derive(Clone, Debug, Encode, Decode)]
 struct Operator {
-    /// The canonical identifier of the firm. Aliases come and go, so they are looked up when the
+    /// The canonical identifier of the firm. Aliases can change, so they are resolved only when the
     /// operator is counted.
     #[cbor(n(0), with = "crate::assignment::text")]
     firm: Arc<str>,
     #[n(1)]
     scheme: Scheme,
-    /// The normalized identifier that the document has, unless it is the canonical one.
+    /// The key of the normalized identifier in the document; `None` if it equals the canonical
+    /// identifier.
     #[n(2)]
     written: Option<Key>,
 }
@@ -98,15 +99,16 @@ impl Consignment {
         Consignment::read(declaration, member, declaration["accepted"].as_str(), 0)
     }
 
-    /// Reads a declaration or a control result of the RFC 3339 `time`, or else of the day before
-    /// `latest_ms`. A document without lines gets one empty line.
+    /// Reads a declaration or a control result whose RFC 3339 timestamp is `time`. Without a
+    /// timestamp, its day starts 24 hours before `latest_ms`. A document without lines gets one
+    /// empty line.
     pub(crate) fn read(
         document: &Value,
         member: &str,
         time: Option<&str>,
         latest_ms: u64,
     ) -> Consignment {
-        // Each administration numbers its own offices; a place is the same for all.
+        // Office codes are specific to an administration, while place codes are global.
         let office = document["office"].as_str().map(|office| (member, office));
         let office = office.or(document["place"].as_str().map(|place| ("", place)));
         let mut lines: Vec<Line> = entries(&document["lines"]).map(Line::read).collect();
@@ -156,7 +158,8 @@ impl Consignment {
         }
     }
 
-    /// Returns a key for each operator's identifier, whatever other identifiers the firm has.
+    /// Returns the keys of the operators' identifiers as written, without linking the identifiers
+    /// of one firm.
     pub(crate) fn written_operators(&self) -> Operators {
         self.keyed(|it| it.written.unwrap_or_else(|| key((it.scheme.name(), &*it.firm))))
     }
@@ -169,7 +172,8 @@ impl Consignment {
         }
     }
 
-    /// Returns how fully a line states a field, in thirds. Only an HS code can be partial.
+    /// Returns the completeness of a line's field, from 0 (absent) to 3 (complete). Only an HS code
+    /// can be partial.
     pub(crate) fn states(&self, line: &Line, field: Field) -> u8 {
         let is_stated = match field {
             Field::Hs => return line.hs.map_or(0, |hs| hs.digits() / 2),

@@ -25,8 +25,8 @@ const HALF_LIFE_DAYS: f64 = 30.0;
 /// The day with the weight 1, in 2060. An `f64` holds the weights of 80 years before and after it.
 const EPOCH: Date = Date(32_872);
 
-/// Largest share of the value that counts as recovered, so that one wrong amount does not rule all
-/// others.
+/// Cap on the recovered amount as a multiple of the value, so that one wrong amount cannot dominate
+/// the mean.
 const MAX_RECOVERED: f64 = 10.0;
 
 /// Statistics of a set of labelled control results.
@@ -37,15 +37,16 @@ pub(crate) struct Counts {
     /// A member keeps its index after its last result is removed.
     pub(crate) members: Vec<Member>,
     pub(crate) groups: HashMap<Key, Tally>,
-    /// By [`compared`] direction and kind of group: all results that have the fields for the group.
+    /// The tally of all results that have a group's fields, by [`compared`] direction and kind of
+    /// group.
     pub(crate) totals: BTreeMap<Option<Key>, [Tally; GROUPS]>,
     pub(crate) medians: Medians,
     /// For the group of a declared HS subheading, the codes that controls found instead.
     pub(crate) found_codes: HashMap<Key, BTreeMap<Hs, i64>>,
-    /// By [`recovering`] goods: the findings that recovered an amount, and the sum of its shares of
-    /// their value.
+    /// The number of findings that recovered an amount, and the sum of their ratios of recovered
+    /// amount to value. The key is a [`recovering`].
     pub(crate) recovered: HashMap<Key, (i64, f64)>,
-    /// Results by the start of their day.
+    /// The number of results of each day, by the start of the day.
     days_ms: BTreeMap<u64, i64>,
 }
 
@@ -74,7 +75,8 @@ pub(crate) struct Findings {
     pub(crate) by_type: Vec<(Arc<str>, Heads, i64)>,
 }
 
-/// A sum of results. Of a result with several lines, a group has the share of its own lines.
+/// A sum of results. A result with several lines contributes the share of its lines that belong to
+/// the group.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Sum {
     pub(crate) results: i64,
@@ -84,7 +86,7 @@ pub(crate) struct Sum {
     pub(crate) recent_shares: f64,
 }
 
-/// The part that one result has in one group.
+/// The contribution of one result to one group.
 #[derive(Default)]
 struct Part {
     /// Indices of the lines, sorted.
@@ -98,13 +100,14 @@ pub(crate) fn weight(day_ms: u64) -> f64 {
     (days / HALF_LIFE_DAYS).clamp(-980.0, 980.0).exp2()
 }
 
-/// Returns the direction with which a kind of group is compared. A direction itself is compared
-/// with all results.
+/// Returns the direction whose results are the baseline for a kind of group. For
+/// [`Group::Direction`] it is `None`: the baseline is all results.
 pub(crate) fn compared(of: &Consignment, group: usize) -> Option<Key> {
     of.direction.filter(|_| group != Group::Direction as usize)
 }
 
-/// Returns the groups in which the masses, and the values per kilogram in a currency, are compared.
+/// Returns the key of a subheading's median: the median mass if `currency` is `None`, and otherwise
+/// the median value per kilogram.
 pub(crate) fn peers(hs6: Key, currency: Option<Currency>) -> Key {
     key((hs6, currency))
 }
@@ -129,7 +132,8 @@ impl Counts {
         self.members.iter().position(|it| *it.id == *id)
     }
 
-    /// Adds a result, or with the `sign` -1 removes one that was added with the same references.
+    /// Adds a result (`sign` 1) or removes it (`sign` -1). A removal must use the same references
+    /// as the addition.
     pub(crate) fn count(&mut self, result: &ControlResult, references: &References, sign: i64) {
         let Some(found) = result.label() else { return };
         let consignment = &result.consignment;
@@ -144,8 +148,8 @@ impl Counts {
         let shares = found.then(|| std::array::from_fn::<_, HEADS, _>(|head| result.shares(head)));
         let revenue = shares.as_ref().map_or(&[][..], |it| &it[Threat::Revenue.head()]);
         let mut recovering_goods = BTreeSet::from([None]);
-        // `None` is the total of a kind of group. It has each line once, however many successors
-        // its code has.
+        // The key `None` holds the total for a kind of group. The total counts each line once, even
+        // if the line's HS code has several successors.
         let mut parts: BTreeMap<(usize, Option<Key>), Part> = BTreeMap::new();
         let operators = consignment.operators(self.version, references);
         for (at, line) in consignment.lines.iter().enumerate() {
@@ -158,7 +162,8 @@ impl Counts {
                 let keys = keys((consignment, operators), line, code, consignment.direction);
                 if let Some(hs6) = keys[Group::Hs6 as usize] {
                     self.count_amounts((consignment, line), hs6, references, sign);
-                    // A code of an earlier edition is no hint for a declaration of a later one.
+                    // A code found under an earlier HS edition must not be suggested for a
+                    // declaration under a later edition.
                     if let Some(found) = line.found_hs.filter(|_| generation == 0) {
                         self.count_found_code(hs6, found, sign);
                     }
@@ -206,7 +211,8 @@ impl Counts {
         }
     }
 
-    /// Counts a line's mass, and its value in its own currency and in that of the exchange rates.
+    /// Adds a line's mass and value to the medians. The value counts both in its own currency and
+    /// in the base currency of the exchange rates.
     fn count_amounts(
         &mut self,
         (consignment, line): (&Consignment, &Line),
@@ -233,8 +239,7 @@ impl Counts {
     }
 }
 
-/// Returns the recovered amount as a share of the value of the lines that have a share in the
-/// finding.
+/// Returns the recovered amount divided by the value of the lines that the finding concerns.
 fn recovered_share(result: &ControlResult, shares: &[f64], references: &References) -> Option<f64> {
     let recovered = result.recovered?;
     let consignment = &result.consignment;
@@ -298,8 +303,8 @@ impl Sum {
     fn count(&mut self, share: f64, weight: f64, sign: i64) {
         self.results += sign;
         let sign = sign as f64;
-        // Rounding leaves a trace of removed results, which must not outlast the last one or turn a
-        // sum negative.
+        // Removing a result leaves a rounding error. Reset the sum when no result is left, and
+        // never let it become negative.
         let added = |sum: f64, more: f64| {
             if self.results == 0 { 0.0 } else { (sum + sign * more).max(0.0) }
         };

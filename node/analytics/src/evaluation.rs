@@ -1,7 +1,7 @@
-//! Evaluation in time: each test case is scored with the results that were known before its day.
+//! Time-based evaluation: each test case is scored with the results that were known before its day.
 //!
-//! Training tests a model of the earlier results on the member's last quarter. `review.rs` tests
-//! registered models later.
+//! During training, a model is fitted to the earlier results and tested on the last quarter of the
+//! member's own results. `review.rs` tests registered models later.
 
 use std::{
     cmp::Reverse,
@@ -32,9 +32,9 @@ use crate::{
 
 /// AUC of the lookup above which labels are suspected of leaking.
 const LEAK_AUC: f64 = 0.9;
-/// Test findings below which the metrics say little.
+/// The metrics are unreliable if the test cases have fewer findings than this.
 pub(crate) const FEW_TEST_FINDINGS: u64 = 30;
-/// Origins that the card lists: those with the most cases.
+/// Maximum number of origins on the card, which lists the origins with the most cases.
 const MAX_ORIGINS: usize = 15;
 
 /// Declarations of a synthetic sample, each with the type of its irregularity if it has one.
@@ -52,7 +52,7 @@ pub(crate) struct Case<'a> {
     pub(crate) result: Option<&'a ControlResult>,
 }
 
-/// What a model makes of a test case.
+/// A model's output for one test case.
 #[derive(Default)]
 pub(crate) struct Ranked {
     /// For each head of the model, the highest score among the lines.
@@ -69,15 +69,17 @@ pub(crate) struct Test<'a> {
     pub(crate) references: &'a Arc<References>,
     pub(crate) from: Date,
     pub(crate) cases: Vec<Case<'a>>,
-    /// Of the cases before the test.
+    /// The lookup baseline, built from the cases before the test period.
     pub(crate) lookup: Lookup,
 }
 
 impl TrainingSet {
     /// Evaluates `holdout`, which was fitted to [`Part::BeforeTest`], against its baselines, and
-    /// stores it in `model` with the profile of the test period. The test cases are the member's
-    /// own ones of that period, or else the declarations of `truth`. `None` without `holdout`, or
-    /// unless the test cases have both outcomes.
+    /// stores it in `model` with the profile of the test period.
+    ///
+    /// The test cases are the declarations of `truth` if it is given, and otherwise the member's
+    /// own cases of that period. Returns `None` if there is no `holdout`, or if all test cases have
+    /// the same outcome.
     pub(crate) fn test(
         &self,
         model: &mut Model,
@@ -97,7 +99,7 @@ impl TrainingSet {
                 .collect(),
         };
         cases.retain(|case| case.consignment.day_ms >= from_ms);
-        // As in a review, so that the same cases have the same intervals.
+        // Use the same order as a review, so that the same cases give the same bootstrap intervals.
         cases.sort_by_key(|it| (it.consignment.day, it.result.map(|it| it.seed)));
         let earlier = self.cases().map(|it| it.1).filter(|it| !self.is_holdout(it));
         let lookup = Lookup::new(earlier, &cases);
@@ -119,7 +121,8 @@ impl TrainingSet {
         Ok(evaluations)
     }
 
-    /// Trains the model that the member would have had without its partners, if it could have one.
+    /// Trains a model on the member's own results only. Returns `None` if they are not enough for
+    /// training.
     fn local_model(
         &self,
         own: Vec<Input>,
@@ -186,8 +189,8 @@ impl Test<'_> {
         Some((evaluation, model.threats.iter().filter_map(|it| of_threat(it.0)).collect()))
     }
 
-    /// Returns what each model makes of each case, with those of `results` that were known before
-    /// the case's day.
+    /// Returns each model's prediction for each case. A prediction uses only the `results` that
+    /// were known before the case's day.
     pub(crate) fn rank<'r>(
         &self,
         models: &[&Model],
@@ -213,7 +216,7 @@ impl Test<'_> {
         by_model
     }
 
-    /// Describes the cases that resemble all declarations, or all cases if those are too few.
+    /// Builds the profile from the unbiased cases, or from all cases if too few are unbiased.
     fn profile(&self, ranked: &[Ranked]) -> Option<Profile> {
         let is_unbiased = |case: &Case<'_>| case.result.is_none() || case.is_random();
         let has_enough = self.cases.iter().filter(|it| is_unbiased(it)).count() >= MIN_CASES;
@@ -271,7 +274,8 @@ impl Ranked {
 }
 
 impl<'a> Case<'a> {
-    /// `presence` is that of all cases of the result's member.
+    /// Creates a test case from a control result. `presence` must cover all cases of the result's
+    /// member.
     pub(crate) fn controlled(result: &'a ControlResult, presence: &Presence) -> Case<'a> {
         let labels = std::array::from_fn(|head| result.has_finding(head));
         Case { consignment: presence.shown(result, 0.0), labels, result: Some(result) }

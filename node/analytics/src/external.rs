@@ -23,20 +23,20 @@ pub struct ExternalCard {
     pub manifest: File,
     /// Root of the manifest's tree.
     pub manifest_root: String,
-    /// The training data, and the team's own figures.
+    /// The training data, and the metrics that the team reports.
     pub external: Origin,
     /// Warnings for the approver.
     pub warnings: Vec<Warning>,
 }
 
-/// The training data of an external model, and the team's own figures.
+/// The training data of an external model, and the metrics that its team reports.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Origin {
     /// Type of the training records: `control-result` or `reference-data`.
     pub record_type: String,
     /// The manifest's records by owner.
     pub sources: Vec<Owned>,
-    /// The team's figures, which nobody has verified.
+    /// The metrics that the team reports. They are not verified.
     pub metrics: Vec<Metric>,
 }
 
@@ -49,12 +49,12 @@ pub struct Owned {
     pub records: u64,
 }
 
-/// A figure that the team states.
+/// A metric that the team reports.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Metric {
-    /// What was measured.
+    /// Name of the metric.
     pub name: String,
-    /// The result.
+    /// Value of the metric.
     pub value: String,
 }
 

@@ -82,8 +82,8 @@ impl Group {
         }
     }
 
-    /// Returns the wider group whose rate stands in if a line lacks a field, so that omitting the
-    /// origin or the last digits does not hide risky goods.
+    /// Returns the wider group whose rate is used if a line lacks a field of this group. Omitting
+    /// the origin or the last HS digits therefore does not hide risky goods.
     pub(crate) fn wider(self) -> Option<Group> {
         match self {
             Group::Hs6Origin => Some(Group::Hs6),
@@ -100,9 +100,9 @@ impl Group {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Scope {
     All,
-    /// Those of the consignment's own member.
+    /// Only the results of the consignment's own member.
     Own,
-    /// All, with weights that halve as the results age.
+    /// All results, weighted by exponential decay with their age.
     Recent,
 }
 
@@ -127,8 +127,8 @@ pub struct Feature {
 }
 
 impl Feature {
-    /// Returns the features of a version, which are the first of [`FEATURES`]; `None` for an
-    /// unknown version.
+    /// Returns the features of a version, which are a prefix of [`FEATURES`]; `None` for an unknown
+    /// version.
     pub fn of_version(version: u64) -> Option<&'static [Feature]> {
         match version {
             1 => Some(&FEATURES[..20]),

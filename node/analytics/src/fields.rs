@@ -3,11 +3,11 @@
 
 use crate::{Consignment, ControlResult, metrics::split_mix, threat::OVERALL};
 
-/// Difference between the shares of findings and of clean results that state a field, from which
-/// the field is ignored.
+/// A field is ignored if its fill rates in findings and in clean results differ by at least this
+/// much.
 const WIDE_DIFFERENCE: f64 = 0.25;
 
-/// Standard errors by which the two shares must differ as well.
+/// The difference between the fill rates must also be at least this many standard errors.
 const SIGNIFICANT: f64 = 4.0;
 
 /// A field that a declaration or a control result may lack.
@@ -76,11 +76,13 @@ impl Fields {
     }
 }
 
-/// How often one member's clean results, and its findings, state each field.
+/// Counts how often each field is filled in, separately for one member's clean results and
+/// findings.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Presence {
     results: [i64; 2],
-    /// In thirds, as [`Consignment::states`](crate::Consignment::states) counts them.
+    /// The sum of [`Consignment::states`](crate::Consignment::states), by field and outcome. A
+    /// complete field counts 3.
     stated: [[i64; 2]; Field::ALL.len()],
 }
 
@@ -110,7 +112,7 @@ impl Presence {
         (error > 0.0 && error.is_finite()).then(|| (shares, (shares[0] - shares[1]).abs() / error))
     }
 
-    /// Returns the fields whose presence gives the outcome away.
+    /// Returns the fields whose presence leaks the outcome.
     pub(crate) fn telling(&self) -> Fields {
         Fields::which(|field| {
             self.shares(field).is_some_and(|([clean, found], errors)| {
@@ -119,8 +121,8 @@ impl Presence {
         })
     }
 
-    /// Returns a result's consignment without the fields whose presence would hint at the outcome,
-    /// and with each field hidden in the share `blanked` of the results. An HS code is hidden by
+    /// Returns a result's consignment without the fields whose presence would leak the outcome. In
+    /// addition, each field is hidden with the probability `blanked`. An HS code is hidden by
     /// cutting it to its heading.
     pub(crate) fn shown(&self, result: &ControlResult, blanked: f64) -> Consignment {
         let found = result.has_finding(OVERALL);

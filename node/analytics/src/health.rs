@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use crate::{Fingerprint, History, card::Warning, trained::named};
 
-/// Share of the training records that may be gone before a model has a warning.
+/// A model gets a warning when this share of its training records is no longer available.
 const MANY_UNCOVERED: f64 = 0.05;
 
 /// The records of a training manifest, by owner.
@@ -20,7 +20,7 @@ pub struct TrainedOn(BTreeMap<String, Vec<Fingerprint>>);
 pub struct Health {
     /// Records that the model was trained on.
     pub records: u64,
-    /// Those that are withdrawn, erased, or no longer covered by an agreement.
+    /// Training records that are withdrawn, erased, or no longer covered by an agreement.
     pub uncovered: u64,
     /// Members whose results are in the rates, but were not in the training data.
     pub new_members: Vec<String>,

@@ -32,10 +32,10 @@ pub struct History {
     /// Results with a label.
     labelled: u64,
     pub(crate) references: Arc<References>,
-    /// Of the cases, by the newest feature version.
+    /// The counts of the cases, under the newest feature version.
     pub(crate) counts: Counts,
     hit_rates: HitRates,
-    /// Of the single results; computed when a model of feature version 2 first scores.
+    /// The counts of individual results, computed when a model of feature version 2 first scores.
     version2: OnceLock<Counts>,
     /// Computed when a model of feature version 1 first scores.
     version1: OnceLock<version1::Counts>,
@@ -103,9 +103,9 @@ impl History {
         &self.references
     }
 
-    /// Counts all results again, by other tables or aliases.
+    /// Replaces the tables and aliases, and recounts all results.
     pub fn set_references(&mut self, references: Arc<References>) {
-        // The old counts go first, so that the memory never holds both.
+        // Drop the old counts first, so that old and new counts are never in memory together.
         self.counts = Counts::default();
         self.version2 = OnceLock::new();
         self.references = references;
@@ -114,7 +114,7 @@ impl History {
         }
     }
 
-    /// Returns the counts of a feature version from 2 on.
+    /// Returns the counts for a feature version, which must be 2 or later.
     pub(crate) fn counts(&self, version: Version) -> &Counts {
         let of_results = || {
             let mut counts = Counts::new(version);
@@ -124,7 +124,8 @@ impl History {
         if version.0 == 2 { self.version2.get_or_init(of_results) } else { &self.counts }
     }
 
-    /// Returns the currency of most values of a member's results, or else of all results.
+    /// Returns the most frequent currency in the member's results, or in all results if the member
+    /// has no values.
     pub(crate) fn usual_currency(&self, member: &str) -> Option<Currency> {
         Currency::most_used(self.counts.members.iter().flat_map(|it| {
             it.currencies.iter().map(|(currency, count)| (*it.id == *member, *currency, *count))
@@ -139,16 +140,17 @@ impl History {
         })
     }
 
-    /// Adds `results` in time order, and returns what `see` makes of each day's cases with the
-    /// results that were known before that day. `see` gets the indices of the cases, and returns a
-    /// value for each.
+    /// Adds `results` in time order, and calls `see` once for each day that has cases.
+    ///
+    /// `see` receives the history as it was before that day and the indices of the day's cases, and
+    /// returns one value for each case. The values are returned in the order of `cases`.
     pub fn replay<'a, T>(
         mut self,
         results: impl Iterator<Item = (Fingerprint, &'a PackedResult)>,
         cases: &[&Consignment],
         mut see: impl FnMut(&History, &[usize]) -> Vec<T>,
     ) -> Vec<T> {
-        // The seed fixes the order of the floating-point sums, whatever the records' ids.
+        // Sorting by the seed makes the order of the floating-point sums independent of record ids.
         let place = |it: ControlResult| (it.known_ms, it.consignment.day_ms, it.seed);
         let mut results = Vec::from_iter(results.map(|it| (place(it.1.unpack()), it)));
         results.sort_by_key(|it| it.0);

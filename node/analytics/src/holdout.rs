@@ -3,12 +3,13 @@
 
 use crate::{History, Input, Model, ModelError, Row, TrainingSet, threat::OVERALL};
 
-/// Correlation of the two models' log-odds below which they are not two fits of one method.
+/// Minimum correlation between the log-odds of a model and its holdout model. A lower value means
+/// that they were not trained by the same method.
 const MIN_CORRELATION: f64 = 0.4;
 
 impl TrainingSet {
-    /// Checks that `holdout` can be `model` without the test period, and returns the correlation of
-    /// their log-odds.
+    /// Checks that `holdout` is plausibly the same model as `model`, trained without the test
+    /// period. Returns the correlation of their log-odds.
     ///
     /// # Errors
     /// If the two are the same, if `holdout` was trained on all rows, or if their scores disagree.

@@ -4,7 +4,8 @@ use serde_json::Value;
 
 use crate::ModelError;
 
-/// The keys of each object, by its JSON pointer. `*` stands for every tree. Attributes are free.
+/// The allowed keys of each object, by its JSON pointer. `*` matches every tree. The keys under
+/// `attributes` are not checked.
 const KNOWN: [(&str, &str); 9] = [
     ("", "learner version threats holdout"),
     (

@@ -1,4 +1,5 @@
-//! The label policy: what a control result says about each of its lines, and from when.
+//! The label policy: derives each line's label from a control result, and the time from which the
+//! label was known.
 
 use std::{collections::HashMap, sync::Arc};
 
@@ -22,12 +23,13 @@ const SATISFACTORY: &str = "A1";
 /// Result code of any other check that found nothing, and of a dismissal.
 const CONSIDERED_SATISFACTORY: &str = "A2";
 
-/// Days between a control and its entry beyond which the entry may be the import of a history.
+/// A result that is entered more than this many days after its control is late, and may belong to
+/// an imported history.
 pub(crate) const LATE_DAYS: u64 = 30;
 
-/// The late entries of one day are an import from this number on, if they are also
-/// [`IMPORTED_SHARE`] of the member's results and their controls span [`IMPORTED_DAYS`]. A
-/// laboratory's monthly batch spans fewer.
+/// Minimum number of late entries on one day that count as an import. They must also make up
+/// [`IMPORTED_SHARE`] of the member's results, and their controls must span [`IMPORTED_DAYS`],
+/// which is longer than a laboratory's monthly batch.
 const IMPORTED_RESULTS: usize = 20;
 const IMPORTED_SHARE: f64 = 0.05;
 const IMPORTED_DAYS: u64 = 45;
@@ -41,7 +43,8 @@ pub struct ControlResult {
     pub(crate) consignment: Consignment,
     #[n(2)]
     pub(crate) identifiers: Vec<Identifier>,
-    /// Unix time in milliseconds; that of the entry if it is withheld.
+    /// The time of the control, Unix time in milliseconds. If it is withheld, the time of entry is
+    /// used.
     #[n(3)]
     pub(crate) controlled_ms: u64,
     /// The time from which the result was known, Unix time in milliseconds.
@@ -124,7 +127,7 @@ pub(crate) enum Selection {
     Random,
     #[n(1)]
     Campaign,
-    /// The model of this name.
+    /// Selected by the model with this name.
     #[n(2)]
     Model(#[n(0)] String),
     #[n(3)]
@@ -240,11 +243,11 @@ impl ControlResult {
     }
 }
 
-/// Lets the results of an imported history count as known from their controls. Every other time of
-/// entry holds.
+/// Backdates the results of an imported history, so that each counts as known from the time of its
+/// control. Other results keep their time of entry.
 ///
-/// One result cannot show whether it was imported or came late from a laboratory, so `results` are
-/// all that the member may use.
+/// A single result does not show whether it was imported or came late from a laboratory, so
+/// `results` must include every result that the member may use.
 pub fn date_imported<'a>(results: impl Iterator<Item = &'a mut PackedResult>) {
     let mut all: HashMap<Arc<str>, usize> = HashMap::new();
     let mut late: HashMap<_, Vec<(u64, &mut PackedResult)>> = HashMap::new();

@@ -12,7 +12,7 @@ const STEPS: f32 = 32.0;
 pub(crate) struct Medians(HashMap<Key, (i64, BTreeMap<i16, i64>)>);
 
 impl Medians {
-    /// Adds an amount, or with the `sign` -1 removes it.
+    /// Adds an amount (`sign` 1) or removes it (`sign` -1).
     pub(crate) fn count(&mut self, group: Key, log: f32, sign: i64) {
         let (amounts, histogram) = self.0.entry(group).or_default();
         *amounts += sign;
@@ -38,7 +38,7 @@ impl Medians {
     }
 }
 
-/// Changes a count, and leaves no entry of zero behind.
+/// Adds `by` to a count, and removes the entry if the count reaches zero.
 pub(crate) fn change<K: Ord + Clone>(counts: &mut BTreeMap<K, i64>, key: K, by: i64) {
     let count = counts.entry(key.clone()).or_default();
     *count += by;

@@ -13,7 +13,8 @@ const RESAMPLES: usize = 200;
 /// The AUC, then precision and recall at each budget.
 type Values = [f64; 1 + 2 * BUDGETS.len()];
 
-/// Cases in descending order of score. Ties are broken at random, in expectation.
+/// Cases in descending order of score. For tied scores, a metric is its expected value over random
+/// orders.
 pub(crate) struct Ranking {
     /// Index and label of each case.
     cases: Vec<(usize, bool)>,
@@ -33,7 +34,7 @@ impl Ranking {
         Ranking { cases: cases.into_iter().map(|(at, (_, label))| (at, label)).collect(), ties }
     }
 
-    /// Returns the curve of the cases as they are.
+    /// Returns the curve of the cases, without resampling.
     pub(crate) fn curve(&self) -> Curve {
         self.weighted(|_| 1)
     }
@@ -89,8 +90,8 @@ impl Curve {
     }
 }
 
-/// Returns the metrics of a ranking, or with `minus` their paired differences to those of another
-/// ranking of the same cases. `None` unless both classes occur.
+/// Returns the metrics of a ranking. If `minus` is another ranking of the same cases, returns the
+/// paired differences between their metrics instead. `None` unless both classes occur.
 pub(crate) fn estimate(ranking: &Ranking, minus: Option<&Ranking>) -> Option<Metrics> {
     let values = |weights: &[u32]| -> Option<Values> {
         let of = |ranking: &Ranking| ranking.weighted(|at| weights[at]).values();
@@ -102,7 +103,8 @@ pub(crate) fn estimate(ranking: &Ranking, minus: Option<&Ranking>) -> Option<Met
     let observed = values(&vec![1; count])?;
     let mut state = 0;
     let mut resamples = Vec::new();
-    // A resample of one class is drawn again; at least half of all resamples have both.
+    // A resample that contains only one class is drawn again. At least half of all resamples
+    // contain both classes.
     while resamples.len() < RESAMPLES {
         let mut weights = vec![0; count];
         for _ in 0..count {

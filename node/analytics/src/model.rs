@@ -10,14 +10,14 @@ use crate::{
     profile::Profile, threat::OVERALL, xgboost,
 };
 
-/// Most trees of a head.
+/// Maximum number of trees of a head.
 pub const MAX_TREES: usize = 2_000;
 /// Greatest depth of a tree.
 pub const MAX_DEPTH: usize = 10;
 /// Largest model file, in bytes.
 pub const MAX_MODEL_BYTES: usize = 32 * 1024 * 1024;
 
-/// Share of a head's gain from which the model relies on a feature.
+/// A model relies on a feature if the feature has at least this share of a head's gain.
 const RELIED_ON: f64 = 0.01;
 
 /// Training parameters.
@@ -57,10 +57,10 @@ pub struct Model {
     pub(crate) threats: Vec<(Threat, Head)>,
     /// The optional fields on which some head relies.
     pub(crate) fields: Fields,
-    /// The input and the scores of the test period.
+    /// The distributions of inputs and scores in the test period.
     pub(crate) profile: Option<Profile>,
-    /// The model that the card tested, and the first day of that test. It has only the overall
-    /// head.
+    /// The holdout model, whose evaluation is on the card, and the first day of its test period. It
+    /// has only the overall head.
     pub(crate) holdout: Option<(Box<Model>, Date)>,
 }
 
@@ -114,11 +114,11 @@ impl Model {
         Model::new(crate::FEATURE_VERSION, None, Head(GradientBooster::default()), Vec::new())
     }
 
-    /// Refuses a file of other software with a key that this release does not know, because the key
-    /// may change the scores.
+    /// Checks that a file written by other software has only keys that this release knows. An
+    /// unknown key might change the scores.
     ///
     /// # Errors
-    /// With the first such key.
+    /// If a key is unknown. The error names the first such key.
     pub fn check_keys(file: &[u8]) -> Result<(), ModelError> {
         crate::keys::check(file)
     }
@@ -140,8 +140,8 @@ impl Model {
         }
     }
 
-    /// Whether the file states no feature version, so that the model has the first version with its
-    /// columns.
+    /// Whether the file states no feature version. The earliest version with the model's columns is
+    /// then assumed.
     pub fn is_version_assumed(&self) -> bool {
         self.is_version_assumed
     }

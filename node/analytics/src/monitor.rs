@@ -22,7 +22,7 @@ pub struct HitRate {
     pub unlabelled: u64,
 }
 
-/// The hit rates of all members, which a [`History`](crate::History) counts from its cases.
+/// The hit rates of all members, which a [`History`](crate::History) computes from its cases.
 #[derive(Default)]
 pub(crate) struct HitRates(BTreeMap<Key, HitRate>);
 
@@ -30,7 +30,7 @@ pub(crate) struct HitRates(BTreeMap<Key, HitRate>);
 type Key = (Arc<str>, u32, u32, Option<String>);
 
 impl HitRates {
-    /// Counts a case, or with `by` -1 takes it out.
+    /// Adds a case (`by` 1) or removes it (`by` -1).
     pub(crate) fn count(&mut self, case: &ControlResult, by: i64) {
         let model = match &case.selection {
             Selection::Model(name) => Some(name.clone()),

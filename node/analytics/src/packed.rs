@@ -1,4 +1,4 @@
-//! Control results in the form in which millions of them stay in memory.
+//! A compact encoding of control results, so that millions of them fit in memory.
 
 use std::sync::Arc;
 
@@ -6,8 +6,8 @@ use minicbor::{Decoder, decode};
 
 use crate::ControlResult;
 
-/// A [`ControlResult`] in one shared allocation, which takes about a third of its memory. The
-/// encoding is never stored.
+/// A [`ControlResult`] encoded in one shared allocation, about a third of its unpacked size. The
+/// encoding is never persisted.
 #[derive(Clone, Debug)]
 pub struct PackedResult(Arc<[u8]>);
 

@@ -32,7 +32,7 @@ pub(crate) const AMOUNTS: [usize; 3] = [VALUE, MASS_VS_MEDIAN, VALUE_VS_MEDIAN];
 /// The declarations whose score or amount is above, or below, a quantile of the test period.
 struct Band {
     name: &'static str,
-    /// What these declarations do, in a warning.
+    /// The phrase that describes the band in a warning.
     words: &'static str,
     /// Index in [`AMOUNTS`]; `None` for the score.
     amount: Option<usize>,
@@ -72,47 +72,50 @@ impl Band {
         self.amount.map_or(Some(score), |at| known.amounts[at].map(f64::from))
     }
 
-    /// The model's file has single precision, so a score differs a little from that of the test.
+    /// Whether `measure` is beyond the band's threshold `end`. The comparison has a tolerance,
+    /// because the model file has single precision and its scores differ slightly from the scores
+    /// in the test.
     fn has(&self, measure: f64, end: f64) -> bool {
         (if self.is_above { measure - end } else { end - measure }) > 1e-4 * end.abs()
     }
 
-    /// Whether selected controls resemble all declarations in this band. They have higher scores,
-    /// and often higher values.
+    /// Whether the band's share is about the same in selected controls as in all declarations. This
+    /// is false for scores and values, which tend to be higher in selected controls.
     fn survives_selection(&self) -> bool {
         self.amount.is_some_and(|at| AMOUNTS[at] != VALUE)
     }
 }
 
-/// Fewest test cases from which a share is expected.
+/// Minimum number of test cases for computing an expected share.
 pub(crate) const MIN_CASES: usize = 30;
 
-/// A share is unusual below this part of the expected one.
+/// A share is unusual if it is below this fraction of the expected share.
 const FAR_BELOW: f64 = 0.25;
 
-/// Fewest expected known values, and expected scores in a band, whose absence is no chance.
+/// A shortfall is significant only if at least this many known values were expected. `MIN_IN_BAND`
+/// is the same limit for the declarations in a band.
 const MIN_KNOWN: f64 = 8.0;
 const MIN_IN_BAND: f64 = 20.0;
 
-/// Declarations beyond which [`Observed::fade`] halves the counts.
+/// [`Observed::fade`] halves all counts once there are more declarations than this.
 const REMEMBERED: u64 = 300;
 
-/// The input of one declaration, as far as it is compared.
+/// The inputs of one declaration that are compared with the test period.
 #[derive(Clone, Copy, PartialEq, Debug, Default)]
 pub struct Known {
     /// For each compared field, whether an earlier control had the value; `None` if the declaration
     /// has none.
     pub(crate) values: [Option<bool>; COMPARED.len()],
-    /// Those of the first line that has each.
+    /// Each of [`AMOUNTS`], taken from the first line that has the amount.
     pub(crate) amounts: [Option<f32>; AMOUNTS.len()],
 }
 
-/// The input and the scores of a model in its test period.
+/// The distributions of a model's inputs and scores in its test period.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Profile {
     /// By field: the share of the stated values that were known.
     known: BTreeMap<String, f64>,
-    /// By band: its end, and the share of the cases in it.
+    /// The threshold of each band and the share of the cases in the band, by band name.
     bands: BTreeMap<String, (f64, f64)>,
     /// Whether the cases resemble all declarations. Selected controls score higher.
     is_unbiased: bool,
@@ -155,14 +158,14 @@ pub struct Observed {
     in_band: [u64; BANDS.len()],
 }
 
-/// One share among the scored declarations, beside that of the test period.
+/// A share among the scored declarations, compared with the same share in the test period.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Comparison {
-    /// A field, for the share of its known values, or a band of scores or amounts.
+    /// The name of a field (the share is that of known values), or of a band of scores or amounts.
     pub name: &'static str,
-    /// Declarations that count towards the share.
+    /// The numerator: declarations that have a known value, or are in the band.
     pub count: u64,
-    /// All declarations that could.
+    /// The denominator: declarations that have the field or the amount.
     pub of: u64,
     /// The share in the test period.
     pub expected: f64,
@@ -187,7 +190,7 @@ impl Observed {
         }
     }
 
-    /// Lets the earlier declarations of an endless stream count less.
+    /// Halves the counts when they grow large, so that older declarations weigh less.
     pub fn fade(&mut self) {
         if self.declarations > REMEMBERED {
             let counts = self

@@ -1,9 +1,9 @@
 //! The features of a line, computed from the counts at one moment.
 //!
-//! A rate compares a group's findings with the findings that its controls would have if each had
-//! the hit rate of its stratum: its member and its kind of check, in its direction. A partner that
-//! selects better, or a kind of check that finds less, therefore does not change the rate of the
-//! goods that it controls.
+//! A rate is a group's actual findings divided by its expected findings. Each control is expected
+//! to have the hit rate of its stratum: the controls with the same member, kind of check and
+//! direction. The rate of some goods therefore does not change because a partner selects better, or
+//! because a kind of check finds less.
 
 use std::{
     array,
@@ -21,18 +21,19 @@ use crate::{
     threat::HEADS,
 };
 
-/// Findings that are added to those found and to those expected, which draws small groups
-/// towards 1.
+/// Pseudo-count that is added to the actual and the expected findings. It pulls the rates of small
+/// groups towards 1.
 const SMOOTHING: f64 = 1.0;
 
-/// Ratio between neighbouring values of a rate. An average group has exactly 1, so its rate cannot
-/// serve as a clock.
+/// Rates are rounded to powers of this ratio. An average group then has exactly 1, so a model
+/// cannot infer the date from small drifts in the rate.
 const STEP: f64 = 1.2;
 
-/// Most codes that a score lists as found under the declared one.
+/// Maximum number of corrected HS codes that a score lists for the declared code.
 const MAX_FOUND_CODES: usize = 3;
 
-/// By stratum and kind of group: the hit rate of each head, of all results and of recent ones.
+/// Hit rates, indexed by stratum, kind of group, scope (0 for all results, 1 for recent results)
+/// and head.
 type HitRates = Vec<[[[f64; HEADS]; 2]; GROUPS]>;
 
 /// Counts, with the hit rates that follow from them.
@@ -154,8 +155,8 @@ impl<'a> Rates<'a> {
         })
     }
 
-    /// Returns the index of the feature that explains the feature `at`: that of the wider group if
-    /// one stands in.
+    /// Returns the index of the feature that explains the feature `at`. This is the wider group's
+    /// feature if the line falls back to a wider group.
     pub(crate) fn source(of: &Subject<'_>, at: usize) -> usize {
         let Kind::Rate(group, scope) = FEATURES[at].kind else { return at };
         let mut groups = std::iter::successors(Some(group), |it| it.wider());
@@ -202,9 +203,9 @@ impl<'a> Rates<'a> {
         Some(evidence)
     }
 
-    /// Returns the share of a line's value that the member's revenue findings recovered: that of
-    /// the same goods, drawn towards that of all goods by one finding. It is 1 if no finding states
-    /// an amount.
+    /// Estimates the share of a line's value that a revenue finding would recover. The estimate is
+    /// the member's mean for the same goods, smoothed with its mean for all goods, which weighs as
+    /// one finding. It is 1 if no finding states an amount.
     pub(crate) fn recovered_share(&self, of: &Subject<'_>) -> f64 {
         let sums = |goods| self.counts.recovered.get(&recovering(of.member?, goods)).copied();
         let known = sums(None).filter(|_| self.counts.version.estimates_recovery());

@@ -9,10 +9,10 @@ use crate::{
     features::{Evidence, Kind, Scope},
 };
 
-/// Types of irregularities that one reason names at most.
+/// Maximum number of irregularity types in one reason.
 const MAX_IRREGULARITIES: usize = 3;
 
-/// One feature's part in a score.
+/// One feature's contribution to a score.
 #[derive(Clone, PartialEq, Debug, Serialize)]
 pub struct Reason {
     /// Name of the feature.
@@ -21,7 +21,7 @@ pub struct Reason {
     pub contribution: f64,
     /// Value of the feature; `None` if the declaration lacks the fields for it.
     pub value: Option<f64>,
-    /// Currency of a value that is the logarithm of an amount of money.
+    /// The currency, if `value` is the logarithm of an amount of money.
     pub currency: Option<Currency>,
     /// Controls behind a rate.
     pub controls: u64,

@@ -15,7 +15,7 @@ use serde_json::Value;
 
 use crate::consignment::{Key, key};
 
-/// Most codes of later editions to which one result is carried.
+/// Maximum number of successor codes, in later HS editions, under which one result is counted.
 const MAX_SUCCESSORS: usize = 100;
 
 /// An ISO 4217 code.
@@ -33,8 +33,8 @@ impl Currency {
         letters.iter().all(u8::is_ascii_uppercase).then_some(Currency(letters))
     }
 
-    /// Returns the currency of most own values, or else of most values. Each item tells whether its
-    /// values are own ones, their currency, and their number.
+    /// Returns the most frequent currency among the member's own values, or among all values if it
+    /// has none. Each item is `(is_own, currency, count)`.
     pub(crate) fn most_used(
         values: impl Iterator<Item = (bool, Currency, i64)>,
     ) -> Option<Currency> {
@@ -165,14 +165,15 @@ pub struct References {
     aliases: Option<Box<Aliases>>,
     /// The currency in which the newest exchange rates are stated.
     base: Option<Currency>,
-    /// By first day: the value of each currency in some common unit.
+    /// The value of each currency in a common unit, by the first day on which the rates apply.
     exchange_rates: BTreeMap<Date, BTreeMap<Currency, f64>>,
     /// By the older edition: the newer edition, and the successors of each subheading that changed.
     correlations: BTreeMap<u16, (u16, BTreeMap<Hs, Vec<Hs>>)>,
 }
 
 impl References {
-    /// Prepares tables. Of two correlations from one edition, that with the nearer edition counts.
+    /// Indexes the tables. If two correlations start from the same edition, the one that leads to
+    /// the nearer edition is used.
     pub fn new(tables: &PublishedTables) -> References {
         let versions =
             tables.exchange_rates.iter().filter_map(|it| Some((Date::parse(&it.from)?, it)));
@@ -233,7 +234,7 @@ impl References {
         Some(Money { amount, currency })
     }
 
-    /// Converts an amount into the currency of the table.
+    /// Converts an amount into the base currency of the exchange rates.
     pub(crate) fn in_base(&self, money: Money, day: Date) -> Option<Money> {
         self.convert(money, self.base?, day)
     }

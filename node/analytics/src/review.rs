@@ -1,8 +1,8 @@
 //! The evaluation of trained models on a period of the member's own results.
 //!
-//! All models of a review are tested on the same cases, which follow the training data of each. A
-//! model that was just trained has no such cases. Its holdout model, which its card tested, then
-//! stands in for it.
+//! All models of a review are tested on the same cases, which are newer than every model's training
+//! data. For a model that was just trained, no such cases exist. The review then uses its holdout
+//! model, whose evaluation is on the card.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -22,20 +22,20 @@ use crate::{
     verdict::Judgement,
 };
 
-/// Findings, and clean results, below which a month has no AUC.
+/// A month has an AUC only if it has at least this many findings and this many clean results.
 const FEW_IN_A_MONTH: u64 = 5;
 
 /// Days by which the training data of two holdout models may differ in a comparison.
 const SAME_AGE_DAYS: u32 = 14;
 
-/// Most points of a calibration plot, and fewest cases in each.
+/// Maximum number of bins in a calibration plot. Each bin has at least `MIN_BIN` cases.
 const MAX_BINS: usize = 10;
 const MIN_BIN: usize = 30;
 
 /// The days of the controls on which models are tested, both included.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Period {
-    /// The first day; by default, that after the training data.
+    /// The first day. The default is the day after the training data ends.
     pub from: Option<Date>,
     /// The last day; by default, there is none.
     pub until: Option<Date>,
@@ -45,7 +45,7 @@ pub struct Period {
 #[serde_with::skip_serializing_none]
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Review {
-    /// Day of the first case; without cases, the first day on which one could lie.
+    /// Day of the first case. If there are no cases, the first day of the test period.
     pub from: String,
     /// Day of the last case; `None` without cases.
     pub until: Option<String>,
@@ -55,26 +55,28 @@ pub struct Review {
     pub findings: u64,
     /// The models, in the order of the request.
     pub models: Vec<Reviewed>,
-    /// The first model minus the second; `None` for one model, or with too few findings.
+    /// The first model's metrics minus the second model's; `None` for one model, or with too few
+    /// findings.
     pub difference: Option<Metrics>,
     /// Warnings about the data.
     pub warnings: Vec<Warning>,
 }
 
-/// One model's part in a review.
+/// The review's results for one model.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Reviewed {
     /// Name of the model; empty for a file without a card.
     pub model: String,
-    /// Whether the holdout model stood in, because the model was trained on controls of these days.
+    /// Whether the holdout model was tested instead, because the model itself was trained on
+    /// controls of the test period.
     pub holdout: bool,
     /// Whether the model works.
     #[serde(flatten)]
     pub judgement: Judgement,
-    /// The figures of a card; `None` unless the cases have both outcomes.
+    /// The same metrics as on a model card; `None` unless the cases have both outcomes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub evaluation: Option<Evaluation>,
-    /// The figures of the heads for threats.
+    /// The metrics of each threat's head.
     pub threats: BTreeMap<Threat, ThreatEvaluation>,
     /// The random controls.
     pub random: Controls,
@@ -82,30 +84,30 @@ pub struct Reviewed {
     pub selected: Controls,
 }
 
-/// A model on one kind of controls.
+/// A model's performance on one kind of control: random or selected.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Controls {
     /// By month, `YYYY-MM`.
     pub months: BTreeMap<String, Portion>,
-    /// Parts of about equal size, in rising order of their scores.
+    /// Bins of about equal size, in ascending order of score.
     pub calibration: Vec<Portion>,
 }
 
-/// Some of the test cases.
+/// Statistics of a subset of the test cases.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Portion {
-    /// Their number.
+    /// Number of cases.
     pub cases: u64,
-    /// Those with a finding.
+    /// Number of cases with a finding.
     pub findings: u64,
-    /// Mean of their scores.
+    /// Mean score of the cases.
     pub mean_score: Figure,
     /// The AUC of a month with at least five cases of each outcome.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub auc: Option<Estimate>,
 }
 
-/// What decides whether one of the member's cases is tested.
+/// The attributes of a case that decide whether it is tested.
 struct Outline<'a> {
     day: Date,
     seed: u64,
@@ -130,8 +132,8 @@ fn outlines<'a>(member: &str, cases: &'a [(usize, PackedResult)]) -> (Vec<Outlin
     (own, presence)
 }
 
-/// Tests models at the border of `member`. `results` are all that the member may use, after
-/// [`date_imported`](crate::date_imported).
+/// Tests models on the controls of `member`. `results` must include every result that the member
+/// may use, already processed by [`date_imported`](crate::date_imported).
 pub fn review(
     member: &str,
     (results, references): (&[PackedResult], &Arc<References>),
@@ -215,7 +217,7 @@ pub fn review(
     }
 }
 
-/// Returns the limits of a test of external models on these cases.
+/// Returns warnings about the unverified and missing scores of external models.
 fn external_warnings(cases: &[ControlResult], candidates: &[Candidate]) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for it in candidates.iter().filter_map(Candidate::external) {
@@ -264,8 +266,8 @@ fn take_scores(test: &mut Test<'_>, ranked: &mut [Vec<Ranked>], candidates: &[Ca
     test.from = test.cases.first().map_or(test.from, |it| it.consignment.day);
 }
 
-/// Whether holdout models may stand in. A model's test since its training would otherwise only
-/// repeat its card.
+/// Whether the review may use holdout models. For a single model and the default period it may not,
+/// because the result would only repeat the model's card.
 pub(crate) fn allows_holdouts(models: usize, period: Period) -> bool {
     models > 1 || period != Period::default()
 }
@@ -287,7 +289,8 @@ fn fair_start<'a>(
             model.holdout().map_or(model.unseen_from(), |it| it.1.min(model.unseen_from()))
         };
         let newest = candidates.iter().map(earliest).max().unwrap_or(from);
-        // The holdout model of an older model would lose for its age alone.
+        // A much older model does not use its holdout model, which would lose the comparison only
+        // because of its age.
         let start = latest(&|it| {
             if earliest(it).0 + SAME_AGE_DAYS >= newest.0 { earliest(it) } else { it.unseen_from() }
         });

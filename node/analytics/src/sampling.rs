@@ -1,5 +1,5 @@
-//! The bound on the rows of training and of a test. The rates behind the rows' features always
-//! count all results.
+//! Limits the number of rows in training and in tests. The rates in the rows' features are always
+//! computed from all results.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::{
     threat::{HEADS, OVERALL},
 };
 
-/// The rows, or lines of cases, that `model train` fits and that a test scores.
+/// Maximum number of rows that `model train` fits or a test scores. A row is one line of a case.
 pub const MAX_ROWS: usize = 200_000;
 
 /// Cases that are sampled at one rate. A rare threat, a small member and its random controls each
@@ -45,12 +45,12 @@ impl<'a> Strata<'a> {
         }
     }
 
-    /// Returns a function that gets each counted case once, and returns its weight if the case is
-    /// in the sample.
+    /// Returns a sampling function. Call it once for each counted case; it returns the case's
+    /// weight if the case is in the sample.
     ///
-    /// Findings and clean results share `max_rows` equally, as do the strata of each. The function
-    /// takes a stratum's cases at even intervals, so their order must be unrelated to their
-    /// content, as that of record ids is.
+    /// `max_rows` is divided equally between findings and clean results, and then among the strata
+    /// of each outcome. The function takes a stratum's cases at even intervals, so the order of the
+    /// cases must be unrelated to their content. Sorting by record id gives such an order.
     pub(crate) fn sampler(self, max_rows: usize) -> impl FnMut(&ControlResult) -> Option<f64> {
         let outcomes = [false, true].map(|found| {
             let strata = self.rows.iter().filter(|it| it.0.findings[OVERALL] == found);
@@ -67,7 +67,7 @@ impl<'a> Strata<'a> {
     }
 }
 
-/// The share `kept / all` of a stratum.
+/// Selects the fraction `kept / all` of a stratum's cases, at even intervals.
 struct Quota {
     kept: usize,
     all: usize,
@@ -82,7 +82,7 @@ impl Quota {
     }
 }
 
-/// Divides `total` into equal parts, of which none exceeds its need.
+/// Divides `total` as equally as possible, without giving any part more than its entry in `needs`.
 fn divide(mut total: usize, needs: &[usize]) -> Vec<usize> {
     let mut order: Vec<usize> = (0..needs.len()).collect();
     order.sort_by_key(|at| needs[*at]);
@@ -94,8 +94,8 @@ fn divide(mut total: usize, needs: &[usize]) -> Vec<usize> {
     parts
 }
 
-/// Returns the index of the first of the newest cases that have at most `max_rows` together. `rows`
-/// has each case's, in time order.
+/// Returns how many of the oldest cases to skip so that at most `max_rows` rows remain. `rows`
+/// yields each case's number of rows, oldest first.
 pub(crate) fn newest(rows: impl DoubleEndedIterator<Item = usize>, max_rows: usize) -> usize {
     let mut sum = 0;
     let older = rows.rev().skip_while(|rows| {

@@ -55,15 +55,16 @@ pub struct ThreatScore {
     pub found_codes: Vec<String>,
 }
 
-/// The sum over the lines of the score for revenue, times the value, times the share of the value
-/// that findings recovered.
+/// The money at stake. Each line contributes its revenue score × its value × the share of the value
+/// that earlier findings recovered.
 #[derive(Clone, PartialEq, Debug, Serialize)]
 pub struct AtStake {
     /// The amount, as a decimal number with two decimals.
     pub amount: String,
     /// The model's currency, or that of the declaration if there is no exchange rate.
     pub currency: Currency,
-    /// Always `value`. Fraud lowers the declared taxes on purpose.
+    /// The basis of the amount, always `value`. The declared taxes are unsuitable, because fraud
+    /// lowers them on purpose.
     pub basis: &'static str,
 }
 
@@ -202,8 +203,8 @@ impl Scorer<'_> {
         }
     }
 
-    /// Whether a control's day began a day or more after the declaration's. Members' zones differ
-    /// by less.
+    /// Whether the history has a control from at least one full day after the declaration. A
+    /// smaller gap may be only a difference between time zones.
     fn has_later_results(&self, declaration: &Consignment) -> bool {
         let next_ms = declaration.day_ms + precinto_protocol::aeo::DAY_MS;
         self.history.counts.newest_day_ms().is_some_and(|it| it >= next_ms)
@@ -286,7 +287,8 @@ pub(crate) fn predict(lines: &[Measured<'_>], at: usize, head: &Head) -> Vec<f64
     lines.iter().map(|line| head.predict(&line.features[at])).collect()
 }
 
-/// Returns the compared input of a declaration. A field is known if it is known for some line.
+/// Returns the inputs of a declaration that drift detection compares. A field is known if it is
+/// known for any line.
 pub(crate) fn known(lines: &[Measured<'_>]) -> Known {
     Known {
         values: std::array::from_fn(|at| lines.iter().filter_map(|it| it.known[at]).max()),

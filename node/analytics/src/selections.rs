@@ -1,4 +1,5 @@
-//! Judges a model in use by the hit rate of its own selections, against that of random controls.
+//! Evaluates a model in use by comparing the hit rate of its selections with the hit rate of random
+//! controls.
 
 use std::fmt;
 
@@ -12,34 +13,34 @@ use crate::{
     verdict::{MAX_AGE_DAYS, RECENT_DAYS, Scored, age},
 };
 
-/// The ratio of the hit rates that a model is taken to promise is that on its card, within these
-/// bounds.
+/// Bounds for the expected lift, which is read from the model's card. The lift is the model's hit
+/// rate divided by the hit rate of random controls.
 const LIFTS: (f64, f64) = (2.0, 4.0);
 
-/// Cases of each kind below which the interval of the ratio is unreliable.
+/// Minimum number of selections, and of random controls, for a reliable interval of the lift.
 const MIN_CASES: u64 = 20;
 
-/// The budget at which the card's ratio is taken, in percent.
+/// The inspection budget, in percent, at which the lift is read from the card.
 const BUDGET: u8 = 10;
 
 /// The outcomes of a model's newest selections, and of random controls.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Selections {
-    /// The selections are those of this many days.
+    /// Length of the period in which the selections were counted, in days.
     pub days: u32,
     /// Cases that the model selected.
     pub selected: u64,
-    /// Those with a finding.
+    /// Selected cases with a finding.
     pub hits: u64,
     /// Random controls.
     pub controls: u64,
-    /// Those with a finding.
+    /// Random controls with a finding.
     pub findings: u64,
 }
 
 impl Selections {
-    /// Returns the verdict of the hit rates; `None` if their ratio may be 1 as well as that which
-    /// the model promised.
+    /// Returns the verdict that the hit rates support. Returns `None` if they are inconclusive: the
+    /// lift's interval includes both 1 and the expected lift.
     pub(crate) fn judge(cases: &[Scored<'_>], model: &Candidate) -> Option<(Verdict, Selections)> {
         let count = |days: u32, selection: &Selection| {
             let is_in = |it: &&Case<'_>| {
@@ -73,8 +74,8 @@ impl Selections {
         compare(RECENT_DAYS, random).or_else(|| compare(MAX_AGE_DAYS, random)).or_else(by_card)
     }
 
-    /// Returns the 95 % interval of the ratio of the hit rates, by its logarithm, with a half added
-    /// to each count.
+    /// Returns the 95 % confidence interval of the lift. It is computed on the log scale, with 0.5
+    /// added to each count.
     fn interval(&self) -> Option<(f64, f64)> {
         let [selected, hits, controls, findings] =
             [self.selected, self.hits, self.controls, self.findings].map(|it| it as f64 + 0.5);

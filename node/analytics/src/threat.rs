@@ -1,4 +1,5 @@
-//! The threats for which a model has heads: groups of findings with a score of their own.
+//! Threats: groups of findings that a model scores separately, each with its own head (a set of
+//! trees).
 
 use std::{collections::BTreeMap, fmt, sync::LazyLock};
 

@@ -18,10 +18,11 @@ use crate::{
     xgboost,
 };
 
-/// Share of late results, or of values without an exchange rate, from which the card warns.
+/// The card warns when this share of the results is late, or this share of the values has no
+/// exchange rate.
 const MANY: f64 = 0.01;
 
-/// Most names in one warning.
+/// Maximum number of names in one warning.
 const MAX_NAMED: usize = 20;
 
 /// The warning for data that cannot be split into a training and a test period.
@@ -57,13 +58,13 @@ pub enum TrainingError {
 }
 
 impl TrainingSet {
-    /// Returns the most steps that [`train`](Self::train) reports.
+    /// Returns the maximum number of steps that [`train`](Self::train) reports.
     pub fn steps(&self) -> usize {
         2 * (1 + self.threats.len()) + 1
     }
 
-    /// Trains a model on all results, and evaluates one that was trained on those before the test
-    /// period. Calls `step` after each head.
+    /// Trains a model on all results. For the evaluation, also trains a holdout model on the
+    /// results before the test period. Calls `step` after each head.
     ///
     /// # Errors
     /// If the model would learn nothing, or the parameters are invalid.
@@ -75,7 +76,7 @@ impl TrainingSet {
     ) -> Result<Trained, TrainingError> {
         let (mut model, calibration) = self.fit(Part::All, (parameters, &self.threats), step)?;
         let varying = self.varying_features();
-        // Splits on the fields that training has hidden separate nothing but chance.
+        // If no feature varies, the trees can split only on randomly hidden fields, which is noise.
         if model.overall.depth() == 0 || varying.is_empty() {
             return Err(TrainingError::NoSplits);
         }
@@ -111,18 +112,19 @@ impl TrainingSet {
         Ok(Trained { file: xgboost::write(&model), calibration, evaluation, threats, warnings })
     }
 
-    /// Calibrates and tests a model that other software has trained on these rows, as
-    /// [`train`](Self::train) does its own. `model` was read from `file`, and `holdout` was trained
-    /// on the rows before the test period.
+    /// Calibrates and tests a model that other software has trained on these rows, in the same way
+    /// as [`train`](Self::train). `model` was read from `file`, and `holdout` was trained on the
+    /// rows before the test period.
     ///
     /// # Errors
-    /// If the model of own data cannot be trained in the holdout model's size.
+    /// If the local baseline model cannot be trained with the size of the holdout model.
     pub fn adopt(
         &self,
         (file, mut model): (&[u8], Model),
         mut holdout: Option<Model>,
     ) -> Result<Trained, ModelError> {
-        // A table of an earlier release has other rows.
+        // A feature table from an earlier release has different rows, so its model cannot be
+        // calibrated on these.
         let is_current = (model.version, model.currency) == (FEATURE_VERSION, self.currency);
         let calibration = is_current.then(|| self.calibrate(&mut model, Part::All)).flatten();
         if let Some(holdout) = holdout.as_mut().filter(|_| is_current) {
@@ -189,8 +191,8 @@ impl TrainingSet {
         }
     }
 
-    /// Returns the warnings about sampling, and about tables that the data needs.
-    /// [`Data::warnings`] has the others about the data.
+    /// Returns the warnings about sampling and about missing reference tables. [`Data::warnings`]
+    /// returns the other warnings about the data.
     pub fn warnings(&self) -> Vec<Warning> {
         [self.sampled(), self.mixed_editions(), self.unconverted()].into_iter().flatten().collect()
     }
@@ -245,7 +247,8 @@ impl TrainingSet {
     }
 }
 
-/// Returns the warning for `assumed` times of entry among `results`, if they are many.
+/// Returns a warning if the time of entry was assumed for too many results: `assumed` out of
+/// `results`.
 pub(crate) fn assumed_entries(assumed: u64, results: u64) -> Option<Warning> {
     let message = format!(
         "{assumed} results were entered together, more than {LATE_DAYS} days after their controls, as in \
@@ -254,7 +257,7 @@ pub(crate) fn assumed_entries(assumed: u64, results: u64) -> Option<Warning> {
     (assumed as f64 > MANY * results as f64).then(|| Warning::new("assumed-entry", message))
 }
 
-/// Joins the first names of a list.
+/// Joins up to [`MAX_NAMED`] names with commas, and abbreviates the rest.
 pub(crate) fn named(names: impl Iterator<Item = String>) -> String {
     let mut names: Vec<String> = names.take(MAX_NAMED + 1).collect();
     if let Some(rest) = names.get_mut(MAX_NAMED) {

@@ -17,10 +17,10 @@ use crate::{
     threat::{HEADS, OVERALL},
 };
 
-/// Findings below which a model is unreliable, and a threat gets no head.
+/// With fewer findings than this, a model is unreliable, and a threat gets no head.
 pub(crate) const FEW_FINDINGS: u64 = 50;
 
-/// Findings among random controls below which they neither calibrate nor evaluate a model.
+/// Minimum number of findings among random controls for calibrating or evaluating a model on them.
 pub(crate) const FEW_RANDOM_FINDINGS: u64 = 20;
 
 /// Share of the results in which training hides each optional field, so that the model learns what
@@ -28,7 +28,8 @@ pub(crate) const FEW_RANDOM_FINDINGS: u64 = 20;
 /// incomplete ones.
 const BLANKED: f64 = 0.03;
 
-/// Controls by which the member's own hit rate is drawn towards that of all results.
+/// Weight, in controls, of the prior that pulls the member's own hit rate towards the overall hit
+/// rate.
 const PRIOR_CONTROLS: f64 = 10.0;
 
 /// A control result that may be used for training.
@@ -84,19 +85,19 @@ pub struct Row<'a> {
     pub holdout: bool,
     /// Whether the line had a finding.
     pub label: bool,
-    /// The weight with which each result counts once, and all members and kinds of checks have the
-    /// same hit rate.
+    /// The sample weight. It makes each result count once, and gives all members and kinds of
+    /// checks the same hit rate.
     pub weight: f64,
     /// The features.
     pub features: &'a Features,
 }
 
-/// A case with rows.
+/// A case that is in the training sample.
 pub(crate) struct Sampled {
     /// Index of the first control among the inputs.
     input: usize,
     pub(crate) case: ControlResult,
-    /// The number of cases for which this one stands.
+    /// The number of cases that this case represents.
     weight: f64,
     /// The features of the lines for the overall head, then for each of the set's threats.
     features: Vec<Features>,
@@ -107,9 +108,9 @@ pub struct TrainingSet {
     pub(crate) member: String,
     /// The results, sorted by owner and id.
     pub(crate) inputs: Vec<Input>,
-    /// One for each consignment, with the index of its first control among the inputs.
+    /// One case for each consignment, with the index of its first control in `inputs`.
     cases: Vec<(usize, PackedResult)>,
-    /// The cases that have rows: all, unless they exceed `max_rows`.
+    /// The cases to train on: all cases, or a sample if their rows exceed `max_rows`.
     pub(crate) sample: Vec<Sampled>,
     pub(crate) max_rows: usize,
     /// For each head, the cases with a finding.
@@ -119,8 +120,8 @@ pub struct TrainingSet {
     pub(crate) presence: BTreeMap<Arc<str>, Presence>,
     /// The threats with enough findings.
     pub(crate) threats: Vec<Threat>,
-    /// Start and first day of the test period: the last quarter of the member's own results, or
-    /// their newest `max_rows`.
+    /// The start of the test period, as Unix time in milliseconds and as a date. The period covers
+    /// the last quarter of the member's own results, but at most `max_rows` rows.
     pub(crate) test: Option<(u64, Date)>,
     pub(crate) unlabelled: u64,
     pub(crate) findings_only: u64,
@@ -258,8 +259,8 @@ impl TrainingSet {
         has(false) && has(true)
     }
 
-    /// Trains the overall head of a part that has both outcomes, and the heads of `threats` that
-    /// can learn something. Calls `step` after each head.
+    /// Trains a model on `part`, which must have both outcomes. The model has the overall head, and
+    /// a head for each of `threats` whose trees find a split. Calls `step` after each head.
     pub(crate) fn fit(
         &self,
         part: Part,
@@ -322,13 +323,13 @@ impl TrainingSet {
     }
 }
 
-/// What a training set needs to know of all its cases.
+/// Statistics of all cases of a training set, before sampling.
 struct Census<'a> {
     findings: [u64; HEADS],
     presence: BTreeMap<Arc<str>, Presence>,
     /// Lines with a value, by whether they are the member's own, and by currency.
     values: BTreeMap<(bool, Currency), i64>,
-    /// Start of the day, day and number of lines of the member's own cases, sorted.
+    /// The member's own cases, oldest first.
     own: Vec<(u64, Date, usize)>,
     strata: Strata<'a>,
 }

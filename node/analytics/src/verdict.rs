@@ -16,8 +16,8 @@ use crate::{
     threat::OVERALL,
 };
 
-/// The newest cases are those of this many days, and as many earlier ones as give
-/// [`RECENT_FINDINGS`].
+/// A verdict uses the cases of this many days. Earlier cases are added until there are
+/// [`RECENT_FINDINGS`] findings.
 pub(crate) const RECENT_DAYS: u32 = 90;
 const RECENT_FINDINGS: u64 = 100;
 
@@ -27,17 +27,18 @@ pub(crate) const MAX_AGE_DAYS: u32 = 365;
 /// Days after a model's selection during which that model counts as in use.
 const IN_USE_DAYS: u32 = 30;
 
-/// Share of either outcome's cases that may lack a score. More could be the cases that the model
-/// got wrong.
+/// Maximum share of each outcome's cases that may lack a score. A larger gap could hide the cases
+/// that the model got wrong.
 const MAX_UNSCORED: f64 = 0.05;
 
-/// The AUC and the recall that a model without figures on its card is taken to promise.
+/// The AUC and the recall that are expected of a model whose card has no evaluation.
 const USEFUL: [f64; 2] = [0.65, 0.15];
 
 /// The share of the cases, in percent, at which a model must find more than random choice.
 const BUDGET: u8 = 5;
 
-/// Cases from which that share has ten, and so can be told from chance.
+/// Minimum number of cases for testing the recall. [`BUDGET`] then selects ten cases, enough to
+/// distinguish the model from chance.
 const MIN_RANKED: u64 = 200;
 
 /// A model is clearly worse than its card if its AUC has fallen by this much, and by
@@ -45,7 +46,7 @@ const MIN_RANKED: u64 = 200;
 const MIN_LOSS: f64 = 0.05;
 const STANDARD_ERRORS: f64 = 2.58;
 
-/// A case with the model's score. A case may lack that of an external model.
+/// A case with the model's score. The score of an external model may be missing.
 pub(crate) type Scored<'a> = (&'a Case<'a>, Option<f64>);
 
 /// The result of a test on the newest controls.
@@ -54,7 +55,7 @@ pub(crate) type Scored<'a> = (&'a Case<'a>, Option<f64>);
 pub enum Verdict {
     /// Clearly better than random choice, and not clearly worse than the card.
     Works,
-    /// The cases cannot tell.
+    /// There are too few cases for a conclusion.
     TooFewCases,
     /// Not clearly better than random choice.
     NotBetterThanRandom,
@@ -77,23 +78,23 @@ impl Verdict {
 /// The newest cases, on which a verdict rests.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Recent {
-    /// Day of the first of them.
+    /// Day of the first case.
     pub from: String,
-    /// Day of the last.
+    /// Day of the last case.
     pub until: String,
     /// Whether they are random controls. Otherwise they are all controls of the days on which no
     /// model was in use.
     pub random: bool,
-    /// Their number.
+    /// Number of cases.
     pub cases: u64,
-    /// Those with a finding.
+    /// Number of cases with a finding.
     pub findings: u64,
     /// The metrics; `None` with too few findings, or if too many cases lack a score.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub metrics: Option<Metrics>,
 }
 
-/// A verdict with its grounds.
+/// A verdict with its evidence.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Judgement {
     /// The verdict.
@@ -110,12 +111,12 @@ pub struct Judgement {
 }
 
 impl Recent {
-    /// Takes the newest of `cases`, which are sorted by day. Unless `any_age` is set, they must be
-    /// current.
+    /// Takes the newest of `cases`, which are sorted by day. Outdated cases are used only if
+    /// `any_age` is set.
     fn new(cases: &[Scored<'_>], random: bool, any_age: bool) -> Recent {
-        // A model in use filters all controls but the random ones. Its selections all score high,
-        // and the officers choose among the cases that it left over, so even a good model ranks
-        // neither.
+        // While a model is in use, only random controls are unbiased. The model's selections all
+        // have high scores, and officers choose among the remaining cases. Even a good model ranks
+        // poorly within either group.
         let selected = cases.iter().filter_map(|it| it.0.result);
         let selected = selected.filter(|it| matches!(it.selection, Selection::Model(_)));
         let in_use: Vec<u32> = selected.map(|it| it.consignment.day.0).collect();
@@ -196,7 +197,7 @@ impl Judgement {
         judgement
     }
 
-    /// Lets the hit rates decide, where the ranking has not reached the same verdict.
+    /// Overrides the verdict of the ranking with the verdict of the hit rates, if they disagree.
     fn weigh(&mut self, verdict: Verdict, selections: Selections) {
         let weak = Verdict::NotBetterThanRandom;
         let is_refuted = self.verdict == weak && selections.days == RECENT_DAYS;
@@ -222,7 +223,7 @@ impl Judgement {
     fn of_ranking(cases: &[Scored<'_>], model: &Candidate, any_age: bool) -> Judgement {
         let card = model.card().and_then(|it| it.evaluation.as_ref());
         let [random, all] = [true, false].map(|random| Recent::new(cases, random, any_age));
-        // Selected controls differ from random ones, so each kind is compared with its like on the
+        // Selected and random controls differ, so each kind is compared with the same kind on the
         // card.
         let loss = [&random, &all].into_iter().find_map(|recent| {
             Some((recent, recent.metrics.as_ref()?.auc, card?.metrics(recent.random)?.auc))
@@ -258,8 +259,8 @@ impl Judgement {
                 warnings: Vec::new(),
             };
         };
-        // A card usually has more cases. An interval that reaches from random choice to the card
-        // contradicts neither.
+        // The card usually rests on more cases. If the new interval includes both random choice and
+        // the card's value, the result is inconclusive.
         let promised =
             card.filter(|it| it.findings >= FEW_TEST_FINDINGS && it.weakness().is_none());
         let promised =
@@ -298,8 +299,8 @@ pub(crate) fn age(case: &Case<'_>, cases: &[Scored<'_>]) -> u32 {
 }
 
 impl Evaluation {
-    /// Returns the model's metrics on cases that resemble all declarations, or else on the member's
-    /// controls.
+    /// Returns the model's metrics on unbiased cases if `random` is set, and otherwise on all of
+    /// the member's controls.
     pub(crate) fn metrics(&self, random: bool) -> Option<&Metrics> {
         match &self.random {
             Some(controls) if random => controls.metrics.as_ref(),
@@ -317,8 +318,8 @@ impl Evaluation {
     }
 }
 
-/// Returns the figures in which a model must beat random choice, each with the figure of random
-/// choice.
+/// Returns the metrics in which a model must beat random choice, each with the value that random
+/// choice achieves.
 fn tested(metrics: &Metrics, cases: u64) -> impl Iterator<Item = (Estimate, f64)> {
     let recall = metrics
         .at(BUDGET)

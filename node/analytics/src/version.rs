@@ -1,9 +1,9 @@
 //! The feature versions, and the rules in which they differ.
 //!
 //! A model scores with the version that it was trained on, so the rules of a released version never
-//! change. A changed rule is a method of [`Version`], which the code that counts or computes asks.
-//! Version 1 has its own code in `version1.rs`, and `history.rs` counts single results instead of
-//! cases for versions 1 and 2.
+//! change. Each rule that differs between versions is a method of [`Version`]. There are two
+//! exceptions: version 1 has its own code in `version1.rs`, and `history.rs` counts single results
+//! instead of cases for versions 1 and 2.
 
 /// Version of the definitions with which models are trained.
 pub const FEATURE_VERSION: u64 = 3;
@@ -24,7 +24,8 @@ impl Version {
         self.0 >= 3
     }
 
-    /// Whether the money at stake allows for the share of the value that findings recovered.
+    /// Whether the money at stake is scaled by the share of the value that earlier findings
+    /// recovered.
     pub(crate) fn estimates_recovery(self) -> bool {
         self.0 >= 3
     }

@@ -1,5 +1,5 @@
-//! The features of version 1, with which earlier models keep their scores. These definitions must
-//! not change.
+//! The features of version 1, retained so that older models keep their scores. These definitions
+//! must not change.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -76,7 +76,7 @@ impl Counts {
         self.overall.controls.unsigned_abs()
     }
 
-    /// Adds a result, or with the `sign` -1 removes it.
+    /// Adds a result (`sign` 1) or removes it (`sign` -1).
     pub(crate) fn count(&mut self, result: &ControlResult, sign: i64) {
         let labels = labels(result);
         let Some(found) = labels.iter().copied().max().flatten() else { return };
@@ -143,7 +143,8 @@ impl Counts {
 }
 
 impl Tally {
-    /// Counts a result whose lines at the sorted indices `found` are findings of this group.
+    /// Counts a result. `found` has the sorted indices of its lines that are findings in this
+    /// group.
     fn count(&mut self, result: &ControlResult, found: &[usize], sign: i64) {
         self.controls += sign;
         if found.is_empty() {

@@ -1,8 +1,8 @@
 //! The model file: XGBoost's JSON format (`gbtree`, `binary:logistic`, numeric splits).
 //!
-//! The file is the model of the overall score. The heads for threats are complete XGBoost models
-//! under the additional key `threats`, which XGBoost ignores. So is the model that the card tested,
-//! under `holdout`.
+//! The top-level model gives the overall score. Two additional keys, which XGBoost ignores, hold
+//! more complete XGBoost models: `threats` has the head of each threat, and `holdout` has the model
+//! whose evaluation is on the card.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ use crate::{
     Model, ModelError, Threat, model::logistic,
 };
 
-/// Attribute with the SHA-256 of the file as it is with zeros in the digest's place. It detects
+/// Attribute with the file's SHA-256, computed with the digest itself set to zeros. It detects
 /// damage to a file that is used without the registry.
 const CHECKSUM: &str = "precinto_sha256";
 
@@ -44,9 +44,11 @@ const MIN_COVER: f32 = 1e-9;
 /// Largest cover of a node, and largest absolute leaf value.
 const MAX_MAGNITUDE: f32 = 1e12;
 
-/// Most quotes and opening brackets in a file; a tree has about 65. Texts and lists take far more
-/// memory than their JSON. With this limit, only numbers (8 bytes for at least 2) and nodes (72 for
-/// at least 16) grow with the file.
+/// Maximum number of quotes and opening brackets in a file; a tree has about 65.
+///
+/// This bounds the memory for parsing, because strings and lists take far more memory than their
+/// JSON. Only numbers (8 bytes of memory for at least 2 of JSON) and nodes (72 for at least 16)
+/// still grow with the file.
 const MAX_DELIMITERS: usize = 200 * MAX_TREES;
 
 /// XGBoost's index for "no child".
@@ -303,7 +305,7 @@ pub(crate) fn amend(imported: &[u8], model: &Model) -> Result<Vec<u8>, ModelErro
     Ok(finish(file, model))
 }
 
-/// Adds the attributes and, if the file has room for it, the holdout model.
+/// Adds the attributes, and the holdout model if the file stays within its size limits.
 fn finish(mut file: Value, model: &Model) -> Vec<u8> {
     let attributes = &mut file["learner"]["attributes"];
     let blank = Hash::ZERO.to_hex();

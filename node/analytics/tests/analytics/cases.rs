@@ -52,7 +52,8 @@ fn results_are_one_case_if_an_identifier_means_one_consignment() {
     }
 }
 
-/// The identifiers are so few that cases merge, split and outgrow both limits.
+/// Uses few distinct identifiers, so that cases merge, split, and exceed both `MAX_RESULTS` and
+/// `MAX_USES`.
 #[test]
 fn counts_after_any_changes_equal_those_of_the_remaining_results() {
     let document = |number: u32| {

@@ -12,7 +12,7 @@ pub(crate) fn feature(history: &History, version: u64, declaration: &Value, name
     features[FEATURES.iter().position(|it| it.name == name).unwrap()]
 }
 
-/// Rewrites everything that became known from a day on; no row up to that day may notice.
+/// Flips the results that became known from a day on. The rows up to that day must not change.
 #[test]
 fn no_feature_sees_the_future() {
     for day in ["2025-02-10", "2025-07-01", "2025-11-20"] {
@@ -21,7 +21,8 @@ fn no_feature_sees_the_future() {
             let on = |field: &str| document[field].as_str().unwrap()[..10].to_owned();
             let controlled = on("controlled");
             let entered = on("entered");
-            // The members' time zones differ, so a partner's day may begin before the own one.
+            // The members' time zones differ, so a partner's day may begin before this member's
+            // day.
             if entered.as_str() > day {
                 document["result"] = if document["result"] == "A1" { "B1" } else { "A1" }.into();
             }

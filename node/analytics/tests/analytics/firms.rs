@@ -13,7 +13,7 @@ const HEAD: &str = "br-cnpj 47318265000104";
 const BRANCH: &str = "br-cnpj 47318265000287";
 const ALIAS: &str = "duns 150483782";
 
-/// The identifier of the seizures, and another of the same firm.
+/// Pairs of identifiers of one firm. The seizures are recorded under the first.
 const PAIRS: [(&str, &str); 7] = [
     ("tin UY214033020011", RUT),
     (RUT, "tin UY214033020011"),

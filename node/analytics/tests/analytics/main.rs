@@ -46,7 +46,7 @@ fn input(member: &str, document: &Value) -> Input {
     }
 }
 
-/// Every fifth result of each member's sample: 1,000 a member.
+/// Returns every fifth result of each member's sample: 1,000 results per member.
 fn documents(seed: u64) -> Vec<(&'static str, Value)> {
     let of = |member| -> Vec<_> {
         let read = |text: String| (member, serde_json::from_str(&text).unwrap());

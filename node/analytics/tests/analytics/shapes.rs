@@ -23,9 +23,9 @@ pub(crate) fn truth(sample: &Sample) -> Vec<(Consignment, Option<String>)> {
     sample.declarations().map(read).map(case).collect()
 }
 
-/// Returns a member's results, with the outcomes and the kinds of checks dealt out by chance.
+/// Returns a member's results, with the outcomes and the kinds of checks shuffled.
 fn shuffled(member: &'static str, shapes: &[Shape]) -> Vec<(&'static str, Value)> {
-    // The lines are omitted after shuffling, because that shape follows the outcome.
+    // Omit the lines only after shuffling, because `DetailsWithFindings` depends on the outcome.
     let (omits, others): (Vec<Shape>, Vec<Shape>) =
         shapes.iter().partition(|it| **it == Shape::DetailsWithFindings);
     let sample = sample(2, member).with_shapes(&others);
