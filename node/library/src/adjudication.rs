@@ -1,4 +1,4 @@
-//! A new version of a scan with an adjudicator's decision.
+//! Builds a new version of a scan that includes an adjudicator's decision.
 
 use std::collections::BTreeSet;
 
@@ -19,9 +19,9 @@ pub struct Decision<'a> {
     pub role: &'a str,
     /// Time of the decision (RFC 3339).
     pub decided: &'a str,
-    /// The table of labels, if the scan moves to another one or names none.
+    /// The table of labels to use, if it changes or the scan has none yet.
     pub taxonomy: Option<&'a LabelTableName>,
-    /// What the scan shows.
+    /// The adjudicator's ruling on the objects in the scan.
     pub ruling: Ruling<'a>,
     /// Reason for the decision.
     pub reason: Option<&'a str>,
@@ -34,9 +34,9 @@ pub enum Ruling<'a> {
     Shapes(&'a [Drawn]),
     /// A choice among the annotators' shapes for every object that is not unanimous.
     Choice {
-        /// Ids of the annotations that hold.
+        /// Ids of the annotations that are correct.
         accept: &'a [String],
-        /// Ids of annotations at whose place there is nothing.
+        /// Ids of the annotations that mark no real object.
         reject: &'a [String],
     },
 }
@@ -44,7 +44,8 @@ pub enum Ruling<'a> {
 /// Records a decision, which replaces an earlier one.
 ///
 /// # Errors
-/// If the adjudicator is no third person, or the decision is incomplete or contradictory.
+/// If fewer than two other people have annotated the scan, or the decision is incomplete or
+/// contradictory.
 pub fn adjudicate(source: &Value, decision: &Decision<'_>) -> Result<Value, EditError> {
     let mut others = authors(source);
     let annotators = others.len().max(stated_annotators(source));
@@ -63,7 +64,7 @@ pub fn adjudicate(source: &Value, decision: &Decision<'_>) -> Result<Value, Edit
             adjudication["reason"] = reason.into();
         }
         adjudication["decided"] = source["adjudication"]["decided"].clone();
-        // A repeated decision keeps its time, so that it is no new version.
+        // An unchanged decision keeps its original time, so that it creates no new version.
         if document != *source {
             document["adjudication"]["decided"] = decision.decided.into();
         }
@@ -76,8 +77,8 @@ fn votes(document: &Value) -> impl Iterator<Item = &Value> {
     entries(&document["annotations"]).filter(|it| !is_final(document, it))
 }
 
-/// Makes the adjudicator's shapes the consensus. `others` are the named ones of the `count` other
-/// annotators.
+/// Makes the adjudicator's shapes the consensus. `count` is the number of other annotators, and
+/// `others` has those whose pseudonyms are known.
 fn with_shapes(
     source: &Value,
     decision: &Decision<'_>,
@@ -91,7 +92,7 @@ fn with_shapes(
     let answers = Vec::from_iter(entries(&document["annotations"]));
     let annotations = replace(&answers, decision.by, shapes, FINAL)?;
     if annotations.is_empty() {
-        // Everyone agrees that there is nothing.
+        // Everyone agrees that the scan shows no object.
         return Ok(document);
     }
     document["annotations"] = annotations.into();
@@ -113,7 +114,7 @@ fn with_shapes(
     Ok(document)
 }
 
-/// Makes one annotation of each disputed object hold, or none.
+/// For each disputed object, accepts one annotation or rejects them all.
 fn with_choice(
     source: &Value,
     decision: &Decision<'_>,
@@ -161,7 +162,7 @@ fn with_choice(
     Ok(document)
 }
 
-/// Whether an annotation has the label of the annotation that holds for its object.
+/// Whether an annotation has the same label as the annotation that was accepted for its object.
 fn is_right(annotation: &Annotation<'_>, holds: Option<&Annotation<'_>>) -> bool {
     holds.is_some_and(|it| it.label == annotation.label)
 }

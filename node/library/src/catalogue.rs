@@ -65,14 +65,13 @@ pub struct ScanOutline {
     pub licence: &'static str,
     /// Categories of the irregularities, such as `narcotics`.
     pub threats: Vec<&'static str>,
-    /// Whether the scan is known to show no threat. Without `threats`, `false` means that this is
-    /// not known.
+    /// Whether the scan is known to show no threat. If this is `false` and `threats` is empty, the
+    /// scan's content is unknown.
     pub clean: bool,
     /// Maker and model of the scanner.
     pub scanner: Option<String>,
-    /// Labels of the annotations that were not rejected. A label that differs from the member's own
-    /// label with that code, or has none there, also names its table:
-    /// `T1 (pe-sunat/cargo-labels 1)`.
+    /// Labels of the annotations that were not rejected. If the member's own table lacks a code or
+    /// defines it differently, the label also names its table: `T1 (pe-sunat/cargo-labels 1)`.
     pub labels: Vec<String>,
     /// Progress of the annotation.
     pub review: ReviewState,
@@ -126,7 +125,8 @@ pub struct ScanFilter {
     pub review: Option<ReviewState>,
     /// A part of the reference or of the original file name, in any letter case.
     pub reference: Option<String>,
-    /// The pseudonym of an annotator, and whether that person has answered.
+    /// The pseudonym of an annotator, and whether that person must have annotated the scan (`true`)
+    /// or must not (`false`).
     pub answered: Option<(String, bool)>,
     /// Id of the linked control result.
     pub control_result: Option<RecordId>,
@@ -194,7 +194,7 @@ impl FromStr for ScanKey {
 pub(crate) struct LabelUse {
     /// Images with a consensus annotation of the label.
     pub(crate) images: u64,
-    /// Objects to which one of several annotators gave the label.
+    /// Objects that got this label from at least one annotator, in a scan with several annotators.
     pub(crate) objects: u64,
     /// The number of `objects` to which all annotators gave the label.
     pub(crate) unanimous: u64,
@@ -202,15 +202,15 @@ pub(crate) struct LabelUse {
 
 /// A scan in the catalogue.
 pub(crate) struct Scan {
-    /// The outline, with the bare codes of its labels. The names of their classes change when a
-    /// table is published.
+    /// The outline, with bare label codes. Class names are resolved on demand, because publishing a
+    /// table can change them.
     pub(crate) outline: ScanOutline,
     pub(crate) labelling: Labelling,
     /// Pseudonyms of the annotators.
     authors: Vec<String>,
     control_result: Option<RecordId>,
     pub(crate) labels: Vec<(String, LabelUse)>,
-    /// With several annotators: the objects, the unanimous objects, and their mean overlap.
+    /// The agreement between annotators; `None` unless there are several.
     pub(crate) agreement: Option<(u64, u64, f64)>,
 }
 

@@ -1,4 +1,5 @@
-//! A new version of a scan with one annotator's answer.
+//! Builds a new version of a scan that includes one annotator's *answer*: the shapes that the
+//! annotator drew, which may be none.
 //!
 //! The functions check only what they need. The caller validates the result as a record.
 
@@ -14,7 +15,7 @@ use crate::{
     shape::Shape,
 };
 
-/// Annotations of one record, as its schema limits them.
+/// Maximum number of annotations in one record, as set by its schema.
 pub const MAX_ANNOTATIONS: usize = 5_000;
 
 /// A labelled shape.
@@ -35,7 +36,7 @@ pub struct Drawn {
 /// The reason why a scan cannot be changed as requested.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EditError {
-    /// The record has spectra.
+    /// The record holds spectra instead of images.
     #[error("the record has no images")]
     NoImages,
     /// Neither the record nor the request names a table of labels.
@@ -50,7 +51,7 @@ pub enum EditError {
     /// Every object is unanimous.
     #[error("the annotators do not disagree: there is nothing to adjudicate")]
     NothingToDecide,
-    /// The decision names an annotation of no disputed object.
+    /// The decision names an annotation that does not belong to a disputed object.
     #[error("{0:?} is not the id of an annotation on which the annotators disagree")]
     NotDisputed(String),
     /// The decision on an object is missing or contradictory.
@@ -62,16 +63,18 @@ pub enum EditError {
     /// Fewer than two people have answered, apart from the adjudicator.
     #[error("an adjudicator is a third person: two other people must annotate the scan first")]
     NoThirdPerson,
-    /// A choice among the annotators' shapes would lose those of an earlier adjudicator.
+    /// Choosing among the annotators' shapes would discard the shapes that an earlier adjudicator
+    /// drew.
     #[error("an adjudicator has drawn the final shapes: send new ones as `annotations`")]
     HasFinalShapes,
 }
 
-/// Replaces the answer of `author`, and computes agreement, reviews and consensus again. No shapes
-/// are the answer that there is nothing. An unchanged answer changes only the table of labels.
+/// Replaces the answer of `author`, and recomputes agreement, reviews and consensus. An empty
+/// `drawn` means that the author saw no object. If the answer is unchanged, only the table of
+/// labels is updated.
 ///
-/// A changed answer ends an adjudication. The adjudicator's shapes then count as one more answer,
-/// so that no object is lost.
+/// A changed answer cancels any adjudication. The adjudicator's shapes then count as one more
+/// answer, so that no object is lost.
 ///
 /// # Errors
 /// If the record has no images, the taxonomy is missing, or a limit is exceeded.
@@ -94,8 +97,8 @@ pub fn annotate(
     for annotation in annotations.iter_mut().filter(|it| is_final(source, it)) {
         annotation["id"] = ids.next().into();
     }
-    // A record without a list of answers only counts the people who saw nothing. A new annotator
-    // may be one of them.
+    // A record without an `answers` list counts the annotators who saw nothing, but does not name
+    // them. The new author may be one of them.
     let count = annotators.len().max(stated_annotators(source));
     set_answers(&mut document, annotations, &annotators, count)?;
     Ok(document)
@@ -124,8 +127,8 @@ fn drawing_adjudicator(document: &Value) -> Option<&str> {
     document["adjudication"]["by"].as_str().filter(|_| entries(&document["consensus"]).all(is_own))
 }
 
-/// Returns the annotations of the other authors, and those of `author`. An unchanged annotation
-/// keeps its position, id, method and confidence. The id of a new one begins with `prefix`.
+/// Returns all annotations, with those of `author` replaced by `drawn`. An unchanged annotation
+/// keeps its position, id, method and confidence. The id of a new annotation begins with `prefix`.
 pub(crate) fn replace(
     before: &[&Value],
     author: &str,
@@ -154,7 +157,7 @@ pub(crate) fn replace(
     Ok(annotations)
 }
 
-/// Returns the ids of `prefix` and a number that no annotation has.
+/// Returns unused annotation ids, each consisting of `prefix` and a number.
 fn unused_ids(
     annotations: &[&Value],
     prefix: &'static str,

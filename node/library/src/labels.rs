@@ -1,8 +1,9 @@
-//! The published tables of labels, and the one rule for whether two labels are the same class.
+//! The published tables of labels, and the rule that decides whether two labels are the same class.
 //!
 //! Two labels share a class if their codes and their *meanings* are equal. A label's meaning is its
-//! description. Without a description, or without the table's file, the meaning names the table's
-//! digest, so that only equal tables pool.
+//! description. If there is no description, or the node lacks the table's file, the meaning is
+//! derived from the table's digest instead. Such labels are then pooled only between identical
+//! tables.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -61,8 +62,8 @@ pub struct ScanTable {
     pub version: String,
     /// SHA-256 of the file.
     pub sha256: String,
-    /// Whether this node has the file. Without it, the labels pool only with those of a table with
-    /// the same digest.
+    /// Whether this node has the file. If not, the labels match only the labels of a table with the
+    /// same digest.
     pub held: bool,
 }
 
@@ -111,7 +112,7 @@ impl PublishedLabels {
     }
 }
 
-/// What decides the table of a scan's labels.
+/// The facts that determine which published table a scan's labels belong to.
 #[derive(Clone, Debug)]
 pub struct Labelling {
     /// Owner of the record.
@@ -214,7 +215,8 @@ impl LabelTables {
         }
     }
 
-    /// Checks that each of `labels` means the same after a change of a scan as before.
+    /// Checks that each of `labels` keeps its meaning when a scan's labelling changes from `before`
+    /// to `after`.
     ///
     /// # Errors
     /// A description of the first label that would change its meaning.
@@ -243,8 +245,8 @@ impl LabelTables {
         self.tables[self.find(labelling)?].descriptions.get(label).map(String::as_str)
     }
 
-    /// Returns the name of a label's class: the code alone if the member's own or common table
-    /// means the same by it.
+    /// Returns the name of a label's class. The name is the bare code if the member's own or the
+    /// common table gives that code the same meaning; otherwise it also names a table.
     pub(crate) fn class(&self, labelling: &Labelling, label: &str) -> String {
         let own = self.own(label);
         let Some(found) = self.find(labelling) else {
@@ -263,8 +265,8 @@ impl LabelTables {
         format!("{label} ({})", self.title(first))
     }
 
-    /// Whether a filter's text means a scan's label. A code that the member's tables lack means
-    /// that code in any table.
+    /// Whether the filter `text` matches a scan's label. A code that is in none of the member's
+    /// tables matches that code in any table.
     pub(crate) fn matches(&self, text: &str, labelling: &Labelling, label: &str) -> bool {
         text.starts_with(label)
             && ((text == label && self.own(label).is_none())
@@ -280,8 +282,8 @@ impl LabelTables {
         own.find(|(at, it)| it.has(label) && self.is_usable(*at)).map(|(at, _)| at)
     }
 
-    /// Returns the position of a scan's table: the version of that name which counted at the
-    /// filing, or else the first that was published.
+    /// Returns the position of a scan's table. Among the versions with that name, this is the one
+    /// that was in force when the scan was filed, or else the first that was published.
     fn find(&self, labelling: &Labelling) -> Option<usize> {
         let LabelTableName { table, version } = labelling.taxonomy.as_ref()?;
         let keys = match table.split_once('/') {
@@ -308,8 +310,8 @@ impl LabelTables {
         named.find(|it| self.tables[*it].version.withdrawn.is_none()) == Some(at)
     }
 
-    /// Returns the shortest name by which this member's records denote a table. An own table hides
-    /// a common one.
+    /// Returns the shortest name by which this member's records can refer to a table. The member's
+    /// own table shadows a common table with the same name.
     fn name(&self, table: &PublishedLabels) -> String {
         let TableVersion { owner, name, .. } = &table.version;
         let mut versions = self.tables.iter().map(|it| &it.version);
@@ -323,7 +325,7 @@ impl LabelTables {
         self.tables[at].descriptions.get(label).unwrap_or(&self.undescribed[at])
     }
 
-    /// Names a version for people.
+    /// Returns a human-readable name for a version.
     fn title(&self, at: usize) -> String {
         let table = &self.tables[at];
         let TableVersion { edition, number, .. } = &table.version;
@@ -331,7 +333,7 @@ impl LabelTables {
         if self.is_usable(at) { title } else { format!("{title}, former publication {number}") }
     }
 
-    /// Says what a table knows of a label.
+    /// Describes a label's entry in a table, for an error message.
     fn explain(&self, at: usize, label: &str) -> String {
         let table = &self.tables[at];
         let title = self.title(at);
@@ -344,9 +346,11 @@ impl LabelTables {
     }
 }
 
-/// Returns the meaning of a table's labels that have no description. Tables with one digest share
-/// it, and so do the versions of one table whose files the node has. Own and common tables come
-/// first, so no partner can join two of them.
+/// Returns the fallback meaning for a table's labels that have no description.
+///
+/// Tables with the same digest get the same meaning, and so do all versions of one table whose
+/// files the node has. Own and common tables come first in `all`, so a partner's publication cannot
+/// make two of them equivalent.
 fn undescribed(all: &[PublishedLabels], table: &PublishedLabels) -> String {
     let digest = table.version.edition.digest;
     let first = all.iter().find(|it| it.version.edition.digest == digest).unwrap_or(table);
@@ -355,7 +359,7 @@ fn undescribed(all: &[PublishedLabels], table: &PublishedLabels) -> String {
     format!("a label of the table {}", oldest.unwrap_or(first).version.edition.digest)
 }
 
-/// Names the table of a scan that denotes no published version.
+/// Returns a name for a scan's table that matches no published version.
 fn unpublished(labelling: &Labelling) -> String {
     match &labelling.taxonomy {
         Some(LabelTableName { table, version }) => {

@@ -6,17 +6,18 @@ use serde_json::Value;
 
 use crate::shape::{Budget, Shape};
 
-/// The IoU from which two shapes mark the same object: one half, less a margin for rounding.
+/// Minimum intersection over union (IoU) at which two shapes mark the same object: 0.5, minus a
+/// margin for rounding.
 const SAME_OBJECT: f64 = 0.5 - 1e-9;
 
-/// Steps for one document: enough for 5,000 boxes, or for several hundred pairs of polygons with
-/// 100 corners.
+/// The work budget for one document: enough for 5,000 boxes, or for several hundred pairs of
+/// polygons with 100 corners.
 const STEPS: usize = 100_000_000;
 
 /// Steps that a matching pair of shapes costs, which bounds the memory for the pairs.
 const STEPS_PER_MATCH: usize = 500;
 
-/// The start of the ids of an adjudicator's shapes.
+/// The id prefix of an adjudicator's shapes.
 pub(crate) const FINAL: &str = "final:";
 
 /// An annotation of a document. An agreement may have withheld any of its fields.
@@ -26,7 +27,7 @@ pub(crate) struct Annotation<'a> {
     pub(crate) label: Option<&'a str>,
     pub(crate) author: Option<&'a str>,
     pub(crate) review: Option<&'a str>,
-    /// Whether the adjudicator drew the shape. Such a shape is no annotator's vote.
+    /// Whether the adjudicator drew the shape. Such a shape does not count as a vote.
     pub(crate) is_final: bool,
     shape: Option<Shape>,
 }
@@ -48,8 +49,8 @@ pub(crate) struct Object {
     pub(crate) unanimous: bool,
     /// Whether any annotator drew the object, and not the adjudicator alone.
     pub(crate) has_votes: bool,
-    /// Of the annotations with the label that most annotators gave, the one that best overlaps the
-    /// others.
+    /// The annotation that represents the majority: it has the majority's label, and the best
+    /// overlap with the other annotations. `None` if no label has a majority.
     pub(crate) majority: Option<usize>,
 }
 
@@ -92,8 +93,8 @@ impl<'a> Matching<'a> {
         Matching { annotations, annotators, has_answers: answers > 0, objects, truncated }
     }
 
-    /// Groups the annotations of a copy that lacks the `withheld` fields. A withheld list of
-    /// answers may exist.
+    /// Groups the annotations of a partner's copy, which lacks the `withheld` fields. If `answers`
+    /// is withheld, the original is assumed to have that list.
     pub(crate) fn of_copy(document: &'a Value, withheld: &[String]) -> Matching<'a> {
         let mut matching = Matching::of(document);
         matching.has_answers |= withheld.iter().any(|it| it.starts_with("/answers"));

@@ -7,26 +7,28 @@ use image::{
     codecs::png::{CompressionType, FilterType, PngEncoder},
 };
 
-/// Size of a file that has a preview, in bytes.
+/// Maximum file size for a preview, in bytes.
 pub const MAX_FILE_BYTES: u64 = 128 * 1024 * 1024;
 
-/// Pixels of an image that has a preview.
+/// Maximum number of pixels in an image that gets a preview.
 pub const MAX_PIXELS: u64 = 64_000_000;
 
-/// Size of the decoded pixels, in bytes.
+/// Maximum size of the decoded pixels, in bytes.
 const MAX_DECODED_BYTES: u64 = 256 * 1024 * 1024;
 
 /// Valid widths of a preview, in pixels.
 pub const WIDTHS: RangeInclusive<u32> = 16..=8192;
 
-/// The ratio of height to requested width that a preview does not exceed, so that thumbnails of
-/// tall images stay small.
+/// Maximum ratio of a preview's height to the requested width, so that thumbnails of tall images
+/// stay small.
 const MAX_HEIGHT_RATIO: u32 = 4;
 
-/// Reduction of a side in one step: `thumbnail` adds a block of 16-bit pixels in 32 bits.
+/// Maximum factor by which one step shrinks a side. `thumbnail` sums each block of 16-bit pixels in
+/// 32 bits, so a larger factor could overflow.
 const MAX_REDUCTION: u32 = 200;
 
-/// One sample in this many may exceed a bit depth, such as those of defective detector cells.
+/// Up to 1/N of the samples may exceed a bit depth, for example because of defective detector
+/// cells. This is N.
 const OUTLIER_RATIO: usize = 100;
 
 /// The requested form of a preview.
@@ -54,9 +56,11 @@ pub enum PreviewError {
     Decode(#[from] ImageError),
 }
 
-/// Returns a PNG of the stored pixels, ignoring any orientation tag, because annotations refer to
-/// the stored pixels. Unless `size.deep` keeps 16-bit grey, the top of the record's `bit_depth`
-/// becomes white.
+/// Returns a PNG preview. Any orientation tag is ignored, because annotations refer to the stored
+/// pixels.
+///
+/// The highest value of the record's `bit_depth` becomes white. With `size.deep`, a 16-bit grey
+/// image keeps its values instead.
 ///
 /// # Errors
 /// If the file has another format, is damaged, or exceeds a limit.
@@ -137,12 +141,13 @@ fn range(samples: &[u16], channels: usize, bit_depth: Option<u8>) -> (u16, u16) 
         outside.count() * OUTLIER_RATIO <= samples.len() / channels * colours
     };
     let low = |bits: u8| (0, u16::MAX >> (16 - bits));
-    // The decoder inverts a TIFF file in which zero is white within 16 bits.
+    // If zero is white in a TIFF file, the decoder inverts all 16 bits, which moves the samples to
+    // the top of the range.
     let high = |bits: u8| (u16::MAX - low(bits).1, u16::MAX);
     let candidates = match bit_depth {
         Some(bits @ 1..16) => vec![low(bits), high(bits), low(12), low(14)],
-        // Many records state the 16 bits of the file. The preview of a 12-bit detector would be
-        // black.
+        // Many records state the file's 16 bits instead of the detector's depth. Without this
+        // check, a 12-bit image would look black.
         Some(16) => vec![low(12)],
         _ => vec![low(12), low(14)],
     };

@@ -17,8 +17,8 @@ pub(crate) const NO_THREAT: &str = "none";
 /// The name for the scans that list no irregularity, and are not known to be clean.
 pub(crate) const UNKNOWN_THREAT: &str = "unknown";
 
-/// Returns the names under which a scan is counted of which only the public categories of
-/// irregularities are known.
+/// Returns the threat names under which a scan is counted when only its public categories are
+/// known.
 pub fn threats(categories: impl IntoIterator<Item = &'static str>) -> Vec<&'static str> {
     Some(Vec::from_iter(categories)).filter(|it| !it.is_empty()).unwrap_or_else(|| vec![NO_THREAT])
 }

@@ -1,7 +1,8 @@
-//! The review of a scan: which annotations hold, and which objects are still open.
+//! The review of a scan: which annotations form the consensus, and which objects are still
+//! undecided.
 //!
-//! The Python converters apply the same rule offline; `schemas/vectors/consensus.json` holds both
-//! to it.
+//! The Python converters apply the same rule offline. Both are tested against
+//! `schemas/vectors/consensus.json`.
 
 use std::collections::BTreeSet;
 
@@ -21,12 +22,12 @@ const CONFIRMED: [&str; 3] = ["opened", "laboratory", "arranged"];
 pub enum ReviewState {
     /// Nobody has examined the scan.
     None,
-    /// One annotator has answered, and no second person.
+    /// One person has annotated the scan, and nobody has reviewed it.
     Proposed,
     /// An object has no majority, and awaits an adjudicator.
     Contested,
-    /// The annotators agree, also that there is nothing, or a second person has reviewed every
-    /// annotation.
+    /// The annotators agree (possibly that the scan shows no object), or a second person has
+    /// reviewed every annotation.
     Reviewed,
     /// An adjudicator has decided the disagreements.
     Adjudicated,
@@ -56,9 +57,9 @@ pub struct ScanObject {
     pub overlap: f64,
     /// Whether all annotators gave the same label. Always true with one annotator.
     pub unanimous: bool,
-    /// Whether a majority, a reviewer or an adjudicator has decided what is there.
+    /// Whether a majority, a reviewer or an adjudicator has decided on the object.
     pub settled: bool,
-    /// Id of the annotation that holds; absent if nothing is there, or the object is not settled.
+    /// Id of the accepted annotation; absent if the object was rejected or is not settled.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub consensus: Option<String>,
 }
@@ -72,14 +73,15 @@ pub struct ScanReview {
     pub annotators: usize,
     /// Pseudonyms of the annotators that the record names.
     pub authors: Vec<String>,
-    /// Whether the scan is known to show no threat. The record lists no irregularity, and either
-    /// the review found no object, or the record states that nothing is irregular. Beside an agreed
-    /// or open object, that statement needs `goods.confirmed`.
+    /// Whether the scan is known to show no threat. The record must list no irregularity. In
+    /// addition, either the review found no object, or the record states that nothing is irregular.
+    /// If the scan has an accepted or unsettled object, that statement counts only with
+    /// `goods.confirmed`.
     pub clean: bool,
     /// Mean overlap of the objects; absent without a second annotator.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub overlap: Option<f64>,
-    /// Ids of the annotations that hold.
+    /// Ids of the accepted annotations.
     pub consensus: Vec<String>,
     /// The annotated objects.
     pub objects: Vec<ScanObject>,
@@ -160,8 +162,8 @@ fn state_without_objects(document: &Value) -> ReviewState {
     }
 }
 
-/// Decides [`ScanReview::clean`]. A label can mean a pistol or a pallet, so an object leaves the
-/// question open.
+/// Decides [`ScanReview::clean`]. An annotated object may be a pistol or a harmless pallet, so its
+/// presence proves nothing.
 fn is_clean(goods: &Value, state: ReviewState, may_have_objects: bool) -> bool {
     let is_decided = matches!(state, ReviewState::Reviewed | ReviewState::Adjudicated);
     let is_confirmed = CONFIRMED.iter().any(|it| goods["confirmed"] == *it);
@@ -171,16 +173,16 @@ fn is_clean(goods: &Value, state: ReviewState, may_have_objects: bool) -> bool {
     }
 }
 
-/// Returns the annotations that hold for an object, one for each label; `None` if the object is
-/// open. The consensus that the record states comes first, then the reviews, then the majority.
+/// Returns the accepted annotations of an object, one for each label; `None` if the object is
+/// undecided. The record's stated consensus takes precedence, then the reviews, then the majority.
 fn holding<'m, 'a>(
     matching: &'m Matching<'a>,
     object: &Object,
     stated: Option<&BTreeSet<&str>>,
 ) -> Option<Vec<&'m Annotation<'a>>> {
     let mut members = matching.members(object);
-    // A record without a list of answers keeps the rule under which it was filed: the majority
-    // outvotes such an object.
+    // A record without an `answers` list follows the older rule: an object that only a minority
+    // drew is discarded.
     let is_outvoted = !matching.has_answers && matching.is_of_minority(object);
     members.retain(|it| it.review != Some("rejected"));
     if members.is_empty() {

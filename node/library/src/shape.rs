@@ -26,7 +26,7 @@ struct Edge {
     x: f64,
     top: f64,
     bottom: f64,
-    /// Horizontal distance for each pixel downwards.
+    /// Change in `x` for each pixel of `y`.
     slope: f64,
     /// 0 for the first of two shapes, 1 for the second.
     shape: usize,

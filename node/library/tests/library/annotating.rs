@@ -72,7 +72,7 @@ pub(crate) fn schema_of(document: &Value) -> u32 {
     schemas.find(|it| check(it).is_ok()).expect("the newest schema fits").version
 }
 
-/// Returns the shapes that hold, as label and left edge.
+/// Returns the consensus shapes, each as its label and left edge.
 pub(crate) fn holding(document: &Value) -> Vec<String> {
     let consensus = ScanReview::of(document).consensus;
     let all = document["annotations"].as_array().into_iter().flatten();

@@ -1,4 +1,4 @@
-//! The consensus rule, against the vectors that also hold the Python converters.
+//! Tests the consensus rule against the vectors that the Python converters also use.
 
 use precinto_library::ScanReview;
 use serde_json::{Value, json};

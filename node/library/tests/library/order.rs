@@ -8,7 +8,8 @@ use crate::annotating::{ANA, BEN, CAT, DAN, at, blank, holding, rule, schema_of}
 const AUTHORS: [&str; 4] = [ANA, BEN, CAT, DAN];
 const ADJUDICATOR: &str = "eeeeeeeeeeeeeeeeeeeeeeeeeeeeeeee";
 
-/// An answer on two objects. The few offsets cause many ties, and some shapes that do not match.
+/// Generates an annotator's shapes for two objects. There are few offsets, which causes many ties
+/// and some shapes that do not match.
 fn answer() -> impl Strategy<Value = Vec<Drawn>> {
     let shape = |left: u32| {
         let label = select(&["gun", "gun", "gun", "drill"][..]);
