@@ -1,5 +1,5 @@
-//! Past periods that lost their validity or benefits through a backdated change. Officers review
-//! their consignments.
+//! Past periods in which an authorization lost its validity or benefits through a backdated change.
+//! Officers need to review the consignments of those periods.
 
 use std::{collections::BTreeSet, ops::Range};
 
@@ -10,14 +10,14 @@ use crate::{Benefits, Cause, Change, View, register::Entry};
 /// A past period for which a check now grants less than it once did.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PastLoss {
-    /// The effective times.
+    /// The period, in effective time.
     pub period_ms: Range<u64>,
     /// Whether the authorization is still valid in the period, and lost only benefits.
     pub stays_valid: bool,
 }
 
-/// Whether `after` lacks the validity, or some benefit, that `before` has. `None` means that there
-/// is no validity.
+/// Whether `after` has lost the validity or any benefit of `before`. `None` means that the
+/// authorization is not valid.
 fn lacks(after: Option<&Benefits>, before: Option<&Benefits>) -> bool {
     before.is_some_and(|before| after.is_none_or(|after| !before.is_subset(after)))
 }
@@ -29,8 +29,8 @@ fn recordings(entry: &Entry, after_ms: u64) -> BTreeSet<u64> {
 }
 
 impl<'a> View<'a> {
-    /// Returns what the changes that were recorded at a time took from the past, unless a later
-    /// change gave it back.
+    /// Returns the past losses caused by the changes recorded at `changed_ms`, except those that a
+    /// later change reversed.
     fn taken(&self, entry: &Entry, changed_ms: u64) -> Vec<PastLoss> {
         let operator = entry.present.authorization.operator;
         let withholdings = self.removals.withholdings();
@@ -53,8 +53,8 @@ impl<'a> View<'a> {
         points.windows(2).filter_map(loss).collect()
     }
 
-    /// Returns the authorizations that had a past loss after `after_ms`, and after their last
-    /// change of status.
+    /// Returns the authorizations with a past loss that was recorded after both `after_ms` and
+    /// their last change of status.
     pub fn backdated(&self, after_ms: u64) -> Vec<Change<'a>> {
         let change = |entry: &'a Entry| {
             let times = recordings(entry, after_ms.max(entry.changed_ms.unwrap_or(0)));
@@ -65,9 +65,11 @@ impl<'a> View<'a> {
         self.register.entries.iter().filter_map(change).collect()
     }
 
-    /// Returns the past losses that were recorded after `after_ms` and up to a change of status or
-    /// a backdated change, oldest first. The period that [`crate::Register::backdated_ms`] begins
-    /// is left out.
+    /// Returns the past losses that were recorded between `after_ms` and `change`, oldest first.
+    /// Only status changes and backdated changes have any.
+    ///
+    /// The period from [`crate::Register::backdated_ms`] on is omitted, because the change itself
+    /// reports it.
     pub fn past_losses(&self, change: &Change<'_>, after_ms: u64) -> Vec<PastLoss> {
         let of = &change.authorization.authorization;
         let position = self.register.position(&of.member, &of.number);

@@ -10,17 +10,18 @@ use crate::{
     register::{Entry, Register},
 };
 
-/// What an authorization lost or gained.
+/// The kind of loss or gain that a [`Change`] reports.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Cause {
-    /// Its validity.
+    /// The authorization lost or regained its validity.
     Status,
-    /// These benefits, while it stayed valid. A loss that left no benefit has the reason of that
-    /// time.
+    /// The authorization stayed valid, but lost or gained these benefits. If no benefit remained,
+    /// the second field has the reason.
     Eligibility(Benefits, Option<&'static str>),
-    /// Its validity from a time to come, when it gets this status.
+    /// The authorization will lose its validity: it gets this status at this time.
     Scheduled(Standing, u64),
-    /// Its validity or benefits in the past, while its present status stayed.
+    /// The authorization lost validity or benefits for a past period. Its current status is
+    /// unchanged.
     Backdated,
 }
 
@@ -39,29 +40,29 @@ impl Cause {
     }
 }
 
-/// A change that officers are told of.
+/// A change that is reported to officers.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Change<'a> {
-    /// The authorization with its present status, before the removal of its issuer is considered.
+    /// The authorization with its current status, ignoring whether its issuer has left the network.
     pub authorization: &'a StandingAuthorization,
     /// Whether the change is a loss.
     pub lost: bool,
-    /// The ledger time from which a query had the new result. A backdated change counts from its
-    /// recording.
+    /// The ledger time from which queries returned the new result. For a backdated change, this is
+    /// the time of recording.
     pub changed_ms: u64,
-    /// What was lost or gained.
+    /// The kind of loss or gain.
     pub cause: Cause,
 }
 
 impl Entry {
-    /// Returns the status that a query for the present had at a time.
+    /// Returns the status at `time_ms`, as it was known at that time.
     fn status(&self, time_ms: u64) -> Option<Standing> {
         Some(self.at(AsOf { effective_ms: time_ms, recorded_ms: time_ms })?.standing)
     }
 
-    /// Returns the time since which the authorization had been out of force without a break, as a
-    /// query at `time_ms` found it. Returns `None` if it was valid then, or not yet valid. `points`
-    /// are the turning points.
+    /// Returns the start of the uninterrupted period out of force that includes `time_ms`, as known
+    /// at that time. Returns `None` if the authorization was valid then, or not yet valid. `points`
+    /// comes from [`Entry::turning_points`].
     fn lost_since_ms(&self, points: &[u64], time_ms: u64) -> Option<u64> {
         let is_lost = |effective_ms: &u64| {
             let stood = self.at(AsOf { effective_ms: *effective_ms, recorded_ms: time_ms });
@@ -70,8 +71,8 @@ impl Entry {
         points.iter().copied().filter(|it| *it <= time_ms).rev().take_while(is_lost).last()
     }
 
-    /// Whether a change that was recorded at `time_ms` moved the start of a loss back, compared
-    /// with `before_ms`.
+    /// Whether a change recorded at `time_ms` made a loss of validity start earlier than was known
+    /// at `before_ms`.
     fn widens_loss(&self, points: &[u64], before_ms: u64, time_ms: u64) -> bool {
         let is_backdated =
             self.moments.iter().any(|it| it.recorded_ms == time_ms && it.effective_ms < time_ms);
@@ -80,8 +81,8 @@ impl Entry {
             && since_ms(time_ms).zip(since_ms(before_ms)).is_some_and(|(new, old)| new < old)
     }
 
-    /// Returns the last of the turning `points` at which the validity was lost or regained, or was
-    /// lost for more days of the past. The start of the first day of validity is no such change.
+    /// Returns the last of `points` at which validity was lost or regained, or a loss was backdated
+    /// further. Reaching the first day of validity does not count.
     pub(crate) fn last_change(&self, points: &[u64]) -> Option<u64> {
         let is_valid = self.status(*points.last()?)? == Standing::Valid;
         for pair in points.windows(2).rev() {
@@ -128,7 +129,7 @@ impl Register {
         })
     }
 
-    /// Returns the start of a loss of validity that was recorded only later.
+    /// Returns the effective start of a loss of validity, if the loss was backdated.
     pub fn backdated_ms(&self, change: &Change<'_>) -> Option<u64> {
         if change.cause != Cause::Status {
             return None;

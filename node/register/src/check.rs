@@ -1,8 +1,8 @@
 //! The check of one entry of a list: which operator it names, and whether that operator is
 //! eligible.
 //!
-//! The strongest part of the entry finds the operator: an identifier, then a number, then the legal
-//! name. Every other part must fit that operator, and may choose among several.
+//! The operator is looked up by the entry's most reliable part: an identifier, then a number, then
+//! the legal name. Every other part must fit that operator, and may narrow down several candidates.
 
 use std::collections::BTreeSet;
 
@@ -26,10 +26,11 @@ use crate::{
     register::succeeds,
 };
 
-/// Characters of a cell: the longest name of an `aeo` record, with room for an identifier.
+/// Maximum number of characters in a cell: enough for the longest name of an `aeo` record and an
+/// identifier.
 const MAX_ENTRY_CHARS: usize = 600;
 
-/// The authorizations to which one reading of an entry leads.
+/// The authorizations that one interpretation of an entry matches.
 #[derive(Clone)]
 pub(crate) struct Hit {
     matched: Match,
@@ -37,8 +38,8 @@ pub(crate) struct Hit {
     subjects: Vec<(Hash, Option<(Scheme, String)>)>,
     /// The authorizations that the verdict considers.
     authorizations: Vec<StandingAuthorization>,
-    /// Whether the reading added a check digit to digits that may be a complete identifier of
-    /// another register.
+    /// Whether a check digit was added to find this hit. The original digits may be a complete
+    /// identifier in another scheme.
     is_completed: bool,
     /// See [`Checked::revealing`].
     revealing: Vec<(Scheme, String)>,
@@ -50,7 +51,8 @@ impl Hit {
     }
 
     fn is_among(&self, hits: &[Hit]) -> bool {
-        // A firm keeps using the number that was annulled for a mistyped identifier.
+        // A firm may still use its old number after that authorization was annulled for a mistyped
+        // identifier.
         let is_succeeded = |old| is_succeeded(old, &self.authorizations);
         hits.iter().any(|it| {
             !it.operators().is_disjoint(&self.operators())
@@ -59,19 +61,20 @@ impl Hit {
     }
 }
 
-/// The parts of an entry, with what each one finds alone.
+/// The parts of an entry, each looked up separately.
 #[derive(Default)]
 struct Parts<'a> {
     /// The hits of each identifier and number that has any.
     codes: Vec<Vec<Hit>>,
-    /// The first cell that is no known identifier or number.
+    /// The first cell that matches no known identifier or number.
     unknown: Option<(&'a str, Readings)>,
-    /// The kind of that cell, unless it may be a name.
+    /// The part that `unknown` belongs to; `None` if that cell may be a name.
     unknown_part: Option<Part>,
     name: Option<NameQuery>,
     /// The operators that have the name as their legal name.
     named: Vec<Hit>,
-    /// Whether the name is only the rest of a line, which may be any text.
+    /// Whether the name is only the text that remained after codes were removed from a line, and so
+    /// may be anything.
     is_rest: bool,
     country: Country,
 }
@@ -95,7 +98,7 @@ pub struct Checker<'a> {
 }
 
 impl Checker<'_> {
-    /// Checks an entry. With a `scheme`, its identifier is read only in that register.
+    /// Checks an entry. If `scheme` is given, the identifier is read only in that scheme.
     pub fn check(&self, entry: Entry<'_>, scheme: Option<Scheme>, inquiry: &Inquiry) -> Checked {
         let invalid = |code, explanation: String| Checked {
             flaw: Some(Flaw { code, schemes: Vec::new(), explanation }),
@@ -243,10 +246,11 @@ impl Checker<'_> {
         !parts.named.is_empty()
     }
 
-    /// Retains the hits that fit the other parts, and returns those parts.
+    /// Retains the hits that fit the entry's other parts, and returns the parts that were compared.
     ///
     /// # Errors
-    /// The part that contradicts all hits; `None` if a part that must fit cannot be compared.
+    /// The part that contradicts all hits, or `None` if the hits need a confirmation that no part
+    /// can give.
     fn narrow(
         &self,
         hits: &mut Vec<Hit>,
@@ -293,8 +297,8 @@ impl Checker<'_> {
         all.filter_map(|it| self.names?.details(&it.member, &it.number))
     }
 
-    /// Whether a country is that of the operator's registered address or, without one, that of the
-    /// issuer.
+    /// Whether the operator is in `country`, by its registered address, or by its issuer if no
+    /// address is known.
     pub(crate) fn is_in(&self, hit: &Hit, country: &str) -> bool {
         hit.authorizations.iter().map(|it| &it.authorization).any(|it| {
             let registered = self
@@ -306,8 +310,8 @@ impl Checker<'_> {
         })
     }
 
-    /// Returns the result of an entry that finds no operator: its candidates, or else the absence
-    /// of its identifier.
+    /// Builds the result for an entry that matches no operator. It lists similar candidates, or
+    /// else reports the identifier as unknown or invalid.
     fn without_hit(&self, parts: Parts<'_>, scheme: Option<Scheme>, inquiry: &Inquiry) -> Checked {
         let (text, readings) = parts.unknown.unwrap_or_default();
         let root = readings.root.iter().map(|it| (self.tag)(Scheme::BrCnpj, it));
@@ -315,7 +319,7 @@ impl Checker<'_> {
             root.flat_map(|it| self.register.reach(it, &inquiry.party, inquiry.as_of)).collect();
         // A single word with a digit is a number, and a scan of all names for it would be wasted.
         let is_code = has_digit(text) && !text.trim().contains(char::is_whitespace);
-        // Initials such as `N/A` begin words of too many names.
+        // Skip initials such as `N/A`, which are prefixes of words in too many names.
         let is_initials = text.split(|it: char| !it.is_alphanumeric()).all(|it| it.len() < 2)
             && text.len() < 5
             && !text.is_empty();
@@ -333,11 +337,11 @@ impl Checker<'_> {
         if !candidates.is_empty() {
             return Checked::without_verdict(Match::Similar, candidates);
         }
-        // Nine digits are a DUNS number, which has no check digit.
+        // Any nine digits may be a valid DUNS number, which has no check digit.
         let may_be_valid = scheme.is_none() && Scheme::Duns.normalize(text).is_ok();
         let matched =
             if readings.flaw.is_some() && !may_be_valid { Match::Invalid } else { Match::None };
-        // A branch has no authorization only if its head office has none either.
+        // To show that a branch has no authorization, the result must also cover its head office.
         let head = readings.likely.as_ref().and_then(|it| Some((it.0, head_office(it.0, &it.1)?)));
         let subjects = readings
             .likely
@@ -404,8 +408,8 @@ impl Checker<'_> {
         hits
     }
 
-    /// Whether the party withholds an operator of a hit. Such a branch never falls back to its head
-    /// office.
+    /// Whether the inquiring party withholds benefits from an operator of the hit. A withheld
+    /// branch never falls back to its head office.
     fn is_withheld(&self, hit: &Hit, inquiry: &Inquiry) -> bool {
         let withholdings = self.removals.withholdings();
         let operators = hit.authorizations.iter().map(|it| &it.authorization.operator);
@@ -414,8 +418,8 @@ impl Checker<'_> {
         decisions.any(|it| it.decision.is_withheld)
     }
 
-    /// Returns the hit of the identifiers of one company, if any leads to an authorization, and
-    /// those that the ledger knows.
+    /// Looks up the identifiers of one company. Returns their combined hit, if any has an
+    /// authorization, and the identifiers that the ledger knows.
     fn of_identifiers(
         &self,
         part: Part,
@@ -468,12 +472,13 @@ impl Checker<'_> {
             is_completed: false,
             revealing: Vec::new(),
         };
-        // Another part may choose among these, so a cut would hide a namesake.
+        // Do not truncate: another part of the entry may select any of these operators with the
+        // same name.
         operators.into_iter().map(hit).collect()
     }
 
-    /// Gives the verdict of the first hit, unless another hit leads to an operator that the first
-    /// does not. `name` is present if it found the hits.
+    /// Returns the verdict for the first hit, or an ambiguous result if another hit has a different
+    /// operator. `name` is given if the hits were found by name.
     pub(crate) fn decide(
         &self,
         mut hits: Vec<Hit>,
@@ -481,7 +486,8 @@ impl Checker<'_> {
         name: Option<&NameQuery>,
         inquiry: &Inquiry,
     ) -> Checked {
-        // Two issuers' numbers are two authorizations, also if one operator holds both.
+        // The same number from two issuers is ambiguous, even if one operator holds both
+        // authorizations.
         let is_other = |it: &Hit| {
             hits[0].matched == Match::Number || !it.operators().is_subset(&hits[0].operators())
         };

@@ -9,7 +9,7 @@ use precinto_protocol::{
 
 use crate::{Flaw, OpenName};
 
-/// Other authorizations that one result names.
+/// Maximum length of [`Checked::others`].
 pub(crate) const MAX_OTHERS: usize = 10;
 
 /// A part of an entry.
@@ -40,7 +40,7 @@ impl Part {
     }
 }
 
-/// How an entry names an operator.
+/// The way in which an entry matches an operator.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Match {
     /// By an identifier that the ledger knows, directly or as an alias.
@@ -80,28 +80,30 @@ impl Match {
 /// The result for one entry.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Checked {
-    /// How the entry names an operator.
+    /// The way in which the entry matches an operator.
     pub matched: Match,
     /// The decision; present only if the entry names one operator.
     pub verdict: Option<Verdict>,
     /// The operator's other authorizations or, without a verdict, the candidates. Valid ones come
     /// first.
     pub others: Vec<StandingAuthorization>,
-    /// The lookup tags on which the result rests, each with the identifier if the entry is one.
+    /// The lookup tags that the result is based on. Each has its identifier if the entry supplied
+    /// it.
     pub subjects: Vec<(Hash, Option<(Scheme, String)>)>,
-    /// The entry's spellings that the ledger knows as tags, if they link it with another tag: its
-    /// TIN's or its head office's.
+    /// The spellings of the entry's identifier whose tags the ledger knows. Empty unless they
+    /// reveal a link to another tag: that of the equivalent TIN or of the head office.
     pub(crate) revealing: Vec<(Scheme, String)>,
-    /// The reason why the entry is invalid. With [`Match::None`], the reason why it may be.
+    /// The reason why the entry is invalid. With [`Match::None`], the entry is only possibly
+    /// invalid.
     pub flaw: Option<Flaw>,
     /// With a verdict, the parts of the entry that fit the operator.
     pub evidence: Vec<Part>,
     /// With [`Match::Similar`], the part that contradicts the others.
     pub differs: Option<Part>,
-    /// Whether the entry has a country that is no known name or code.
+    /// Whether the entry has a country that is not a known name or code.
     pub unreadable_country: bool,
-    /// Present if the entry is only a name, among whose candidates an officer may decide or has
-    /// decided.
+    /// Present if the entry is only a name, and an officer may choose, or has chosen, one of its
+    /// candidates.
     pub open_name: Option<OpenName>,
 }
 
@@ -140,7 +142,7 @@ impl Checked {
     }
 }
 
-/// Returns the first authorizations, each once, with the valid ones in front.
+/// Removes duplicates, moves valid authorizations to the front, and keeps at most [`MAX_OTHERS`].
 pub(crate) fn valid_first(mut all: Vec<StandingAuthorization>) -> Vec<StandingAuthorization> {
     let mut seen = BTreeSet::new();
     all.retain(|it| {

@@ -1,7 +1,7 @@
-//! An officer's decision that a spelling means one of its candidates.
+//! An officer's confirmation that a similar or ambiguous name refers to one of its candidates.
 //!
-//! A decision holds the spelling and the legal name only as hashes under the lookup key, because no
-//! erasure reaches it.
+//! A confirmation is not covered by erasure. It therefore stores the typed name and the legal name
+//! only as hashes, keyed with the lookup key.
 
 use precinto_protocol::{
     aeo::{Scheme, verdict::Inquiry},
@@ -32,16 +32,16 @@ impl Checker<'_> {
         Some(OpenName { spelling, country })
     }
 
-    /// Returns the keyed hash of the present legal name in an authorization's record, if the node
-    /// has that name. A decision about `spelling` holds while this hash stays the same.
+    /// Returns the keyed hash of the current legal name in an authorization's record, if the node
+    /// has that name. A confirmation of `spelling` stays valid while this hash is unchanged.
     pub fn name_hash(&self, spelling: Hash, member: &str, number: &str) -> Option<Hash> {
         let name = &self.names?.details(member, number)?.name;
         Some(self.keyed(&format!("name\n{spelling}\n{name}")))
     }
 
-    /// Returns the result of an open name that means the holder of an authorization. Returns `None`
-    /// if that holder is no candidate, is in another country, or has another name in the deciding
-    /// authorization.
+    /// Resolves an undecided name to the holder of the given authorization. Returns `None` if that
+    /// holder is not a candidate, is in another country, or has another name in the authorization
+    /// that decides the verdict.
     pub fn confirmed(
         &self,
         open: &Checked,
@@ -65,7 +65,8 @@ impl Checker<'_> {
         checked.verdict.is_some().then_some(Checked { open_name: open.open_name, ..checked })
     }
 
-    /// No identifier has a line break, so the hash of such a text is no operator's tag.
+    /// Hashes a text with the lookup key. The text must contain a line break. No identifier has
+    /// one, so the hash cannot equal an operator's tag.
     fn keyed(&self, text: &str) -> Hash {
         (self.tag)(Scheme::Aeo, text)
     }

@@ -1,5 +1,5 @@
-//! The eligibility of every authorization at one member over time: the order of its changes for the
-//! feed, and the changes that officers are told of.
+//! Tracks the eligibility of every authorization at one member over time. It orders the changes for
+//! the feed, and selects the changes to report to officers.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -46,19 +46,21 @@ pub struct ArrangementChange {
     pub authorizations: usize,
 }
 
-/// The order in which the authorizations' rows last changed.
+/// The rows of the eligibility feed, one for each authorization, in the order of their last change.
 #[derive(Default)]
 pub struct Rows {
     journal: Journal<usize>,
-    /// What each entry's row was last computed from.
+    /// The stamp of each entry when its row was last computed.
     stamps: Vec<(u64, usize, u64)>,
-    /// What all rows were last computed from.
+    /// A fingerprint of the inputs that all rows share, such as arrangements and withholdings. When
+    /// it changes, every row is recomputed.
     context: Option<Fingerprint>,
 }
 
 impl Rows {
-    /// Follows the register, and returns the rows that changed after a number: each with the number
-    /// of its change and the length of its history.
+    /// Updates the rows from the register, and returns those that changed after the sequence number
+    /// `number`. Each item has the change's sequence number, the verdict, and the length of the
+    /// authorization's history.
     pub fn after<'a>(
         &'a mut self,
         view: &'a View<'_>,
@@ -105,7 +107,7 @@ fn turning_points(mra: &Mra) -> impl Iterator<Item = u64> {
         .chain(mra.departures.iter().flat_map(|it| [it.effective_ms, it.recorded_ms]))
 }
 
-/// The times of a query for the present, made at a time.
+/// Returns the `AsOf` for the state at `time_ms`, as it was known at that time.
 fn then(time_ms: u64) -> AsOf {
     AsOf { effective_ms: time_ms, recorded_ms: time_ms }
 }
@@ -164,8 +166,8 @@ impl<'a> View<'a> {
         (status == Standing::Valid.name()).then(|| pairs.collect())
     }
 
-    /// Returns the reason why a change at a time left no benefit, under an arrangement that gave
-    /// some until then.
+    /// If a change at `time_ms` removed all benefits, returns the reason under an arrangement that
+    /// granted benefits until then.
     fn refusal(&self, entry: &Entry, time_ms: u64) -> Option<&'static str> {
         let after = self.verdict(entry, then(time_ms)).filter(|it| !it.is_due())?;
         let before = self.verdict(entry, then(time_ms - 1))?.arrangements;
@@ -180,9 +182,9 @@ impl<'a> View<'a> {
         )
     }
 
-    /// Returns the losses and gains of benefits after `after_ms` that still hold, of authorizations
-    /// that stayed valid. What an arrangement causes is listed only if it is the loss of a watched
-    /// operator.
+    /// Returns the losses and gains of benefits after `after_ms` that are still in effect, for
+    /// authorizations that stayed valid. A change that an arrangement caused is listed only if it
+    /// is a loss for a `watched` operator.
     pub fn eligibility_changes(&self, after_ms: u64, watched: &BTreeSet<Hash>) -> Vec<Change<'a>> {
         let shared = self.shared_points();
         let mut changes = Vec::new();

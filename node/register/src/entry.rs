@@ -4,17 +4,17 @@ use std::ops::Range;
 
 use crate::readings::is_label;
 
-/// Digits of words that are looked up as an identifier within a line.
+/// Minimum number of digits for words within a line to be looked up as an identifier.
 const MIN_EMBEDDED_DIGITS: usize = 7;
 
-/// Texts within one line that are looked up as identifiers or numbers.
+/// Maximum number of lookups of identifiers or numbers within one line.
 const MAX_EMBEDDED: usize = 16;
 
 /// Characters that divide the parts of a line.
 const SEPARATORS: &str = ",;|()\t\n";
 
-/// What a row says about one operator. A cell may be empty. The only cell of a row may hold any of
-/// the first three, or several of them in one line.
+/// The cells of a row that describe one operator. Any cell may be empty. If only one is filled, it
+/// may hold an identifier, a number, a name, or several of these.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Entry<'a> {
     /// An identifier.
@@ -76,8 +76,8 @@ pub(crate) fn has_digit(text: &str) -> bool {
     text.contains(char::is_numeric)
 }
 
-/// Returns the texts within a line for which `find` has a result, and the line without those texts
-/// and their labels.
+/// Extracts the codes that `find` recognizes in a line. Returns the results of `find`, and the line
+/// without those codes and their labels.
 pub(crate) fn take_codes<T>(line: &str, find: impl Fn(&str) -> Option<T>) -> (Vec<T>, String) {
     let mut words: Vec<Range<usize>> = Vec::new();
     for (at, sign) in line
@@ -125,7 +125,7 @@ pub(crate) fn take_codes<T>(line: &str, find: impl Fn(&str) -> Option<T>) -> (Ve
     (found, rest + &line[kept..])
 }
 
-/// Divides a line at its last separator, after which a country may stand.
+/// Splits a line at its last separator. The last part may be a country.
 pub(crate) fn split_last(line: &str) -> Option<(&str, &str)> {
     let line = line.trim_end_matches(|it: char| !it.is_alphanumeric());
     let (rest, last) =

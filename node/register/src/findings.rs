@@ -1,8 +1,8 @@
-//! Own and partners' control results with an irregularity, and the partners' corrections of such
-//! results.
+//! Findings: the member's and its partners' control results that have an irregularity. Also tracks
+//! the partners' corrections of such results.
 //!
-//! `links` joins the findings to the firms and containers that they name, and `notices` selects
-//! what one account is told.
+//! `links` joins the findings to the firms and containers that they name, and `notices` selects the
+//! notifications for one account.
 
 mod links;
 mod notices;
@@ -26,7 +26,7 @@ pub use self::{
 };
 use crate::{Journal, fingerprint};
 
-/// How long after its recording a finding, or its correction or withdrawal, is announced.
+/// The period for which a finding, a correction or a withdrawal is announced after it is recorded.
 pub const ANNOUNCED_MS: u64 = 90 * DAY_MS;
 
 /// The owner and the id of a control result.
@@ -77,7 +77,7 @@ pub struct Finding {
     pub recorded_ms: u64,
     /// Time of the control; the start of its month if the time is withheld.
     pub controlled_ms: u64,
-    /// The day of that time, in the zone that the record states.
+    /// Day of the control, in the time zone that the record states.
     pub controlled_on: Date,
     /// Whether the time of the control is withheld, so that only its month is known.
     pub is_month_only: bool,
@@ -126,7 +126,7 @@ impl Finding {
     }
 }
 
-/// A partner's result in which a correction or a withdrawal has recently replaced a finding.
+/// A partner's control result whose finding was recently corrected or withdrawn.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Revision {
     /// The public facts of the newest version.

@@ -1,5 +1,5 @@
 //! Resolves a firm: all tags, identifiers and authorizations that belong together. The search, the
-//! findings and a person's request all use [`Checker::firm`].
+//! findings and data subject requests all use [`Checker::firm`].
 //!
 //! A firm is joined, transitively, by:
 //! * the spellings of an identifier: its TIN, and its head office;
@@ -23,14 +23,14 @@ use crate::{Checker, Links, Mention, OperatorDetails, links::read};
 /// A normalized identifier.
 type Identifier = (Scheme, String);
 
-/// The names under which the ledger and the records may know one firm.
+/// The lookup tags and identifiers under which the ledger and the records may know one firm.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Firm {
     /// The lookup tags. Two identifiers name one firm if their firms' tags intersect.
     pub tags: BTreeSet<Hash>,
     /// The canonical identifiers, as far as the node knows them.
     pub identifiers: BTreeSet<Identifier>,
-    /// The tags of those identifiers' spellings.
+    /// The tags of all spellings of `identifiers`.
     spelled: BTreeSet<Hash>,
 }
 
@@ -73,8 +73,8 @@ impl Checker<'_> {
         self.join(Vec::new(), vec![operator], party)
     }
 
-    /// Returns the firms of some identifiers, and those with a name that a request mentions. A firm
-    /// may come twice.
+    /// Returns the firms of `operators`, and the firms whose name matches `mention`. The result may
+    /// have duplicates.
     pub fn mentioned<'s>(
         &'s self,
         operators: &'s [Identifier],
@@ -87,8 +87,8 @@ impl Checker<'_> {
         operators.iter().map(move |it| self.firm(it.0, &it.1, party)).chain(named)
     }
 
-    /// Returns the authorizations that a search for an identifier lists: the identifier's own, then
-    /// the other ones of its firm, and those of all firms that claim the identifier.
+    /// Returns the authorizations that a search for an identifier lists. The identifier's own
+    /// authorizations come first, followed by those of its firm and of every firm that claims it.
     pub fn authorizations(&self, identifier: &Identifier, party: &str) -> Vec<&Authorization> {
         let own = (self.tag)(identifier.0, &identifier.1);
         let mut others = self.firm(identifier.0, &identifier.1, party).tags;
@@ -134,8 +134,8 @@ impl Checker<'_> {
         })
     }
 
-    /// Returns the records that list an identifier, except where their issuer has retired it as an
-    /// alias of their operator.
+    /// Returns the records that list an identifier. A record is skipped if its issuer has retired
+    /// that identifier as an alias of the record's operator.
     pub(crate) fn listing(&self, scheme: Scheme, identifier: &str) -> Vec<&OperatorDetails> {
         let mut records =
             self.names.map(|it| it.with_identifier(scheme, identifier)).unwrap_or_default();
@@ -156,16 +156,17 @@ impl Checker<'_> {
             let records = self.listing(scheme, &identifier).into_iter();
             claimants.extend(records.filter_map(|it| self.register.holder(&it.member, &it.number)));
         }
-        // An operator that is certified under this identifier is not the holder of a similar
-        // number.
+        // If an operator is certified under exactly this identifier, do not link it with the
+        // holders of similar authorization numbers.
         if *scheme == Scheme::Aeo && !self.register.knows(&(self.tag)(*scheme, identifier)) {
             claimants.extend(self.register.holders_of(identifier));
         }
         claimants
     }
 
-    /// Returns the one firm that claims an identifier besides its `own` tags. An identifier of
-    /// several accuses none.
+    /// Returns the only firm that claims an identifier, apart from the firm of its `own` tags.
+    /// Returns `None` if several firms claim it, so that a finding is not attributed to the wrong
+    /// one.
     fn sole_claimant(&self, identifier: &Identifier, own: &[Hash], links: &Links) -> Option<Hash> {
         let mut firms: BTreeSet<_> =
             self.claimants(identifier).into_iter().map(|it| links.id(it)).collect();

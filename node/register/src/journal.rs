@@ -14,11 +14,9 @@ pub fn fingerprint(content: &impl std::fmt::Debug) -> Fingerprint {
     std::array::from_fn(|at| digest.0[at])
 }
 
-/// Gives each change a rising number, and retains only the last change of each key. A removal is a
-/// change.
+/// Gives each change an increasing sequence number, and retains only the last change of each key. A
+/// removal counts as a change.
 pub struct Journal<K> {
-    /// The number and the content of each key's last change, and whether that was the key's first
-    /// change.
     by_key: BTreeMap<K, (u64, Option<Fingerprint>, bool)>,
     by_number: BTreeMap<u64, K>,
 }
@@ -30,7 +28,8 @@ impl<K> Default for Journal<K> {
 }
 
 impl<K: Ord + Clone> Journal<K> {
-    /// Notes the content that a key has now; `None` if the set lacks the key.
+    /// Records a key's current content, or its removal if `content` is `None`. Does nothing if the
+    /// content is unchanged.
     pub fn set(&mut self, key: K, content: Option<Fingerprint>) {
         let before = self.by_key.get(&key).copied();
         let number = self.newest() + 1;
@@ -54,8 +53,8 @@ impl<K: Ord + Clone> Journal<K> {
         self.by_number.last_key_value().map_or(0, |it| *it.0)
     }
 
-    /// Returns the keys that changed after a number, in order, each with the number of its last
-    /// change.
+    /// Returns the keys that changed after the sequence number `number`, in order, each with the
+    /// number of its last change.
     pub fn after(&self, number: u64) -> impl Iterator<Item = (u64, &K)> {
         self.by_number.range(number.saturating_add(1)..).map(|(number, key)| (*number, key))
     }

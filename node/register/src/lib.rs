@@ -3,10 +3,14 @@
 //!
 //! # Mental model
 //! ```text
-//! ledger --> Register (histories, aliases, arrangements) --+--> Checker: an Entry --> Checked
-//! vault ---> NameIndex (names, further identifiers) -------+--> Register::page, Register::changes, View
-//! vault ---> Findings (irregular control results) ---------+--> FindingLinks: findings by firm and container
+//! ledger --> Register ---+--> Checker: an Entry --> Checked
+//! vault ---> NameIndex --+--> Register::page, Register::changes, View
+//! vault ---> Findings ---+--> FindingLinks: findings by firm and container
 //! ```
+//! [`Register`] holds the histories of authorizations, the aliases and the arrangements.
+//! [`NameIndex`] holds the names and additional identifiers from private records, and [`Findings`]
+//! holds the control results with an irregularity.
+//!
 //! [`Readings`] are the possible interpretations of a typed text as identifiers or an authorization
 //! number. A [`Checker`] looks them up, and then looks up the text as a name. [`Extensions`] finds
 //! the operators that a withholding also covers.

@@ -1,5 +1,5 @@
-//! The firms that declared aliases form: lookup tags that are linked directly or through other
-//! tags.
+//! Groups lookup tags into firms. Two tags belong to one firm if declared aliases link them,
+//! directly or through other tags.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -39,7 +39,7 @@ impl Links {
         tags.filter_map(|it| self.firms.get(&it).copied()).min()
     }
 
-    /// Returns a value that a tag shares with all tags that are linked with it.
+    /// Returns the id of a tag's firm, or the tag itself if no alias links it.
     pub(crate) fn id(&self, tag: Hash) -> Hash {
         self.firms.get(&tag).copied().unwrap_or(tag)
     }
@@ -68,8 +68,8 @@ impl Register {
             let operators = reached.iter().map(|it| it.authorization.operator);
             pairs.extend(operators.filter(|it| it != alias).map(|it| (*alias, it)));
         }
-        // A tag hides that its identifier is that of a branch, unless the ledger publishes the
-        // identifier.
+        // A tag does not reveal that it belongs to a branch. It can be linked with the head office
+        // only if the ledger publishes its identifier.
         for linked in BTreeSet::from_iter(pairs.iter().flat_map(|it| [it.0, it.1])) {
             let others = self.published(linked).into_iter().flat_map(|it| spellings(it.0, &it.1));
             pairs.extend(others.map(|it| (linked, tag(it.0, &it.1))));

@@ -10,7 +10,7 @@ use precinto_protocol::{
 
 use crate::{NameIndex, Register, names::sort_prefix, register::Entry};
 
-/// The conditions of a list; an absent one holds for all.
+/// The conditions that listed authorizations must meet. `None` matches everything.
 #[derive(Clone, Debug, Default)]
 pub struct Filter<'a> {
     /// The issuer.
@@ -23,7 +23,7 @@ pub struct Filter<'a> {
     pub role: Option<SupplyChainRole>,
     /// An arrangement that recognizes the authorization's kind.
     pub mra: Option<&'a MraTerms>,
-    /// The earliest and the latest last day of validity.
+    /// The inclusive range in which the last day of validity must fall.
     pub ends: Option<(Date, Date)>,
     /// The operators' lookup tags.
     pub operators: Option<&'a BTreeSet<Hash>>,
@@ -43,7 +43,7 @@ pub enum SortKey {
     Standing,
     /// The start of the status.
     Since,
-    /// The last day of validity; an authorization without one has the latest.
+    /// The last day of validity. An authorization without an end sorts after all dates.
     ValidUntil,
 }
 
@@ -121,7 +121,8 @@ impl Order<'_> {
         a.is_unnamed.cmp(&b.is_unnamed).then(self.directed(ascending))
     }
 
-    /// Compares a name that has this prefix with a row; `Equal` if the prefix does not decide.
+    /// Compares a name with a row, using only the name's sort prefix. `Equal` means that the prefix
+    /// is not enough to decide.
     fn compare_prefix(&self, prefix: u128, row: &Row<'_>) -> Ordering {
         match row.is_unnamed {
             true => Ordering::Less,
@@ -131,7 +132,8 @@ impl Order<'_> {
 }
 
 impl Register {
-    /// Returns a page of up to `limit` authorizations; `None` if `order.after` names none.
+    /// Returns a page of up to `limit` authorizations; `None` if `order.after` names an unknown
+    /// authorization.
     pub fn page(
         &self,
         (filter, order, limit): (&Filter<'_>, Order<'_>, usize),
@@ -158,7 +160,7 @@ impl Register {
                 continue;
             }
             total += 1;
-            // Looking up every name would take most of the time.
+            // Rule out rows by their prefix first, because looking up every full name is slow.
             if let Some(prefix) = sorting_names.and_then(|it| it.known_prefix(entry.name_key))
                 && (after.is_some_and(|it| order.compare_prefix(prefix, &it).is_lt())
                     || beyond.is_some_and(|it| order.compare_prefix(prefix, &it).is_gt()))

@@ -9,18 +9,19 @@ use precinto_protocol::aeo::{
 };
 use precinto_records::equivalent_identifier;
 
-/// Labels and country codes that may stand before an identifier, as in `UY RUT No. 217770250014`.
+/// Maximum number of labels and country codes before an identifier, as in
+/// `UY RUT No. 217770250014`.
 const MAX_LABELS: usize = 3;
 
 /// Words for "number" between a label and the identifier.
 const NUMBER_WORDS: [&str; 7] = ["n", "no", "nº", "nr", "nro", "num", "number"];
 
-/// The reason why a text is not the identifier that it seems to be.
+/// The reason why a text that looks like an identifier is not a valid one.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Flaw {
     /// `wrong-check-digit`, or `damaged-identifier` for any other cause.
     pub code: &'static str,
-    /// The registers whose identifier the text seems to be; empty if the flaw holds for all.
+    /// The schemes that the text seems to belong to; empty if the flaw applies to every scheme.
     pub schemes: Vec<Scheme>,
     /// The cause, in English.
     pub explanation: String,
@@ -38,7 +39,7 @@ pub struct Readings {
     pub likely: Option<(Scheme, String)>,
     /// Present if the text seems to be a mistyped identifier.
     pub flaw: Option<Flaw>,
-    /// The CNPJ of a head office, if the text may be the start of a CNPJ, which has no check
+    /// The head office's complete CNPJ, if the text may be the start of a CNPJ without its check
     /// digits.
     pub root: Option<String>,
     /// The complete NIT, if a text without a label may be a Colombian company's NIT that lacks its
@@ -47,8 +48,8 @@ pub struct Readings {
 }
 
 impl Readings {
-    /// Reads a text in every register. Without a label, only the registers of `countries` can show
-    /// a flaw, because most numbers have a wrong check digit in some register of the world.
+    /// Interprets a text in every scheme. If the text has no label, flaws are reported only for the
+    /// schemes of `countries`, because most numbers have a wrong check digit in some scheme.
     pub fn of(text: &str, countries: &[String]) -> Readings {
         let text = &with_ascii_digits(text);
         let mut readings = Readings { number: normalize_number(text), ..Readings::default() };
@@ -85,7 +86,7 @@ impl Readings {
         readings
     }
 
-    /// Reads a text in one register. The scheme `aeo` also takes an authorization number.
+    /// Interprets a text in one scheme. The scheme `aeo` also accepts an authorization number.
     pub fn in_scheme(text: &str, scheme: Scheme) -> Readings {
         let text = &with_ascii_digits(text);
         let number = normalize_number(text).filter(|_| scheme == Scheme::Aeo);
@@ -100,7 +101,8 @@ impl Readings {
 
     fn add(&mut self, scheme: Scheme, text: &str, is_stated: bool) {
         let Ok(value) = normalize_or_complete(scheme, text, is_stated) else { return };
-        // A TIN whose NIT lacks its check digit is not the shorter NIT that has the same digits.
+        // If a TIN holds a NIT without its check digit, do not equate it with the shorter, complete
+        // NIT that has the same digits.
         let digits = || text.trim_start_matches(|it: char| !it.is_ascii_digit());
         let equivalent = equivalent_identifier(scheme, &value)
             .filter(|it| it.0 != Scheme::CoNit || completed_nit(digits()).is_none());
@@ -128,8 +130,8 @@ impl Readings {
                 Err(_) => {}
             }
         }
-        // The scheme `aeo` takes any letters and digits, so it refuses only what a spreadsheet did
-        // to a number.
+        // The scheme `aeo` accepts any letters and digits, so an error here means that a
+        // spreadsheet damaged the number.
         if let Err(IdentifierError::Shape { expected, .. }) = Scheme::Aeo.normalize_lenient(text)
             && expected != Scheme::Aeo.expected()
         {
@@ -164,7 +166,8 @@ fn normalize(scheme: Scheme, text: &str) -> Result<String, IdentifierError> {
     })
 }
 
-/// Like [`normalize`], and also completes a NIT if a label or the caller states its register.
+/// Like [`normalize`], and also adds a NIT's missing check digit if a label or the caller states
+/// the scheme.
 fn normalize_or_complete(
     scheme: Scheme,
     text: &str,
@@ -199,7 +202,8 @@ fn root(text: &str) -> Option<String> {
     is_root.then(|| of_root(&root))?
 }
 
-/// Whether a word may stand before an identifier or an authorization number in a line.
+/// Whether a word is a label, such as `RUT` or `No.`, that may precede an identifier or an
+/// authorization number.
 pub(crate) fn is_label(word: &str) -> bool {
     let word = word.replace(['.', '#', '°'], "").to_lowercase();
     NUMBER_WORDS.iter().chain(&["oea", "tax", "id"]).any(|it| *it == word)
@@ -223,7 +227,7 @@ fn labelled(text: &str) -> Option<(Vec<Scheme>, &str)> {
         let start = rest.trim_start_matches(|it: char| !it.is_alphanumeric());
         let end = start.find(|it: char| !it.is_alphabetic() && it != '.').unwrap_or(start.len());
         let word = start[..end].replace('.', "").to_lowercase();
-        // `aeo` is no label, because authorization numbers begin with it.
+        // `aeo` is not treated as a label, because authorization numbers begin with it.
         let fits =
             |it: &Scheme| *it != Scheme::Aeo && it.name().split('-').any(|part| part == word);
         if schemes.iter().any(fits) {
@@ -235,7 +239,8 @@ fn labelled(text: &str) -> Option<(Vec<Scheme>, &str)> {
         is_labelled = true;
     }
     let rest = rest.trim_start_matches(|it: char| !it.is_alphanumeric());
-    // `UY-OEA-0029` and `Ruc Hermanos` begin like labels, and are a number and a name.
+    // `UY-OEA-0029` (a number) and `Ruc Hermanos` (a name) begin like labels, so check that an
+    // identifier follows.
     let has_letters = schemes.iter().any(|it| {
         matches!(it, Scheme::Eori | Scheme::Tin | Scheme::UsMid | Scheme::MxRfc | Scheme::BrCnpj)
     });

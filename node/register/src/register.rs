@@ -65,13 +65,13 @@ impl Entry {
         self.moments[0].recorded_ms
     }
 
-    /// Returns a value that changes whenever `present` may: the key's digest, the length of the
-    /// history and the last turn.
+    /// Returns a value that changes whenever `present` may have changed.
     pub(crate) fn stamp(&self) -> (u64, usize, u64) {
         (self.name_key, self.moments.len(), self.stable_ms.start)
     }
 
-    /// Returns the status at two times; `None` if the authorization was recorded later.
+    /// Returns the status at an effective time, as known at a recorded time; `None` if the
+    /// authorization was not recorded yet.
     pub(crate) fn at(&self, as_of: AsOf) -> Option<Cow<'_, StandingAuthorization>> {
         match self.stable_ms.contains(&as_of.effective_ms)
             && self.stable_ms.contains(&as_of.recorded_ms)
@@ -112,14 +112,14 @@ fn bare(number: &str) -> String {
     number.replace('-', "")
 }
 
-/// Returns `T-1` for `T-1-R2`, which an issuer grants after the annulment of `T-1`.
+/// Returns the original number of a successor: `T-1` for `T-1-R2`. An issuer grants a successor
+/// after annulling the original.
 fn predecessor(number: &str) -> Option<&str> {
     let (first, count) = number.rsplit_once("-R")?;
     count.parse::<u8>().is_ok().then_some(first)
 }
 
-/// Whether `new` has the number of a successor of `old`, or of the authorization that `old`
-/// succeeded.
+/// Whether `new` is a successor from the same issuer with the same original number as `old`.
 pub(crate) fn succeeds(new: &Authorization, old: &Authorization) -> bool {
     let first = predecessor(&old.number).unwrap_or(&old.number);
     new.member == old.member && predecessor(&new.number) == Some(first)
@@ -160,7 +160,7 @@ impl Register {
     /// Adds an authorization, or replaces its history. [`Register::advance`] must follow.
     pub fn set_history(&mut self, history: Vec<Recorded>) {
         let moments: Vec<_> = history.iter().map(Moment::of).collect();
-        // A box has no spare capacity, which would be most of the register's memory.
+        // A `Vec` would keep spare capacity, which would take most of the register's memory.
         let versions: Box<[_]> =
             history.into_iter().map(|it| it.transition.authorization).collect();
         let Some(grant) = versions.first() else { return };
@@ -206,8 +206,7 @@ impl Register {
         }
     }
 
-    /// Notes that the register has everything up to a block, and brings the statuses to that
-    /// block's time.
+    /// Marks the register as complete up to a block, and updates the statuses to that block's time.
     pub fn advance(&mut self, height: u64, time_ms: u64) {
         self.height = height;
         self.time_ms = time_ms;
@@ -215,13 +214,13 @@ impl Register {
         self.turn(time_ms);
     }
 
-    /// Whether a present status does not hold at a time.
+    /// Whether any cached status is out of date at `now_ms`.
     pub fn needs_turn(&self, now_ms: u64) -> bool {
         !(self.last_turn_ms..self.next_turn_ms).contains(&now_ms)
     }
 
-    /// Brings the statuses to a time. A node that is cut off moves them beyond its newest block,
-    /// and back when it catches up.
+    /// Updates the cached statuses to `now_ms`. Time may also move backwards: a node that is cut
+    /// off runs ahead of its newest block, and returns to ledger time when it catches up.
     pub fn turn(&mut self, now_ms: u64) {
         if self.needs_turn(now_ms) {
             self.entries
@@ -234,7 +233,7 @@ impl Register {
         }
     }
 
-    /// Returns the height and the ledger time of the register.
+    /// Returns the last block that the register includes.
     pub fn state(&self) -> (u64, u64) {
         (self.height, self.time_ms)
     }
@@ -282,26 +281,26 @@ impl Register {
         self.mras.iter().find(is_shared).filter(|_| partner != party)
     }
 
-    /// Returns a value that changes whenever an identifier may lead to other authorizations, also
-    /// if a snapshot has replaced the register.
+    /// Returns a revision that changes whenever an identifier may resolve to different
+    /// authorizations. It also changes when a snapshot replaces the register.
     pub(crate) fn identities(&self) -> (u64, u64) {
         (self.loaded_height.unwrap_or(0), self.identities + self.aliases_set)
     }
 
-    /// Whether a tag ever was that of an operator or of an alias.
+    /// Whether a tag has ever belonged to an operator or an alias.
     pub(crate) fn knows(&self, tag: &Hash) -> bool {
         self.has_operator(tag) || self.aliases.contains_key(tag)
     }
 
-    /// Returns the operator of an authorization. An annulled one has none, because its identifier
-    /// may be a stranger's.
+    /// Returns the operator of an authorization. Returns `None` if it is annulled, because a
+    /// mistyped identifier may belong to an unrelated firm.
     pub(crate) fn holder(&self, member: &str, number: &str) -> Option<Hash> {
         let entry = &self.entries[self.position(member, number)?];
         (!entry.is_annulled()).then_some(entry.newest().operator)
     }
 
-    /// Returns an authorization's number without hyphens, and that of the annulled authorization
-    /// that it succeeds.
+    /// Returns an authorization's number without hyphens. For a successor, also returns the number
+    /// of its annulled predecessor.
     pub(crate) fn bare_numbers<'a>(
         &'a self,
         of: &'a Authorization,
@@ -312,8 +311,8 @@ impl Register {
         [&*of.number].into_iter().chain(predecessor(&of.number).filter(is_annulled)).map(bare)
     }
 
-    /// Returns the holders of the authorizations that succeed an operator's annulled ones, each
-    /// with the ledger time since which that is known.
+    /// Returns the holders of the successors of an operator's annulled authorizations. Each comes
+    /// with the ledger time by which both the annulment and the successor were recorded.
     pub(crate) fn successors(&self, operator: &Hash) -> Vec<(Hash, u64)> {
         let mut found = Vec::new();
         for old in self.entries_of(operator) {
@@ -331,7 +330,8 @@ impl Register {
         found
     }
 
-    /// Returns the operators that have one of those numbers.
+    /// Returns the operators that have `bare_number` among their
+    /// [`bare_numbers`](Self::bare_numbers).
     pub(crate) fn holders_of(&self, bare_number: &str) -> Vec<Hash> {
         let entries = self.by_bare_number.get(bare_number).into_iter().flatten();
         let entries = entries.map(|at| &self.entries[*at]).filter(|it| !it.is_annulled());
@@ -339,8 +339,8 @@ impl Register {
         entries.map(Entry::newest).filter(has_number).map(|it| it.operator).collect()
     }
 
-    /// Returns the tags with which `viewer` [reaches](Register::reach) an authorization: its
-    /// operator's, then its aliases'.
+    /// Returns the tags through which `viewer` [reaches](Register::reach) an authorization: the
+    /// operator's tag, then the tags of its aliases.
     pub fn tags_of(&self, it: &Authorization, viewer: &str, recorded_ms: u64) -> Vec<Hash> {
         let leads =
             |alias: &Alias| alias.reaches(it.operator, &it.member, Some(viewer), recorded_ms);
@@ -362,19 +362,18 @@ impl Register {
         self.by_operator.get(operator).into_iter().flatten().map(|at| &self.entries[*at])
     }
 
-    /// Returns the declarations of all aliases that ever meant an operator.
+    /// Returns all alias declarations that were ever made for an operator.
     pub(crate) fn declared_for(&self, operator: Hash) -> impl Iterator<Item = &Alias> {
         let aliases = self.aliases_of.get(&operator).into_iter().flatten();
         aliases.flat_map(|tag| self.declarations(tag)).filter(move |it| it.operator == operator)
     }
 
-    /// Returns the operators that any member ever declared an identifier to mean.
+    /// Returns the operators for which any member has ever declared `tag` as an alias.
     pub fn meanings(&self, tag: &Hash) -> impl Iterator<Item = Hash> {
         self.declarations(tag).map(|it| it.operator)
     }
 
-    /// Returns the authorizations to which an identifier leads `viewer`, directly or through
-    /// aliases.
+    /// Returns the authorizations that `tag` resolves to for `viewer`, directly or through aliases.
     pub fn reach(&self, tag: Hash, viewer: &str, as_of: AsOf) -> Vec<StandingAuthorization> {
         let is_reached = |found: &StandingAuthorization| {
             let Authorization { operator, member: issuer, .. } = &found.authorization;
@@ -388,19 +387,19 @@ impl Register {
         entries.filter_map(|at| self.standing(*at, as_of)).filter(is_reached).collect()
     }
 
-    /// Returns the authorizations under an operator's own tag that were recorded by then.
+    /// Returns the authorizations under an operator's own tag that were recorded by `as_of`.
     pub fn of_operator(&self, operator: &Hash, as_of: AsOf) -> Vec<StandingAuthorization> {
         let entries = self.by_operator.get(operator).into_iter().flatten();
         entries.filter_map(|at| self.standing(*at, as_of)).collect()
     }
 
-    /// Returns the authorizations of all members that have a number.
+    /// Returns the authorizations with this number, from all issuers.
     pub fn numbered(&self, number: &str, as_of: AsOf) -> Vec<StandingAuthorization> {
         let entries = self.by_number.get(number).into_iter().flatten();
         entries.filter_map(|at| self.standing(*at, as_of)).collect()
     }
 
-    /// Returns an authorization, if it was recorded by then.
+    /// Returns an authorization, if it was recorded by `as_of`.
     pub fn authorization(
         &self,
         member: &str,

@@ -18,10 +18,11 @@ use crate::{Checker, Firm, Journal, View, fingerprint};
 /// Age up to which a serious finding matches a declaration of the same firm.
 const FIRM_WINDOW_MS: u64 = 90 * DAY_MS;
 
-/// Age up to which it matches one in the same container, which soon carries the goods of others.
+/// Age up to which a serious finding matches a declaration with the same container. It is shorter,
+/// because containers are soon reused by other firms.
 const CONTAINER_WINDOW_MS: u64 = 30 * DAY_MS;
 
-/// The roles in which a firm answers for the goods.
+/// The roles in which a firm is responsible for the goods.
 const TRADERS: [&str; 2] = ["exporter", "importer"];
 
 /// An authorization whose holder a finding names.
@@ -66,12 +67,12 @@ impl Linked {
         self.finding.is_serious && traders.any(|(_, firm)| firm.iter().any(|it| tags.contains(it)))
     }
 
-    /// Whether the finding answers a result of `party`.
+    /// Whether a control result of `party` prompted this finding's control.
     pub(super) fn answers(&self, party: &str) -> bool {
         self.finding.prompted_by.as_ref().is_some_and(|it| it.0 == party)
     }
 
-    /// Whether `party` may be told of the finding although no account watches its firms.
+    /// Whether the finding may be announced to `party` even if no account watches its firms.
     pub(super) fn is_general(&self, party: &str) -> bool {
         self.finding.is_serious
             || self.answers(party)
@@ -99,12 +100,12 @@ pub(super) struct Revised {
 pub struct Matching {
     /// The finding.
     pub finding: Arc<Finding>,
-    /// What the declaration has in common with it: `exporter`, `importer`, `container` and
-    /// `subheading`.
+    /// The parts that the declaration shares with the finding: `exporter`, `importer`, `container`
+    /// and `subheading`.
     pub matched: BTreeSet<&'static str>,
 }
 
-/// The findings by firm and container, which follow the findings, the register and the names.
+/// An index of findings by firm and container. [`FindingLinks::follow`] keeps it up to date.
 #[derive(Default)]
 pub struct FindingLinks {
     pub(super) all: BTreeMap<FindingKey, Linked>,
@@ -118,15 +119,15 @@ pub struct FindingLinks {
     by_container: BTreeSet<(String, FindingKey)>,
     /// The changes of the partners' findings and revisions.
     journal: Journal<FindingKey>,
-    /// The last change of [`Findings`] that is linked.
+    /// The sequence number of the last change in [`Findings`] that this index includes.
     followed: u64,
-    /// The revisions of the register and the names with which all are linked.
+    /// The revisions of the register and of the name index from which the links were computed.
     identities: ((u64, u64), u64),
 }
 
 impl FindingLinks {
-    /// Links the findings that changed, or all of them if identifiers may lead to other operators
-    /// than before.
+    /// Updates the links of the findings that changed. Relinks all findings if identifiers may now
+    /// resolve to different operators.
     pub fn follow(&mut self, findings: &Findings, checker: &Checker<'_>, party: &str) {
         let identities =
             (checker.register.identities(), checker.names.map_or(0, |it| it.revision()));
@@ -184,21 +185,22 @@ impl FindingLinks {
         self.journal.is_new(key)
     }
 
-    /// Whether an agreement has shared a replaced finding of a result for alerts, and the node has
-    /// none of their documents.
+    /// Whether a result's replaced findings are erased: an agreement shared at least one for
+    /// alerts, but the node has none of their documents.
     pub fn is_erased(&self, key: &FindingKey) -> bool {
         let is_unread = |it: &Revised| it.earlier.iter().all(|it| !it.finding.is_read);
         self.revised.get(key).is_some_and(|it| it.revision.was_shared && is_unread(it))
     }
 
-    /// Returns the partners' results that changed after a number, each with its finding if it has
-    /// one now.
+    /// Returns the partners' results that changed after the sequence number `number`, each with its
+    /// current finding, if any.
     pub fn after(&self, number: u64) -> impl Iterator<Item = (u64, &FindingKey, Option<&Linked>)> {
         self.journal.after(number).map(|(number, key)| (number, key, self.all.get(key)))
     }
 
-    /// Returns the member's recent serious findings whose exporter or importer is an eligible
-    /// partner operator on which the member has not decided since, the newest first.
+    /// Returns the member's recent serious findings that await a decision on withholding, the
+    /// newest first. Such a finding names a partner's operator as exporter or importer, the
+    /// operator is still eligible, and the member has made no decision about it since the finding.
     pub fn undecided(&self, view: &View<'_>) -> Vec<(Arc<Finding>, Vec<Named>)> {
         let from_ms = view.now.recorded_ms.saturating_sub(ANNOUNCED_MS);
         let inquiry = Inquiry::new(view.party.into(), view.now);
@@ -227,8 +229,8 @@ impl FindingLinks {
         self.since(keys, now_ms.saturating_sub(FIRM_WINDOW_MS))
     }
 
-    /// Adds the identifiers with which findings name a firm. These may be the only source of an
-    /// unpublished one.
+    /// Adds to `firm` the identifiers under which findings name it. Findings may be the only source
+    /// of an unpublished identifier.
     pub fn complete(&self, firm: &mut Firm, checker: &Checker<'_>) {
         let names = |it: &&Linked| it.named.iter().any(|it| firm.tags.contains(&it.operator));
         let operators =
@@ -284,7 +286,7 @@ impl FindingLinks {
     }
 }
 
-/// Returns the findings that an index has under a value.
+/// Returns the keys of the findings that `index` lists for `value`.
 pub(super) fn under<'a, T: Ord + Clone>(
     index: &'a BTreeSet<(T, FindingKey)>,
     value: &T,

@@ -1,9 +1,8 @@
-//! What one account is told of partners' results: new findings, and their corrections and
-//! withdrawals.
+//! An account's notifications about partners' results: new findings, corrections and withdrawals.
 //!
-//! A finding is announced if it is serious, answers an own result, or names an own AEO or a watched
-//! firm. Its end is announced to the same accounts, whether or not they have looked, and to every
-//! account that was shown the finding.
+//! A finding is announced if it is serious, if one of the member's results prompted it, or if it
+//! names one of the member's AEOs or a watched firm. A correction or withdrawal is announced to the
+//! same accounts, even if they never saw the finding, and to every account that was shown it.
 
 use std::{
     cmp::Reverse,
@@ -23,7 +22,7 @@ use super::{
 };
 use crate::{View, register::Entry};
 
-/// What an account watches and has seen.
+/// An account's watched firms, and the notifications that it has seen.
 #[derive(Default)]
 pub struct Audience {
     /// The country of the account's member.
@@ -34,23 +33,24 @@ pub struct Audience {
     pub dismissed: BTreeMap<FindingKey, u64>,
     /// The results whose findings the account was shown.
     pub told: BTreeSet<FindingKey>,
-    /// The member's measures. Few notices need them, so the first of those reads them from the
-    /// register.
+    /// The member's measures. They are loaded from the register on first use, because few notices
+    /// need them.
     pub measures: OnceLock<Vec<Measure>>,
 }
 
 impl Audience {
-    /// Returns the member's standing measures from a time on, the oldest first.
+    /// Returns the member's measures in force that were recorded at or after `from_ms`, the oldest
+    /// first.
     fn measures_since(&self, from_ms: u64, view: &View<'_>) -> &[Measure] {
         let all = self.measures.get_or_init(|| view.measures());
         &all[all.partition_point(|it| it.recorded_ms < from_ms)..]
     }
 }
 
-/// What happened to a result since an account last dismissed it.
+/// The change to a result since an account last dismissed it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ResultChange {
-    /// The finding is the first that the account learns of.
+    /// The finding is new to the account.
     New,
     /// A correction replaced the finding with another.
     Corrected,
@@ -80,7 +80,7 @@ pub enum Concern {
     Watched,
     /// A result of the member prompted the control.
     Answer,
-    /// The member has suspended or withheld a firm of a replaced finding.
+    /// The member has suspended a firm that a replaced finding names, or withholds its benefits.
     Measure,
 }
 
@@ -99,12 +99,12 @@ impl Concern {
 pub struct Holder {
     /// The authorization and the holder's role.
     pub named: Named,
-    /// Whether no finding of the result names the holder any longer.
+    /// Whether only replaced findings name the holder.
     pub is_former: bool,
-    /// Time at which the member recorded a suspension, revocation or annulment that followed a
-    /// replaced finding and stands.
+    /// The time at which the member recorded a suspension, revocation or annulment, if it followed
+    /// a replaced finding and is still in force.
     pub suspended_ms: Option<u64>,
-    /// The same for a withholding.
+    /// The time at which the member recorded a withholding, under the same conditions.
     pub withheld_ms: Option<u64>,
 }
 
@@ -114,8 +114,8 @@ impl From<Named> for Holder {
     }
 }
 
-/// A standing decision of the member against an authorization: a suspension, a revocation, an
-/// annulment or a withholding.
+/// A decision of the member against an authorization that is still in force: a suspension, a
+/// revocation, an annulment or a withholding.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Measure {
     /// Time at which the member recorded the decision.
@@ -133,15 +133,16 @@ pub struct Notice<'a> {
     pub newest: &'a Arc<Finding>,
     /// The finding of the newest version, if the member may use it.
     pub standing: Option<&'a Linked>,
-    /// The replaced findings whose end the account has not dismissed, the oldest first.
+    /// The findings that were replaced since the account last dismissed the result, the oldest
+    /// first.
     pub earlier: &'a [Linked],
     /// The revision, if there is one.
     pub revision: Option<&'a Revision>,
 }
 
 impl Notice<'_> {
-    /// Returns the value that a dismissal stores. A correction is announced again when its awaited
-    /// document arrives.
+    /// Returns the value that a dismissal stores. It is lower while a correction's document has not
+    /// arrived, so that the correction is announced again on arrival.
     pub fn stamp(recorded_ms: u64, is_awaited: bool) -> u64 {
         recorded_ms.saturating_sub(u64::from(is_awaited))
     }
@@ -151,7 +152,7 @@ impl Notice<'_> {
         self.standing.is_none() && self.revision.is_some_and(|it| it.is_shared)
     }
 
-    /// Returns what happened.
+    /// Returns the kind of change that the notice reports.
     pub fn change(&self) -> ResultChange {
         let is_gone = |firm: &Vec<Hash>, now: &Linked| !now.tags().any(|it| firm.contains(it));
         let mut firms = self.earlier.iter().flat_map(|it| &it.firms);
@@ -171,13 +172,15 @@ impl Notice<'_> {
         }
     }
 
-    /// Returns the first replaced finding, with its content if the node can read any.
+    /// Returns the first replaced finding that the node can read, or else the first replaced
+    /// finding.
     pub fn before(&self) -> Option<&Arc<Finding>> {
         let read = self.earlier.iter().find(|it| it.finding.is_read);
         read.or(self.earlier.first()).map(|it| &it.finding)
     }
 
-    /// Returns the measures that may rest on a replaced finding whose firms the node cannot read.
+    /// Returns the measures that may be based on a replaced finding. Empty unless the node cannot
+    /// read that finding's firms, and so cannot link measures to it.
     pub fn unlinked<'m>(&self, view: &View<'_>, audience: &'m Audience) -> &'m [Measure] {
         let hides_firms = self.earlier.iter().any(|it| it.finding.hides_firms);
         let revision = self.revision.filter(|_| hides_firms);
@@ -241,8 +244,8 @@ impl Notice<'_> {
 }
 
 impl View<'_> {
-    /// Whether the member issued an authorization that has not ended. A former holder is no longer
-    /// the issuer's to monitor.
+    /// Whether the member issued the authorization, and it has not ended. An issuer does not
+    /// monitor former holders.
     pub fn monitors(&self, named: &Named) -> bool {
         let is_open =
             |it| matches!(it, Standing::Valid | Standing::Suspended | Standing::NotYetValid);
@@ -264,14 +267,14 @@ impl View<'_> {
         (entry.key().0 == self.party && is_sanction).then_some(last.recorded_ms)
     }
 
-    /// Returns the time at which the member recorded its standing withholding of an operator's
+    /// Returns the time at which the member recorded its current withholding of an operator's
     /// benefits.
     fn withheld_ms(&self, operator: &Hash) -> Option<u64> {
         let deciding = self.removals.withholdings().deciding(operator, self.party, self.now);
         deciding.filter(|it| it.decision.is_withheld).map(|it| it.recorded_ms)
     }
 
-    /// Returns all standing measures of the member, the oldest first.
+    /// Returns all of the member's measures in force, the oldest first.
     fn measures(&self) -> Vec<Measure> {
         let measure = |entry: &Entry| {
             let withheld_ms = || self.withheld_ms(&entry.present.authorization.operator);
@@ -320,8 +323,9 @@ impl FindingLinks {
         let revised = self.revised.get(key);
         let revision = revised.map(|it| &*it.revision);
         let newest = standing.map(|it| &it.finding).or(revision.map(|it| &it.newest))?;
-        // An officer may have read an erased finding without a notice, so a measure of that period
-        // makes its end news to all.
+        // An officer may have acted on an erased finding without getting a notice. If the member
+        // took any measure while the finding was current, all accounts are notified of its
+        // replacement.
         let may_have_measure = |it: &Revision| {
             let last_ms = it.earlier.last().map(|it| it.1);
             let first = audience.measures_since(it.first_ms, view).first();

@@ -12,14 +12,15 @@ use super::{
 };
 use crate::Firm;
 
-/// A shorter identifier would be a part of many unrelated numbers.
+/// Minimum length of an identifier that is searched for within a text. A shorter one would match
+/// parts of many unrelated numbers.
 const MIN_IDENTIFIER_CHARS: usize = 6;
 
 /// Returns the lookup tag of a normalized identifier.
 type Tagger = Arc<dyn Fn(Scheme, &str) -> Hash + Send + Sync>;
 
-/// The words of a name, identifiers and firms. A document mentions them if it has all words, any
-/// identifier, or names one of the firms as an operator.
+/// A query for a person or a firm. A document matches if it contains all words of the name,
+/// contains any of the identifiers, or names one of the firms as an operator.
 #[derive(Clone)]
 pub struct Mention {
     words: Vec<String>,
@@ -27,7 +28,7 @@ pub struct Mention {
     firms: Option<Firms>,
 }
 
-/// The tags of the firms that a request means, and of its namesakes.
+/// The tags of the requested firms, and of other firms with the same name.
 #[derive(Clone)]
 struct Firms {
     meant: Firm,
@@ -64,8 +65,11 @@ impl Mention {
         (!is_empty).then_some(Mention { words, identifiers, firms: None })
     }
 
-    /// Adds firms. An authorization number counts only as an operator's identifier, because other
-    /// fields have such numbers. The words no longer find the `aeo` records of the `namesakes`.
+    /// Adds firms to the query, and excludes the `aeo` records of `namesakes` from matching by
+    /// name.
+    ///
+    /// A firm's authorization number matches only in an operator's identifier field, because other
+    /// fields contain similar numbers.
     pub fn with_firms(mut self, firms: &[Firm], namesakes: &[Firm], tag: Tagger) -> Mention {
         let identifiers = firms.iter().flat_map(|it| &it.identifiers);
         self.identifiers.extend(identifiers.filter(|it| it.0 != Scheme::Aeo).flat_map(folded));

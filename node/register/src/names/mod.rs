@@ -28,14 +28,15 @@ use self::{
     spelling::{Spelling, is_searched_within},
 };
 
-/// Number of entries up to which the words of a query are counted, to find the rarest one.
+/// Limit on counting a word's index entries when looking for the rarest word of a query.
 const SAMPLE: usize = 2_000;
 
-/// Names with one word of a text that are compared with all its words. A more frequent word says
-/// little.
+/// Maximum number of candidate names for one word of a query. A word that occurs in more names is
+/// too common to be useful.
 const MAX_SHARING: usize = 200;
 
-/// Bytes at the start of a first word by which names are found that differ later in that word.
+/// Length, in bytes, of the prefix of a query's first word that is also looked up. It finds names
+/// that differ later in that word.
 const STEM: usize = 4;
 
 /// The name and identifiers in an `aeo` record.
@@ -111,7 +112,7 @@ impl Name {
         keys
     }
 
-    /// Returns the first bytes at each place where a typed word may begin.
+    /// Returns the eight-byte prefix at each position in the name where a query word may start.
     fn heads(&self) -> impl Iterator<Item = u64> {
         let words = self.spelling.folded.split(' ').chain(self.spelling.core.split(' '));
         words.flat_map(|word| {
@@ -128,8 +129,8 @@ pub struct NameIndex {
     names: Vec<Option<Name>>,
     /// The sketch of each slot's name. A scan for typing errors reads only this.
     sketches: Vec<Sketch>,
-    /// The [`sort_prefix`] of each first name, by [`authorization_key`]. A key that several names
-    /// have had is absent.
+    /// The [`sort_prefix`] of each record's primary name, by [`authorization_key`]. A key is
+    /// removed if it collides with another.
     prefixes: HashMap<u64, u128>,
     free: Vec<u32>,
     /// See [`Name::heads`].
@@ -145,7 +146,7 @@ impl NameIndex {
         self.revision
     }
 
-    /// Adds an `aeo` document, and returns what [`NameIndex::remove`] needs.
+    /// Adds an `aeo` document. Returns the slots of its names, for [`NameIndex::remove`].
     pub fn insert(
         &mut self,
         member: &str,
@@ -184,7 +185,7 @@ impl NameIndex {
         slots
     }
 
-    /// Takes a document out.
+    /// Removes a document, by the slots that [`NameIndex::insert`] returned.
     pub fn remove(&mut self, slots: &[u32]) {
         self.revision += 1;
         for &slot in slots {
@@ -215,8 +216,8 @@ impl NameIndex {
         self.first_name(member, number).map(|it| &*it.spelling.folded)
     }
 
-    /// Returns the [`sort_prefix`] of that text, which takes far fewer reads of memory. The result
-    /// may be `None` for an authorization that has a name.
+    /// Returns the [`sort_prefix`] of an authorization's name, with far fewer memory reads than
+    /// [`NameIndex::sort_key`]. May return `None` even if the authorization has a name.
     pub(crate) fn known_prefix(&self, authorization_key: u64) -> Option<u128> {
         self.prefixes.get(&authorization_key).copied()
     }
@@ -251,8 +252,8 @@ impl NameIndex {
     }
 
     /// Returns the matching records, each once, with the grade of the first name that matched.
-    /// Matches of the whole name come first, then typing errors, then names with some of the words;
-    /// the caller pays only for those that it takes.
+    /// Matches of the whole name come first, then matches with typing errors, then names with some
+    /// of the words. The iterator is lazy, so unused matches cost nothing.
     pub fn find<'a>(
         &'a self,
         query: &'a NameQuery,
@@ -260,7 +261,7 @@ impl NameIndex {
         let mut whole: Vec<_> = self.with_core(query).collect();
         whole.sort_by_key(|it| it.1);
         let entries = |word: &str| self.beginning(word);
-        // Initials are joined in the core, so each of the two spellings has its own rarest word.
+        // `core` joins initials and `folded` does not, so each spelling has its own rarest word.
         let Spelling { folded, core, .. } = &query.spelling;
         let spellings =
             [core, folded].into_iter().take(if folded.starts_with(&**core) { 1 } else { 2 });
@@ -312,7 +313,8 @@ impl NameIndex {
                 slots.extend(self.beginning(word).map(|it| it.1));
             }
         }
-        // A name of frequent words is found only if the text begins with all of them.
+        // A name that has only frequent words is found only if the query begins with the whole
+        // name.
         for count in 1..=words.len() {
             slots.extend(
                 self.keys

@@ -1,18 +1,18 @@
-//! Names that share their leading words with a text that has more, fewer or other words: an
-//! address, a remark, a translated or misspelt word.
+//! Matches a name against a text that shares its leading words. The text may add an address or a
+//! remark, omit words, or have a translated or misspelt word.
 
 use super::spelling::{Spelling, written_out};
 
-/// Words at the start of a text that are compared. An address follows the name.
+/// Maximum number of leading words that are compared. Later words are usually an address.
 pub(super) const MAX_WORDS: usize = 16;
 
-/// Letters from which a word may have a typing error.
+/// Minimum length of a word in which a typing error is tolerated.
 const MIN_MISSPELT: usize = 5;
 
-/// Letters from which a word may be the start of another.
+/// Minimum length of a word that may be an abbreviation of another.
 const MIN_ABBREVIATED: usize = 3;
 
-/// Words that connect the others, and that a text may lack.
+/// Connecting words, which a text may omit.
 const CONNECTORS: [&str; 13] =
     ["and", "co", "da", "de", "del", "do", "e", "et", "la", "of", "the", "ve", "y"];
 
@@ -23,8 +23,8 @@ fn is_misspelt(typed: &str, word: &str) -> bool {
             && strsim::osa_distance(typed, word) <= 1)
 }
 
-/// Returns how many typed words and how many words of a name, from the start of each, are one word.
-/// A space may be missing on either side.
+/// Matches the first word of `typed` with the first word of `name`, allowing for missing spaces on
+/// either side. Returns the number of words consumed from each.
 fn first_word(typed: &[&str], name: &[&str]) -> Option<(usize, usize)> {
     let is_joined = |whole: &str, parts: &[&str]| {
         let rest =
@@ -39,12 +39,13 @@ fn first_word(typed: &[&str], name: &[&str]) -> Option<(usize, usize)> {
     joined.or_else(|| is_misspelt(written_out(one), written_out(other)).then_some((1, 1)))
 }
 
-/// Returns a measure of the words that a text shares with a name, if the name may be meant. Higher
-/// is better.
+/// Scores the words that a text shares with a name; higher is better. Returns `None` unless one of
+/// these conditions holds:
 ///
-/// The text must begin with the name's first word, and have its second and about half of its
-/// further words: the first word alone may be a city. Or else the text has all of two or more words
-/// of the name, after other words such as `to the order of`.
+/// * The text begins with the name's first word, and has its second word and about half of the
+///   rest. The first word alone is not enough, because it may be a city.
+/// * The name has two or more words, and all appear in the text after other words, such as
+///   `to the order of`.
 pub(super) fn overlap(typed: &Spelling, name: &Spelling) -> Option<usize> {
     let typed: Vec<&str> = typed.core.split(' ').take(MAX_WORDS).collect();
     let name: Vec<&str> = name.core.split(' ').take(MAX_WORDS).collect();

@@ -1,4 +1,4 @@
-//! How well a typed name fits a recorded one.
+//! Grades the match between a typed name and a recorded name.
 
 use serde_json::Value;
 
@@ -13,10 +13,10 @@ use super::{
 pub enum Grade {
     /// The legal name, apart from case, accents, punctuation and the spelling of its legal form.
     Same,
-    /// Each typed word begins a word of a legal or trading name.
+    /// Each typed word is a prefix of a word in a legal or trading name.
     Words,
-    /// Another or no legal form, an abbreviated word, up to two typing errors, or the name's
-    /// leading words among others.
+    /// A looser match: the legal form differs or is missing, a word is abbreviated, there are up to
+    /// two typing errors, or only the leading words match.
     Similar,
 }
 
@@ -47,9 +47,9 @@ impl NameQuery {
         })
     }
 
-    /// Whether the text can be taken for a name, if an identifier names that company too: it is a
-    /// spelling of the name with no other legal form, or the whole name followed by an address or a
-    /// remark.
+    /// Whether the query is consistent with the name of a company that an identifier has already
+    /// matched. The query must be a spelling of the name without a conflicting legal form, or the
+    /// whole name followed by an address or a remark.
     pub(super) fn confirms(&self, name: &Spelling) -> bool {
         let Spelling { folded, form, .. } = &self.spelling;
         let is_whole = |at: usize| {
@@ -61,7 +61,7 @@ impl NameQuery {
             || folded.match_indices(' ').take(2 * MAX_WORDS).any(|it| is_whole(it.0))
     }
 
-    /// Compares whole words and their beginnings only.
+    /// Grades the match by whole words and their prefixes, without allowing for typing errors.
     pub(super) fn grade_words(&self, name: &Spelling, is_legal: bool) -> Option<Grade> {
         let Spelling { folded, core, form } = &self.spelling;
         if core.is_empty() {
@@ -98,8 +98,8 @@ impl NameQuery {
     }
 }
 
-/// Whether each word of `typed` begins a word of `name`, or is within one in a script that needs
-/// it.
+/// Whether each word of `typed` is a prefix of a word in `name`. In the scripts of
+/// [`is_searched_within`], it may match anywhere in a word.
 fn has_words(name: &str, typed: &str) -> bool {
     typed.split(' ').all(|word| {
         name.contains(word)

@@ -1,7 +1,7 @@
-//! A summary of a name that rules out most other names as its misspellings.
+//! A compact summary of a name, for quickly ruling out names that cannot be misspellings of it.
 
-/// Pairs of neighbouring letters that one typing error can remove from a name: a swap changes
-/// three.
+/// Maximum number of adjacent letter pairs that one typing error changes. Swapping two letters
+/// changes three.
 const PAIRS_PER_ERROR: u32 = 3;
 
 /// Two Bloom filters of a name's letters.

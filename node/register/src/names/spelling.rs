@@ -1,9 +1,9 @@
-//! The comparable form of a company's name: without case, accents and punctuation, and with its
-//! legal form apart.
+//! Normalizes a company's name for comparison: removes case, accents and punctuation, and separates
+//! the legal form.
 
 use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 
-/// Legal forms, folded and without spaces. The spellings of one line are the same form.
+/// Legal forms, folded and without spaces. Each entry lists the spellings of one form.
 const LEGAL_FORMS: &[&str] = &[
     "sa sociedadanonima sociedadeanonima societeanonyme",
     "sadecv sociedadanonimadecapitalvariable",
@@ -61,7 +61,7 @@ const ABBREVIATIONS: [(&str, &str); 7] = [
     ("intl", "international"),
 ];
 
-/// Words of the longest spelling of a legal form, such as `S. de R. L. de C. V.`.
+/// Maximum number of words in a legal form, such as `S. de R. L. de C. V.`.
 const MAX_FORM_WORDS: usize = 8;
 
 /// A name in its comparable form.

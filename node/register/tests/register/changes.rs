@@ -102,7 +102,7 @@ fn a_later_change_keeps_the_period_of_a_backdated_loss() {
     let mut world = World::new();
     world.grant(UY, "1", (Duns, "150000011"), "");
     world.set(UY, "1", Suspended, Some(day(50)));
-    // The change's own backdating states this period.
+    // The status change already reports this period as its backdating, so it is not listed again.
     assert_eq!(notices(&world, 0), [("status", day(100) + 1, vec![])]);
     let lost = vec![(day(50), day(100) + 1)];
     world.set(UY, "1", Valid, None);

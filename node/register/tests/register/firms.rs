@@ -1,5 +1,5 @@
-//! Generated firms, each named in every way: all routes agree on a firm's records and on its
-//! eligibility.
+//! Generates firms, and looks each up by all of its names and identifiers. Every lookup must give
+//! the same records and the same eligibility.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -171,7 +171,7 @@ fn the_search_the_findings_and_a_request_agree_on_the_records_of_a_firm() {
     }
 }
 
-/// Returns a finding whose version is its position.
+/// Returns a finding with `at` as its version number.
 fn finding(at: usize, document: &Value) -> Finding {
     let mut id = [0; 16];
     id[..8].copy_from_slice(&at.to_be_bytes()[..8]);

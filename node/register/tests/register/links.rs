@@ -72,7 +72,7 @@ fn the_aliases_in_force_for_a_member_form_one_firm() {
     assert_eq!([FOREIGN, LISTED].map(|it| firm(&world, BR, it)), [None; 2]);
     assert_eq!(firm(&world, CL, FOREIGN), Some(firm(&world, CL, SECRET).unwrap()));
 
-    // A published branch brings its whole company.
+    // Publishing a branch's identifier links the whole company.
     declare(&mut world, UY, HEAD, true, Some(day(1)));
     assert_eq!(firm(&world, CL, BRANCH), None);
     declare(&mut world, UY, BRANCH, true, None);

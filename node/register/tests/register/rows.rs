@@ -154,7 +154,7 @@ fn a_line_is_read_in_its_parts() {
             ("MADERERA CERRO PELADO S.R.L. EN CONCURSO", "similar similar - M-3"),
             ("To the order of Quimica Albatross SA, Montevideo", "similar similar - M-1"),
             ("Química Austral S.A., Montevideo", "none not-found -"),
-            // Each of these characters stands for 18.
+            // Unicode normalization expands each of these characters to 18.
             (&"\u{fdfa}".repeat(600), "invalid too-long -"),
         ],
     );

@@ -33,7 +33,7 @@ pub(crate) struct World {
 }
 
 impl World {
-    /// Day 100, with an arrangement between Brazil and Uruguay for exporters.
+    /// Creates a ledger at day 100, with an arrangement between Brazil and Uruguay for exporters.
     pub(crate) fn new() -> World {
         let mut world = World::default();
         let accepted = |member: &str| Acceptance { member: member.into(), accepted_ms: 0 };
@@ -62,8 +62,8 @@ impl World {
         self.register.advance(1, now_ms);
     }
 
-    /// Grants an exporter's authorization from day 10. An empty name is one that the node does not
-    /// have.
+    /// Grants an exporter's authorization from day 10. An empty name means that the node has no
+    /// name for it.
     pub(crate) fn grant(
         &mut self,
         member: &str,
