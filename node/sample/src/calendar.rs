@@ -11,7 +11,7 @@ const DAY: u64 = 24 * HOUR;
 /// The period of a sample. All moments are Unix times in seconds.
 #[derive(Debug)]
 pub(crate) struct Calendar {
-    /// The first day, and the one after the last.
+    /// The first day of the period. `until` is the day after its last day.
     pub(crate) from: Date,
     pub(crate) until: Date,
     /// Hours that the administration's clocks are ahead of UTC.

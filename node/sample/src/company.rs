@@ -114,7 +114,8 @@ pub(crate) fn companies(sample: &Sample, additional: usize) -> Vec<Company> {
             !taken.chain(all.iter().map(|it| &it.identifier)).any(|taken| taken == it)
         };
         let identifier = invent(&mut dice, form, |it| scheme.normalize(it).is_ok() && is_free(it));
-        // The operators of the world have D-U-N-S numbers that start with 99.
+        // The prefix 98 avoids collisions with the shared operators, whose D-U-N-S numbers start
+        // with 99.
         let duns = invent(&mut dice, "98#######", |it| Scheme::Duns.normalize(it).is_ok());
         all.push(company(sample, index, identifier, Some(duns), false));
     }

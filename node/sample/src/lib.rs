@@ -20,16 +20,19 @@
 //! contains the patterns below. [`Sample::planted`] returns their details, such as the identifiers
 //! of the exporters.
 //!
-//! | pattern | affected members | irregular |
-//! |---|---|---|
-//! | `cocaine-with-bananas`: an exporter of Ecuador, by way of Panama | all members, each seldom | 35 % |
-//! | `cheap-smartphones`: from China, for half of the usual price | all | 50 %, undervalued |
-//! | `solar-modules-of-another-origin`: from Viet Nam, in the second half only | all | 35 %, made in China |
-//! | `innocent-coffee`: from Colombia, often suspected of drugs | all | 1.2 %, as anything else |
-//! | `forged-shoes`: an exporter of China | Brazil | 35 % |
-//! | `pistols-with-car-parts`: an exporter of the United States | Chile | 35 % |
-//! | `wine-without-certificate`: from Spain | Peru | 35 % |
-//! | `cigarettes-with-boards`: an exporter of Paraguay | Uruguay | 35 % |
+//! * `cocaine-with-bananas`: one exporter in Ecuador, by way of Panama. Every member sees it, but
+//!   seldom; 35 % are irregular.
+//! * `cheap-smartphones`: from China, at half the usual price. Every member sees it; 50 % are
+//!   undervalued.
+//! * `solar-modules-of-another-origin`: from Viet Nam, only in the second half of the period. Every
+//!   member sees it; 35 % were made in China.
+//! * `innocent-coffee`: from Colombia, often suspected of drugs. Every member sees it; 1.2 % are
+//!   irregular, which is the ordinary rate.
+//! * `forged-shoes`: one exporter in China. Only Brazil sees it; 35 % are irregular.
+//! * `pistols-with-car-parts`: one exporter in the United States. Only Chile sees it; 35 % are
+//!   irregular.
+//! * `wine-without-certificate`: from Spain. Only Peru sees it; 35 % are irregular.
+//! * `cigarettes-with-boards`: one exporter in Paraguay. Only Uruguay sees it; 35 % are irregular.
 //!
 //! Each pattern covers 8 of 1,000 consignments at an affected member's border. Controls detect
 //! three quarters of a pattern's irregularities. The exporters also trade other goods, which have
@@ -49,14 +52,23 @@
 //! distortions (*shapes*) below. Their magnitudes are plausible assumptions, not measurements, and
 //! must never be adjusted to suit a model. No shape changes which declarations are irregular.
 //!
-//! | shape | what changes |
-//! |---|---|
-//! | `unequal-hit-rates` | Bolivia, Chile, Guatemala, Paraguay and Uruguay select no better than chance. For a third of their targeted controls, Brazil, Colombia and Mexico know which of ten declarations are irregular. With ten declarations for each control, the hit rates are about 2 % and 8 %; the other members keep their 4 %. Random controls stay random |
-//! | `national-currencies` | Amounts are in the member's currency, at the fixed rates of [`Sample::exchange_rates`]. Every finding on value, origin, HS code or mass states the amount `recovered`: a fifth of the line's value, or a twentieth if the finding is minor. Plain samples state an amount only in corrections that confirm a major finding |
-//! | `documentary-checks` | For a third of the goods, which the seed selects for all members, a check of documents replaces 80 % of the inspections and scans. Such a check finds no hidden goods |
-//! | `absent-fields` | Importer, exporter, declarant, departure, place, origin, net mass, the amounts, and the last two digits of the HS code are each absent from 5 % of the declarations and from their results, independently of each other and of the truth |
-//! | `late-entry` | Every result is entered at the start (UTC) of the day after the last |
-//! | `details-with-findings` | Uruguay's results without a finding have no lines. Other members are not affected |
+//! * `unequal-hit-rates`: Bolivia, Chile, Guatemala, Paraguay and Uruguay select no better than
+//!   chance. For a third of their targeted controls, Brazil, Colombia and Mexico know which of ten
+//!   declarations are irregular. With ten declarations for each control, the hit rates are about
+//!   2 % and 8 %; the other members keep their 4 %. Random controls stay random.
+//! * `national-currencies`: Amounts are in the member's currency, at the fixed rates of
+//!   [`Sample::exchange_rates`]. Every finding on value, origin, HS code or mass states the amount
+//!   `recovered`: a fifth of the line's value, or a twentieth if the finding is minor. Plain
+//!   samples state an amount only in corrections that confirm a major finding.
+//! * `documentary-checks`: For a third of the goods, which the seed selects for all members, a
+//!   check of documents replaces 80 % of the inspections and scans. Such a check finds no hidden
+//!   goods.
+//! * `absent-fields`: Importer, exporter, declarant, departure, place, origin, net mass, the
+//!   amounts, and the last two digits of the HS code are each absent from 5 % of the declarations
+//!   and from their results, independently of each other and of the truth.
+//! * `late-entry`: Every result is entered at the start (UTC) of the day after the last.
+//! * `details-with-findings`: Uruguay's results without a finding have no lines. Other members are
+//!   not affected.
 //!
 //! # Invariants
 //! * Within a release, the same options generate the same bytes on every machine. The crate uses no

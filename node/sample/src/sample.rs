@@ -180,7 +180,8 @@ impl Sample {
         self.pseudonym("officer", dice.below(OFFICERS))
     }
 
-    /// Returns the pseudonym of the member's person with this number in a group.
+    /// Returns the pseudonym of person `number` in a `group` of the member's staff, such as
+    /// officers or annotators.
     pub(crate) fn pseudonym(&self, group: &str, number: u64) -> String {
         let mut name = self.dice(group, number);
         format!("{:016x}{:016x}", name.bits(), name.bits())

@@ -51,7 +51,7 @@ impl Shape {
     }
 }
 
-/// Targeted controls per thousand for which an informed member has a tip.
+/// Number of targeted controls per thousand that are based on a tip, at the members that get tips.
 const TIPS: u64 = 333;
 
 /// Inspections and scans per thousand that a check of documents replaces, for the affected goods.
@@ -83,7 +83,7 @@ const CURRENCIES: [Currency; 12] = [
     Currency("UYU", 4_100),
 ];
 
-/// How a member selects the declaration for a targeted control.
+/// The method by which a member selects the declaration for a targeted control.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Targeting {
     /// No better than chance.
@@ -138,7 +138,8 @@ impl Sample {
         }
     }
 
-    /// Returns the check that a declaration gets, where a plain sample has `plain`.
+    /// Returns the kind of check for a declaration. `plain` is the check that it would get without
+    /// shapes.
     pub(crate) fn look(&self, declaration: &Declaration<'_>, plain: Look) -> Look {
         let mut affected = GOODS.iter().skip((self.options.seed % 3) as usize).step_by(3);
         let is_replaced = self.has(Shape::DocumentaryChecks)
@@ -155,8 +156,8 @@ impl Sample {
         !(self.has(Shape::AbsentFields) && dice().chance(ABSENT))
     }
 
-    /// Returns when a result is entered, where a plain sample has `plain`; both are Unix times in
-    /// seconds.
+    /// Returns a result's time of entry. `plain` is the time that it would have without shapes.
+    /// Both are Unix times in seconds.
     pub(crate) fn entered(&self, plain: u64) -> u64 {
         if self.has(Shape::LateEntry) { self.options.until.start_ms() / 1_000 } else { plain }
     }

@@ -1,4 +1,4 @@
-//! Samples are good records, always the same, and have in them what is said of them.
+//! Tests that samples are valid records, are deterministic, and have their documented properties.
 
 #[path = "sample/shapes.rs"]
 mod shapes;
@@ -19,7 +19,7 @@ const MEMBERS: [&str; 12] = [
     "pe-sunat", "py-dnit", "uy-dna",
 ];
 
-/// For each control result.
+/// Number of declarations for each control result.
 const DECLARATIONS: u64 = 4;
 
 /// Samples of the members that have a pattern of their own, with their control results.
@@ -51,7 +51,7 @@ fn lines(record: &Value) -> &[Value] {
     record["lines"].as_array().expect("a list of lines")
 }
 
-/// How many of a thousand records are irregular.
+/// Returns the number of irregular records per thousand.
 fn rate<'r>(records: impl Iterator<Item = &'r Value>) -> usize {
     let irregular: Vec<bool> = records.map(|it| it.get("irregularities").is_some()).collect();
     assert!(!irregular.is_empty());
@@ -61,7 +61,7 @@ fn rate<'r>(records: impl Iterator<Item = &'r Value>) -> usize {
 #[test]
 fn all_records_of_all_members_are_good() {
     let checker = Checker::new(Tables::default());
-    // What a node says on the day after the last.
+    // Validate as a node would on the day after the sample's period.
     let now_ms = options("", 0, 0).until.start_ms();
     let check = |record_type, text: String| {
         let checked = checker.check(Schema::newest(record_type), text.as_bytes(), now_ms);
@@ -133,7 +133,7 @@ fn every_authorization_has_a_company_with_a_unique_accented_name() {
     }
 }
 
-/// What is the same in a declaration and in the control result that belongs to it.
+/// The fields that are equal in a declaration and in its control result.
 const SHARED: [&str; 7] =
     ["identifiers", "place", "direction", "operators", "transport_mode", "route", "hs_edition"];
 const SHARED_OF_LINE: [&str; 6] = ["line", "hs", "description", "origin", "net_mass", "value"];
@@ -161,13 +161,14 @@ fn every_control_result_is_of_another_declaration() {
                     assert_eq!(declared[field], controlled[field], "{field}");
                 }
             }
-            // Both in the zone of the administration.
+            // Both times are in the administration's zone, so they can be compared as text.
             assert!(declaration["accepted"].as_str() <= result["controlled"].as_str());
         }
     }
 }
 
-/// A model that learns from what was selected is wrong about the rest; random controls are not.
+/// Targeted controls overstate the rate of irregularities, while random controls reflect all
+/// declarations.
 #[test]
 fn random_controls_tell_what_is_wrong_with_all_declarations() {
     let truth: usize = LEARNERS.iter().map(|(sample, _)| sample.truth().count()).sum();
@@ -177,7 +178,7 @@ fn random_controls_tell_what_is_wrong_with_all_declarations() {
         all().partition(|it| it["selection"].get("suspicions").is_some());
     let suspected = rate(suspected.into_iter());
     let random = rate(random.into_iter());
-    // Controls find three quarters of what there is.
+    // Controls detect three quarters of the irregularities.
     assert!(random.abs_diff(irregular * 3 / 4) <= 5, "{random}, and {irregular} in truth");
     assert!(suspected > irregular, "{suspected}, and {irregular} in truth");
 }
@@ -214,8 +215,8 @@ fn findings_are_rare_and_rarer_among_random_controls() {
     }
 }
 
-/// Whoever looks for a pattern as the manifest describes it finds many irregular consignments,
-/// except where it says that they are innocent.
+/// The consignments that match a pattern in the manifest are often irregular, unless the pattern is
+/// an innocent one.
 #[test]
 fn what_is_planted_can_be_found() {
     for (sample, records) in LEARNERS.iter() {
@@ -255,7 +256,7 @@ fn a_fifth_of_the_declarations_have_two_to_four_lines_of_different_goods() {
             assert_eq!(line["origin"], declaration["route"]["departure"]);
         }
     }
-    // Of 4,000 declarations.
+    // The sample has 4,000 declarations.
     assert!((3_080..=3_360).contains(&by_count[0]), "{by_count:?}");
     assert!(by_count.iter().all(|count| *count > 100), "{by_count:?}");
 }
@@ -363,7 +364,7 @@ fn corrections_are_new_versions_of_what_was_filed() {
     }
 }
 
-/// Of the sample below. If a change is meant, its new digest belongs here.
+/// The digest of the sample in the next test. Update it when the output changes on purpose.
 const DIGEST: &str = "b6ba2cd0c46666b38680aa5f8e41338443ff741c2a233b77bbcf91a881c4ce73";
 
 #[test]

@@ -121,8 +121,8 @@ pub(crate) fn draw(
     (canvas, marks)
 }
 
-/// Draws the cargo of a side view from above: each of its `marks` stays at the same distance from
-/// the doors.
+/// Draws the top view that matches a side view: each of the side view's `marks` keeps its distance
+/// from the doors.
 pub(crate) fn draw_from_above(
     class: Class,
     marks: &[Mark],

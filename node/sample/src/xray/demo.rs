@@ -3,7 +3,8 @@
 
 use super::cargo::{BRICKS, CARTONS, Object, PISTOL};
 
-/// Work of the annotators on a scan. A disagreement concerns the threat, or else the first pallet.
+/// The annotation state of a scan. If the annotators disagree, they do so about the hidden object,
+/// or about the first pallet if there is none.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Review {
     Unannotated,
@@ -21,7 +22,7 @@ pub(crate) enum Review {
     Adjudicated,
 }
 
-/// Difference from a scan with one 8-bit view and boxes.
+/// A special feature of a scan. An ordinary scan has one 8-bit view, annotated with boxes.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Feature {
     Polygon,
@@ -48,7 +49,8 @@ pub(crate) fn plan(country: &str, index: u64) -> Plan {
     };
     // The number in the scan's reference.
     let number = index % 24 + 1;
-    // The tour uses Uruguay's first pistol, which is number 5 and has one annotator.
+    // The guided tour of the demo uses Uruguay's first pistol scan, which must be number 5 and have
+    // one annotator.
     let object = match number {
         4 | 9 | 10 | 15 | 17 | 19 | 23 => Some(common),
         5 | 7 | 16 | 24 => Some(occasional),

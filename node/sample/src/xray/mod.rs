@@ -38,7 +38,7 @@ pub struct Scan {
 
 /// One image of a scan.
 pub(crate) struct View {
-    /// Direction, as records name it.
+    /// The viewing direction, as records name it: `side` or `top`.
     pub(crate) name: &'static str,
     pub(crate) bit_depth: u8,
     pub(crate) sha256: String,
@@ -92,8 +92,8 @@ pub(crate) fn scan(sample: &Sample, number: u64, plan: Option<Plan>) -> Scan {
     Scan { record, sha256, image, other_views, confirmation }
 }
 
-/// Draws a container with hidden goods, so that its finding agrees with the patterns that risk
-/// models learn.
+/// Generates a container consignment that really has hidden goods, so that the scan's finding
+/// agrees with the patterns that risk models learn.
 fn smuggling(sample: &Sample, number: u64) -> Consignment<'_> {
     let mut dice = sample.dice("smuggling", number);
     loop {
