@@ -45,7 +45,7 @@ impl Queue {
 
     /// Removes and returns the oldest transactions as one batch. A batch has at most
     /// [`MAX_BLOCK_ITEMS`] transactions, and at most [`BATCH_BYTES`] unless a single one is larger.
-    pub(crate) fn cut(&mut self) -> Vec<Vec<u8>> {
+    pub(crate) fn take_batch(&mut self) -> Vec<Vec<u8>> {
         let mut batch = Vec::new();
         let mut bytes = 0;
         while let Some(next) = self.transactions.front() {
@@ -79,7 +79,7 @@ mod tests {
         assert!(queue.fills_a_batch());
         let mut cut = Vec::new();
         while !queue.is_empty() {
-            let batch = queue.cut();
+            let batch = queue.take_batch();
             assert!(batch.len() <= 4);
             cut.extend(batch.into_iter().map(|transaction| transaction[0]));
         }
@@ -88,13 +88,13 @@ mod tests {
     }
 
     #[test]
-    fn many_small_ones_are_limited_by_count() {
+    fn a_batch_of_small_transactions_is_limited_by_count() {
         let mut queue = Queue::default();
         for _ in 0..MAX_BLOCK_ITEMS + 1 {
             queue.push(vec![0]).expect("room");
         }
-        assert_eq!(queue.cut().len(), MAX_BLOCK_ITEMS);
-        assert_eq!(queue.cut().len(), 1);
+        assert_eq!(queue.take_batch().len(), MAX_BLOCK_ITEMS);
+        assert_eq!(queue.take_batch().len(), 1);
     }
 
     #[test]
@@ -102,7 +102,7 @@ mod tests {
         let mut queue = Queue::default();
         queue.push(vec![0; MAX_QUEUED_BYTES]).expect("room");
         assert_eq!(queue.push(vec![7]), Err(vec![7]));
-        assert_eq!(queue.cut().len(), 1);
+        assert_eq!(queue.take_batch().len(), 1);
         assert_eq!(queue.push(vec![7]), Ok(()));
     }
 }

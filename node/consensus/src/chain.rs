@@ -81,23 +81,30 @@ impl Link {
 pub(crate) struct Chain {
     base_index: u64,
     base: Link,
-    /// Element `i` is for index `base_index + 1 + i`. It holds the last block at or before that
-    /// index, and whether the entry at that index is itself a block.
-    links: VecDeque<(Link, bool)>,
+    /// The entries above the applied index. Element `i` is for index `base_index + 1 + i`.
+    entries: VecDeque<ChainEntry>,
+}
+
+/// The chain's state at one log index.
+struct ChainEntry {
+    /// The last block at or before this index.
+    link: Link,
+    /// Whether the entry at this index is itself a block.
+    is_block: bool,
 }
 
 impl Chain {
     pub(crate) fn new(applied: &Applied) -> Chain {
-        Chain { base_index: applied.index, base: applied.link(), links: VecDeque::new() }
+        Chain { base_index: applied.index, base: applied.link(), entries: VecDeque::new() }
     }
 
     pub(crate) fn last_index(&self) -> u64 {
-        self.base_index + self.links.len() as u64
+        self.base_index + self.entries.len() as u64
     }
 
     /// Returns the last block in the log.
     pub(crate) fn last(&self) -> Link {
-        self.links.back().map_or(self.base, |(link, _)| *link)
+        self.entries.back().map_or(self.base, |entry| entry.link)
     }
 
     /// Returns the last block at or before `index`, which must be between the applied index and the
@@ -105,25 +112,26 @@ impl Chain {
     pub(crate) fn at(&self, index: u64) -> Link {
         match index - self.base_index {
             0 => self.base,
-            above => self.links[above as usize - 1].0,
+            above => self.entries[above as usize - 1].link,
         }
     }
 
     /// Sets the entry at `index`, and drops all later entries. `None` is an entry without a block.
     pub(crate) fn set(&mut self, index: u64, block: Option<Link>) {
         assert!(self.base_index < index && index <= self.last_index() + 1, "the chain has no hole");
-        self.links.truncate((index - self.base_index - 1) as usize);
-        self.links.push_back((block.unwrap_or(self.last()), block.is_some()));
+        self.entries.truncate((index - self.base_index - 1) as usize);
+        let link = block.unwrap_or(self.last());
+        self.entries.push_back(ChainEntry { link, is_block: block.is_some() });
     }
 
     /// Drops the entries up to `applied`, which have been executed.
-    pub(crate) fn forget(&mut self, applied: &Applied) {
+    pub(crate) fn drop_applied(&mut self, applied: &Applied) {
         assert!(
             self.at(applied.index) == applied.link(),
             "the ledger executed another block at index {} than the log holds",
             applied.index,
         );
-        self.links.drain(..(applied.index - self.base_index) as usize);
+        self.entries.drain(..(applied.index - self.base_index) as usize);
         self.base_index = applied.index;
         self.base = applied.link();
     }
@@ -131,7 +139,7 @@ impl Chain {
     /// Returns the number of blocks above `index`.
     pub(crate) fn blocks_above(&self, index: u64) -> usize {
         let skip = index.saturating_sub(self.base_index) as usize;
-        self.links.iter().skip(skip).filter(|(_, is_block)| *is_block).count()
+        self.entries.iter().skip(skip).filter(|entry| entry.is_block).count()
     }
 }
 
@@ -212,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn a_block_must_stand_where_it_was_signed_for() {
+    fn a_block_is_valid_only_at_its_signed_position() {
         assert!(check(place(), 1_001, &key()).is_ok());
         let elsewhere = [
             BlockPlace { term: 1, ..place() },
@@ -239,9 +247,9 @@ mod tests {
 
     #[test]
     fn only_a_voters_signature_counts() {
-        let stranger = SigningKey::from_seed(&[2; 32]);
-        let refusal = BlockRefusal::UnknownLeader(stranger.key_id());
-        assert_eq!(check(place(), 1_001, &stranger), Err(refusal));
+        let unknown_key = SigningKey::from_seed(&[2; 32]);
+        let refusal = BlockRefusal::UnknownLeader(unknown_key.key_id());
+        assert_eq!(check(place(), 1_001, &unknown_key), Err(refusal));
         let mut forged = Block::sign(&BlockContent::new(1_001, vec![]), place(), &key());
         forged.signature[0] ^= 1;
         let refusal = BlockRefusal::Invalid(BlockError::BadSignature);
@@ -250,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn empty_entries_carry_the_last_block_on() {
+    fn an_empty_entry_maps_to_the_previous_block() {
         let mut chain = Chain::new(&applied(3, link(1)));
         chain.set(4, None);
         chain.set(5, Some(link(2)));
@@ -269,7 +277,7 @@ mod tests {
         for n in 1..=4 {
             chain.set(n, Some(link(n as u8)));
         }
-        chain.forget(&applied(1, link(1)));
+        chain.drop_applied(&applied(1, link(1)));
         chain.set(3, Some(link(9)));
         assert_eq!((chain.last_index(), chain.last(), chain.at(2)), (3, link(9), link(2)));
     }
@@ -279,6 +287,6 @@ mod tests {
     fn executing_another_block_stops_the_node() {
         let mut chain = Chain::new(&applied(0, link(0)));
         chain.set(1, Some(link(1)));
-        chain.forget(&applied(1, link(2)));
+        chain.drop_applied(&applied(1, link(2)));
     }
 }

@@ -17,7 +17,7 @@ use crate::{
 /// Tracks the entries that were delivered to the apply thread and are not yet applied.
 pub(crate) struct Delivery {
     /// The last index delivered.
-    handed: u64,
+    delivered: u64,
     /// The last index that may be delivered: it is committed, and persisted on this node.
     committed: u64,
     /// The index and size of each entry in flight.
@@ -30,7 +30,7 @@ pub(crate) struct Delivery {
 impl Delivery {
     pub(crate) fn new(applied: u64) -> Delivery {
         Delivery {
-            handed: applied,
+            delivered: applied,
             committed: applied,
             window: VecDeque::new(),
             bytes: 0,
@@ -45,18 +45,18 @@ impl Delivery {
 
     /// Adds an entry to the window, or returns false if it does not fit. An empty window accepts an
     /// entry of any size.
-    fn hand(&mut self, entry: &Entry) -> bool {
+    fn try_add(&mut self, entry: &Entry) -> bool {
         let size = entry.data.len() + ENTRY_OVERHEAD_BYTES;
         if self.bytes > 0 && self.bytes + size > APPLY_WINDOW_BYTES {
             return false;
         }
-        self.handed = entry.index;
+        self.delivered = entry.index;
         self.bytes += size;
         self.window.push_back((entry.index, size));
         true
     }
 
-    fn applied(&mut self, index: u64) {
+    fn on_applied(&mut self, index: u64) {
         while let Some(&(first, size)) = self.window.front()
             && first <= index
         {
@@ -72,34 +72,34 @@ impl<L: LogStore> Replica<L> {
     /// rest are read from the log later.
     pub(crate) fn deliver(&mut self, entries: Vec<Entry>) {
         for entry in entries {
-            let next = self.delivery.handed + 1;
+            let next = self.delivery.delivered + 1;
             self.delivery.committed = entry.index;
             if entry.index == next {
-                self.hand(entry);
+                self.try_deliver(entry);
             }
         }
     }
 
     /// Delivers committed entries that did not fit the window earlier.
     pub(crate) fn deliver_rest(&mut self) {
-        while self.delivery.handed < self.delivery.committed {
-            let room = APPLY_WINDOW_BYTES.saturating_sub(self.delivery.bytes) as u64;
-            if room == 0 {
+        while self.delivery.delivered < self.delivery.committed {
+            let free_bytes = APPLY_WINDOW_BYTES.saturating_sub(self.delivery.bytes) as u64;
+            if free_bytes == 0 {
                 return;
             }
-            let low = self.delivery.handed + 1;
+            let low = self.delivery.delivered + 1;
             let high = self.delivery.committed + 1;
-            let entries = self.raw.store().read(low, high, room);
+            let entries = self.raw.store().read(low, high, free_bytes);
             for entry in entries.expect("the raft log cannot be read") {
-                if !self.hand(entry) {
+                if !self.try_deliver(entry) {
                     return;
                 }
             }
         }
     }
 
-    fn hand(&mut self, entry: Entry) -> bool {
-        let fits = self.delivery.hand(&entry);
+    fn try_deliver(&mut self, entry: Entry) -> bool {
+        let fits = self.delivery.try_add(&entry);
         if fits {
             let change = change_in(&entry);
             let Entry { index, term, data, .. } = entry;
@@ -112,22 +112,22 @@ impl<L: LogStore> Replica<L> {
 
     /// Returns whether `applied` advances the applied index. Progress that is reported while a
     /// snapshot replaces the ledger is ignored.
-    pub(crate) fn counts(&self, applied: &Applied) -> bool {
+    pub(crate) fn advances_applied_index(&self, applied: &Applied) -> bool {
         !self.snapshots.is_installing() && applied.index > self.applied.index
     }
 
-    pub(crate) fn applied(&mut self, applied: Applied) {
-        if !self.counts(&applied) {
+    pub(crate) fn on_applied(&mut self, applied: Applied) {
+        if !self.advances_applied_index(&applied) {
             return;
         }
         assert!(
-            applied.index <= self.delivery.handed,
+            applied.index <= self.delivery.delivered,
             "index {} was reported as applied, but only {} was handed out",
             applied.index,
-            self.delivery.handed,
+            self.delivery.delivered,
         );
-        self.chain.forget(&applied);
-        self.delivery.applied(applied.index);
+        self.chain.drop_applied(&applied);
+        self.delivery.on_applied(applied.index);
         self.applied = applied;
         self.raw.advance_apply_to(applied.index);
     }
@@ -141,10 +141,10 @@ mod tests {
     fn the_window_is_bounded_and_moves() {
         let mut delivery = Delivery::new(3);
         let entry = |index, bytes| Entry { index, data: vec![0; bytes], ..Entry::default() };
-        assert!(delivery.hand(&entry(4, 2 * APPLY_WINDOW_BYTES)), "alone, whatever its size");
-        assert!(!delivery.hand(&entry(5, 0)));
-        delivery.applied(4);
-        assert!(delivery.hand(&entry(5, 0)));
-        assert_eq!((delivery.handed, delivery.bytes), (5, ENTRY_OVERHEAD_BYTES));
+        assert!(delivery.try_add(&entry(4, 2 * APPLY_WINDOW_BYTES)), "alone, whatever its size");
+        assert!(!delivery.try_add(&entry(5, 0)));
+        delivery.on_applied(4);
+        assert!(delivery.try_add(&entry(5, 0)));
+        assert_eq!((delivery.delivered, delivery.bytes), (5, ENTRY_OVERHEAD_BYTES));
     }
 }

@@ -1,6 +1,7 @@
-//! [`Fitness`]: the work that a node can currently do, as reported by the replica's owner. A node
-//! with a wrong clock, or one that has halted execution, must not lead. A node with a full disk
-//! must not accept entries either.
+//! [`Fitness`]: the work that a node can currently do, as reported by the replica's owner.
+//!
+//! A node with a wrong clock, or one that has halted execution, must not lead. A node with a full
+//! disk must neither lead nor accept entries.
 //!
 //! Such nodes still vote and reply to heartbeats, so that they do not make an election or a read
 //! fail. If a majority of the disks are full, reads continue only under the current leader, because
@@ -28,7 +29,7 @@ pub enum Fitness {
 impl<L: LogStore> Replica<L> {
     pub(crate) fn set_fitness(&mut self, fitness: Fitness) {
         self.fitness = fitness;
-        self.hand_over_if_unfit();
+        self.transfer_if_unfit();
     }
 
     pub(crate) fn may_lead(&self) -> bool {
@@ -42,13 +43,13 @@ impl<L: LogStore> Replica<L> {
         self.may_lead() && !installs && !self.log_lost
     }
 
-    pub(crate) fn takes_entries(&self) -> bool {
+    pub(crate) fn accepts_entries(&self) -> bool {
         self.fitness > Fitness::Serve
     }
 
     /// Transfers leadership if this node is unfit to lead. If no other voter can take over, the
     /// node remains the leader and proposes no blocks.
-    fn hand_over_if_unfit(&mut self) {
+    fn transfer_if_unfit(&mut self) {
         let leads = self.raw.raft.state == StateRole::Leader;
         if leads && !self.may_lead() {
             self.transfer_leadership();
@@ -57,9 +58,9 @@ impl<L: LogStore> Replica<L> {
 
     /// Retries an unfit leader's transfer once per election timeout, because raft-rs abandons a
     /// transfer after that time. Called at every tick.
-    pub(crate) fn keep_handing_over(&mut self) {
+    pub(crate) fn retry_transfer(&mut self) {
         if self.ticks.is_multiple_of(self.timing.election_ticks() as u64) {
-            self.hand_over_if_unfit();
+            self.transfer_if_unfit();
         }
     }
 
@@ -70,9 +71,9 @@ impl<L: LogStore> Replica<L> {
 
     /// Returns whether the election clock is stopped. For a voter that must not campaign, the clock
     /// stops after the leader's lease has ended, one tick before the voter would campaign.
-    pub(crate) fn stands_still(&self) -> bool {
+    pub(crate) fn is_election_clock_stopped(&self) -> bool {
         let follows = matches!(self.role(), RaftRole::Follower | RaftRole::Candidate);
-        let standstill = self.unfit_election_timeout() - 1;
-        follows && !self.may_campaign() && self.raw.raft.election_elapsed >= standstill
+        let last_tick = self.unfit_election_timeout() - 1;
+        follows && !self.may_campaign() && self.raw.raft.election_elapsed >= last_tick
     }
 }

@@ -35,7 +35,7 @@ impl<L: LogStore> Replica<L> {
             Ok((kind, message))
         });
         if let Ok((kind, message)) = &admitted {
-            self.note_message(*kind, message);
+            self.record_message(*kind, message);
         }
         match admitted {
             Ok((kind, message)) if self.is_unfit_for(kind, &message) => {}
@@ -43,15 +43,15 @@ impl<L: LogStore> Replica<L> {
             Ok((MessageType::MsgSnapshot, message)) => self.receive_snapshot(message),
             Ok((MessageType::MsgReadIndex, message)) => self.receive_read(message),
             Ok((MessageType::MsgHeartbeatResponse | MessageType::MsgAppendResponse, message)) => {
-                self.note_answer(&message);
-                if !self.is_only_sign_of_life(&message) {
+                self.record_reply(&message);
+                if !self.is_only_keep_alive(&message) {
                     self.step(message);
                 }
             }
             Ok((_, message)) => self.step(message),
             Err(reason) => {
                 if matches!(reason, MessageRefusal::LogLost { .. }) {
-                    self.fall_silent();
+                    self.stop_participating();
                 }
                 self.refuse(Alarm::Message { from, reason });
             }
@@ -60,7 +60,7 @@ impl<L: LogStore> Replica<L> {
 
     /// Stops taking part in Raft. A replica that has lost acknowledged entries could help to elect
     /// a leader that is missing them.
-    fn fall_silent(&mut self) {
+    fn stop_participating(&mut self) {
         self.log_lost = true;
         let term = self.raw.raft.term;
         self.raw.raft.become_follower(term, raft::INVALID_ID);
@@ -70,8 +70,8 @@ impl<L: LogStore> Replica<L> {
     /// The leader sees a lost message: it retries, or transfers leadership to another voter.
     fn is_unfit_for(&self, kind: MessageType, message: &Message) -> bool {
         match kind {
-            MessageType::MsgAppend => !self.takes_entries() && !message.entries.is_empty(),
-            MessageType::MsgSnapshot => !self.takes_entries(),
+            MessageType::MsgAppend => !self.accepts_entries() && !message.entries.is_empty(),
+            MessageType::MsgSnapshot => !self.accepts_entries(),
             MessageType::MsgTimeoutNow => !self.may_campaign(),
             _ => false,
         }
@@ -150,7 +150,7 @@ impl<L: LogStore> Replica<L> {
     /// active registered node, and from nodes that are reported as registered. Replies must come
     /// from group members.
     fn may_send(&self, kind: MessageType, peer: NodeId) -> bool {
-        let is_answer = matches!(
+        let is_reply = matches!(
             kind,
             MessageType::MsgAppendResponse
                 | MessageType::MsgHeartbeatResponse
@@ -159,16 +159,16 @@ impl<L: LogStore> Replica<L> {
         );
         let registered =
             || self.nodes.get(&peer).map_or(self.contacts.contains(&peer), Node::is_active);
-        self.raw.raft.prs().get(peer).is_some() || (!is_answer && registered())
+        self.raw.raft.prs().get(peer).is_some() || (!is_reply && registered())
     }
 
     /// Returns whether a peer may be or become the leader. A registered learner may not, unless
     /// peers report that it is now a voter: this node may not have executed the promotion yet.
     fn can_lead(&self, peer: NodeId) -> bool {
-        let learns = |node: &Node| node.role == NodeRole::Learner;
+        let is_learner = |node: &Node| node.role == NodeRole::Learner;
         self.membership.voters.contains(&peer)
             || self.contacts.contains(&peer)
-            || !self.nodes.get(&peer).is_some_and(learns)
+            || !self.nodes.get(&peer).is_some_and(is_learner)
     }
 
     /// Returns whether an append or snapshot follows, or contains, an entry that conflicts with one
@@ -232,16 +232,17 @@ impl<L: LogStore> Replica<L> {
         // The commit index in the message is only the leader's claim that a quorum accepted the
         // blocks. A node trusts it only if its own clock is known to be wrong. For any other node,
         // the blocks of an honest quorum are never far ahead of its clock.
-        let told = if self.fitness == Fitness::Follow { message.commit } else { 0 };
+        let claimed_commit = if self.fitness == Fitness::Follow { message.commit } else { 0 };
         let verifier = Verifier {
             origin: self.origin,
             keys: &self.keys,
             now_ms: self.now_ms,
-            accepted: log.committed.max(told),
+            accepted: log.committed.max(claimed_commit),
         };
         let known = |index, term| log.match_term(index, term);
-        let is_known = message.entries.iter().take_while(|entry| known(entry.index, entry.term));
-        let skip = is_known.count();
+        let known_entries =
+            message.entries.iter().take_while(|entry| known(entry.index, entry.term));
+        let skip = known_entries.count();
         self.check_known(&verifier, message.from, &message.entries[..skip])?;
         let mut previous = self.chain.at(message.index + skip as u64);
         let mut links = Vec::with_capacity(message.entries.len() - skip);
@@ -275,7 +276,7 @@ impl<L: LogStore> Replica<L> {
         known: &[Entry],
     ) -> Result<(), Alarm> {
         let is_other = |entry: &&Entry| {
-            let theirs = Block::header_of(&entry.data).map(|it| it.header.content);
+            let theirs = Block::header_of(&entry.data).map(|signed| signed.header.content);
             is_block(&entry.data) && theirs != Some(self.chain.at(entry.index).content)
         };
         let Some(other) = known.iter().find(is_other) else { return Ok(()) };

@@ -54,9 +54,9 @@ pub enum Input {
     /// list as applied.
     Members(Vec<Node>),
     /// The new set of nodes that peers report as registered. A node that is joining, or was
-    /// offline, accepts messages from them, but their blocks must be signed by nodes in its own
-    /// registry. If its registry lists one of them as a learner, peers report that the learner is
-    /// now a voter.
+    /// offline, accepts messages from these nodes, but accepts a block only if its own registry
+    /// lists the block's signer. The set includes a known learner only if peers report that the
+    /// learner has become a voter.
     Contacts(BTreeSet<NodeId>),
     /// The active protocol version, which this node writes into its blocks from now on. The initial
     /// version is 1.
@@ -95,7 +95,8 @@ pub struct Traffic {
     pub sent: BTreeSet<NodeId>,
 }
 
-/// The work that the owner must do. The order is free unless a field specifies one.
+/// The work that the replica's owner must do. The owner may do it in any order, unless a field
+/// specifies an order.
 #[derive(Default, Debug)]
 pub struct Output {
     /// Messages to send immediately, in order for each peer. Losing a message is harmless.

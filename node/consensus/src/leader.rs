@@ -29,19 +29,19 @@ use crate::{
 
 /// State for detecting a stalled leader, whose entries are not committed although a quorum replies.
 #[derive(Default)]
-pub(crate) struct Stall {
-    /// The highest index that is both committed and persisted locally. `ticks` counts the ticks for
-    /// which it has not advanced.
-    done: u64,
+pub(crate) struct StallDetector {
+    /// The highest index that is both committed and persisted locally.
+    durable_index: u64,
+    /// The number of ticks for which `durable_index` has not advanced.
     ticks: u64,
     /// Additional ticks without progress that were not counted because a link was slow.
-    excused: u64,
+    slow_link_ticks: u64,
     /// Remaining ticks during which this node does not campaign.
-    abstain: u64,
+    abstain_ticks_left: u64,
     /// The tick of each node's last reply.
-    answered: BTreeMap<NodeId, u64>,
+    last_reply: BTreeMap<NodeId, u64>,
     /// Nodes whose last heartbeat response reported a full disk.
-    full: BTreeSet<NodeId>,
+    full_disks: BTreeSet<NodeId>,
 }
 
 impl<L: LogStore> Replica<L> {
@@ -50,18 +50,18 @@ impl<L: LogStore> Replica<L> {
     /// under load creates few, large entries.
     pub(crate) fn propose(&mut self) {
         while self.may_propose() {
-            let transactions = self.queue.cut();
+            let transactions = self.queue.take_batch();
             self.propose_block(transactions);
         }
     }
 
     fn may_propose(&self) -> bool {
         let raft = &self.raw.raft;
-        let room = raft.uncommitted_size() + MAX_BLOCK_BYTES <= MAX_UNCOMMITTED_BYTES
+        let has_capacity = raft.uncommitted_size() + MAX_BLOCK_BYTES <= MAX_UNCOMMITTED_BYTES
             && raft.raft_log.last_index() - self.applied.index < MAX_UNAPPLIED_ENTRIES;
         if raft.state != StateRole::Leader
             || raft.lead_transferee.is_some()
-            || !room
+            || !has_capacity
             || !self.may_lead()
             || !self.term_is_on_disk()
         {
@@ -115,7 +115,7 @@ impl<L: LogStore> Replica<L> {
     /// free disk space, this node remains the leader: a successor could commit nothing, and so
     /// could serve no reads.
     pub(crate) fn transfer_leadership(&mut self) {
-        if !self.a_majority_has_room() {
+        if !self.majority_has_disk_space() {
             return;
         }
         let mut successors = self.status().peers;
@@ -132,35 +132,38 @@ impl<L: LogStore> Replica<L> {
     pub(crate) fn may_tick(&mut self) -> bool {
         let raft = &self.raw.raft;
         if raft.leader_id != INVALID_ID || raft.state != StateRole::Follower {
-            self.stall.abstain = 0;
+            self.stall.abstain_ticks_left = 0;
         }
-        self.stall.abstain = self.stall.abstain.saturating_sub(1);
-        self.stall.abstain == 0 && !self.stands_still() && !self.awaits_leader()
+        self.stall.abstain_ticks_left = self.stall.abstain_ticks_left.saturating_sub(1);
+        self.stall.abstain_ticks_left == 0
+            && !self.is_election_clock_stopped()
+            && !self.awaits_leader()
     }
 
     /// Records a reply to a heartbeat or an append, and whether the sender's disk is full.
-    pub(crate) fn note_answer(&mut self, answer: &Message) {
-        self.stall.answered.insert(answer.from, self.ticks);
-        if answer.msg_type() == MessageType::MsgHeartbeatResponse {
-            match answer.reject {
-                true => self.stall.full.insert(answer.from),
-                false => self.stall.full.remove(&answer.from),
+    pub(crate) fn record_reply(&mut self, reply: &Message) {
+        self.stall.last_reply.insert(reply.from, self.ticks);
+        if reply.msg_type() == MessageType::MsgHeartbeatResponse {
+            match reply.reject {
+                true => self.stall.full_disks.insert(reply.from),
+                false => self.stall.full_disks.remove(&reply.from),
             };
         }
     }
 
     /// Returns whether entries could be committed: a majority of the voters has replied recently
     /// and has free disk space.
-    fn a_majority_has_room(&self) -> bool {
-        let lately = |told: &u64| self.ticks - told <= self.timing.answer_ticks();
-        let has_room = |node: &&NodeId| match **node == self.node {
-            true => self.takes_entries(),
+    fn majority_has_disk_space(&self) -> bool {
+        let is_recent = |tick: &u64| self.ticks - tick <= self.timing.responsive_ticks();
+        let has_disk_space = |node: &&NodeId| match **node == self.node {
+            true => self.accepts_entries(),
             false => {
-                self.stall.answered.get(node).is_some_and(lately) && !self.stall.full.contains(node)
+                self.stall.last_reply.get(node).is_some_and(is_recent)
+                    && !self.stall.full_disks.contains(node)
             }
         };
         let voters = &self.membership.voters;
-        2 * voters.iter().filter(has_room).count() > voters.len()
+        2 * voters.iter().filter(has_disk_space).count() > voters.len()
     }
 
     /// Steps down if no pending entry was committed, or none was persisted locally, for six
@@ -180,19 +183,19 @@ impl<L: LogStore> Replica<L> {
                 && self.membership.voters.contains(node)
                 && self.is_slow(*node)
         });
-        let may_commit = self.membership.voters.len() > 1 && self.a_majority_has_room();
+        let may_commit = self.membership.voters.len() > 1 && self.majority_has_disk_space();
         let raft = &mut self.raw.raft;
-        let done = raft.raft_log.committed.min(raft.raft_log.persisted);
-        let uncommitted = raft.raft_log.last_index() - done;
+        let durable_index = raft.raft_log.committed.min(raft.raft_log.persisted);
+        let uncommitted = raft.raft_log.last_index() - durable_index;
         let waits = raft.state == StateRole::Leader && uncommitted > 0 && may_commit;
-        if !waits || done != self.stall.done {
-            self.stall.done = done;
+        if !waits || durable_index != self.stall.durable_index {
+            self.stall.durable_index = durable_index;
             self.stall.ticks = 0;
-            self.stall.excused = 0;
+            self.stall.slow_link_ticks = 0;
             return;
         }
-        if in_transit && self.stall.excused < SLOW_LINK_TICKS {
-            self.stall.excused += 1;
+        if in_transit && self.stall.slow_link_ticks < SLOW_LINK_TICKS {
+            self.stall.slow_link_ticks += 1;
             return;
         }
         self.stall.ticks += 1;
@@ -200,7 +203,7 @@ impl<L: LogStore> Replica<L> {
             let term = raft.term;
             raft.become_follower(term, INVALID_ID);
             self.stall.ticks = 0;
-            self.stall.abstain = self.timing.abstain_ticks();
+            self.stall.abstain_ticks_left = self.timing.abstain_ticks();
             self.output.alarms.push(Alarm::Stalled { uncommitted });
         }
     }

@@ -25,7 +25,9 @@ use crate::{io::Traffic, log::LogStore, replica::Replica, settings::SLOW_LINK_TI
 /// as a keep-alive. Raft and earlier releases ignore that field in both.
 const SLOW: u64 = 1;
 
-/// Minimum bytes of entries in a probe for its repetitions to be suppressed.
+/// Size in bytes from which a probe counts as large. A probe is an append with which the leader
+/// searches for the end of a follower's log. A large probe is not resent while it may be in
+/// transit.
 const LARGE_PROBE_BYTES: usize = 16 * 1024;
 
 /// The links to the leader or to the followers, by peer.
@@ -35,23 +37,33 @@ pub(crate) type Links = BTreeMap<NodeId, PeerLink>;
 #[derive(Default)]
 pub(crate) struct PeerLink {
     /// The tick at which the peer's last replication message arrived.
-    heard: u64,
+    last_message: u64,
     /// The tick until which the link counts as slow, based on this node's observation.
     observed_until: u64,
     /// The tick until which the link counts as slow, based on the peer's report.
     reported_until: u64,
     /// The tick until which traffic with other peers explains this peer's silence.
     shared_until: u64,
-    /// Term and preceding index of the last large probe, and when it was sent.
-    probe: Option<((u64, u64), u64)>,
+    /// The last large probe that was sent to the peer.
+    probe: Option<Probe>,
+}
+
+/// A large probe that this node sent as the leader.
+#[derive(Clone, Copy)]
+struct Probe {
+    term: u64,
+    /// The index of the entry that precedes the probe's entries.
+    index: u64,
+    sent_tick: u64,
 }
 
 impl PeerLink {
     fn is_slow(&self, now: u64) -> bool {
-        now < self.observed_until.max(self.reported_until) && now - self.heard <= SLOW_LINK_TICKS
+        now < self.observed_until.max(self.reported_until)
+            && now - self.last_message <= SLOW_LINK_TICKS
     }
 
-    fn excuses_silence(&self, now: u64) -> bool {
+    fn explains_silence(&self, now: u64) -> bool {
         self.is_slow(now) || now < self.shared_until
     }
 }
@@ -67,27 +79,27 @@ impl<L: LogStore> Replica<L> {
         self.links.get(&peer).is_some_and(|link| link.is_slow(self.ticks))
     }
 
-    pub(crate) fn note_traffic(&mut self, traffic: &Traffic) {
+    pub(crate) fn record_traffic(&mut self, traffic: &Traffic) {
         let now = self.ticks;
         let grace = self.timing.grace_ticks();
         let overdue = self.timing.overdue_ticks();
         let raft = &self.raw.raft;
         for (peer, link) in &mut self.links {
             let is_expected = raft.state == StateRole::Leader || raft.leader_id == *peer;
-            if !is_expected || now - link.heard < overdue {
+            if !is_expected || now - link.last_message < overdue {
                 continue;
             }
             if traffic.received.contains(peer) {
                 link.observed_until = now + grace;
             }
             if traffic.received.iter().chain(&traffic.sent).any(|other| other != peer) {
-                link.shared_until = link.heard + grace;
+                link.shared_until = link.last_message + grace;
             }
         }
     }
 
     /// Records an admitted message.
-    pub(crate) fn note_message(&mut self, kind: MessageType, message: &Message) {
+    pub(crate) fn record_message(&mut self, kind: MessageType, message: &Message) {
         match kind {
             MessageType::MsgHeartbeat
             | MessageType::MsgHeartbeatResponse
@@ -95,10 +107,10 @@ impl<L: LogStore> Replica<L> {
             | MessageType::MsgAppendResponse
             | MessageType::MsgSnapshot => {
                 let link = self.links.entry(message.from).or_default();
-                link.heard = self.ticks;
-                let is_beat =
+                link.last_message = self.ticks;
+                let is_heartbeat =
                     matches!(kind, MessageType::MsgHeartbeat | MessageType::MsgHeartbeatResponse);
-                if is_beat && message.reject_hint == SLOW {
+                if is_heartbeat && message.reject_hint == SLOW {
                     link.reported_until = self.ticks + self.timing.grace_ticks();
                 }
             }
@@ -112,7 +124,7 @@ impl<L: LogStore> Replica<L> {
 
     /// Returns whether a response is only a keep-alive, which raft-rs must not see. raft-rs sends
     /// more entries after every heartbeat response, even beyond the limit of appends in flight.
-    pub(crate) fn is_only_sign_of_life(&self, response: &Message) -> bool {
+    pub(crate) fn is_only_keep_alive(&self, response: &Message) -> bool {
         let raft = &self.raw.raft;
         let is_full = raft.prs().get(response.from).is_some_and(|progress| progress.ins.full());
         response.msg_type() == MessageType::MsgHeartbeatResponse
@@ -126,7 +138,7 @@ impl<L: LogStore> Replica<L> {
     pub(crate) fn awaits_leader(&self) -> bool {
         let raft = &self.raw.raft;
         raft.state == StateRole::Follower
-            && self.links.get(&raft.leader_id).is_some_and(|link| link.excuses_silence(self.ticks))
+            && self.links.get(&raft.leader_id).is_some_and(|link| link.explains_silence(self.ticks))
     }
 
     /// Keeps check-quorum from deposing a leader because of slow links. Runs at every tick.
@@ -134,7 +146,7 @@ impl<L: LogStore> Replica<L> {
         let now = self.ticks;
         let raft = &mut self.raw.raft;
         if raft.state == StateRole::Leader {
-            for (peer, _) in self.links.iter().filter(|(_, link)| link.excuses_silence(now)) {
+            for (peer, _) in self.links.iter().filter(|(_, link)| link.explains_silence(now)) {
                 if let Some(progress) = raft.mut_prs().get_mut(*peer) {
                     progress.recent_active = true;
                 }
@@ -144,10 +156,11 @@ impl<L: LogStore> Replica<L> {
         let leader = raft.leader_id;
         let term = raft.term;
         let Some(link) = self.links.get(&leader) else { return };
-        // `note_traffic` ran before this tick was counted, so the first keep-alive is due one tick
-        // later.
-        let silent = now - link.heard;
-        let is_due = silent > 1 && (silent - 1).is_multiple_of(self.timing.overdue_ticks());
+        // `record_traffic` ran before this tick was counted, so the first keep-alive is due one
+        // tick later.
+        let silent_ticks = now - link.last_message;
+        let is_due =
+            silent_ticks > 1 && (silent_ticks - 1).is_multiple_of(self.timing.overdue_ticks());
         // Ignore the leader's report here. Otherwise the two nodes would keep renewing each other's
         // reports.
         let is_observed = now < link.observed_until.max(link.shared_until);
@@ -182,12 +195,14 @@ impl<L: LogStore> Replica<L> {
         }
         let Some(link) = self.links.get_mut(&message.to) else { return false };
         let now = self.ticks;
-        let probe = (message.term, message.index);
+        let probe = Probe { term: message.term, index: message.index, sent_tick: now };
         let pause =
             if link.is_slow(now) { SLOW_LINK_TICKS } else { self.timing.election_ticks() as u64 };
-        let repeats = link.probe.is_some_and(|(last, sent)| last == probe && now - sent < pause);
+        let repeats = link.probe.is_some_and(|last| {
+            last.term == probe.term && last.index == probe.index && now - last.sent_tick < pause
+        });
         if !repeats {
-            link.probe = Some((probe, now));
+            link.probe = Some(probe);
         }
         repeats
     }

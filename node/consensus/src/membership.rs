@@ -76,11 +76,11 @@ pub(crate) fn membership_of(state: &ConfState) -> Option<Membership> {
         voters: state.voters.iter().copied().collect(),
         learners: state.learners.iter().copied().collect(),
     };
-    let sound = conf_state(&membership) == *state
+    let valid = conf_state(&membership) == *state
         && !membership.voters.is_empty()
         && membership.voters.is_disjoint(&membership.learners)
         && !membership.contains(raft::INVALID_ID);
-    sound.then_some(membership)
+    valid.then_some(membership)
 }
 
 impl<L: LogStore> Replica<L> {
@@ -136,8 +136,8 @@ impl<L: LogStore> Replica<L> {
     }
 
     /// Handles an executed membership change. `membership` is in effect from that entry on.
-    pub(crate) fn changed(&mut self, applied: Applied, membership: Membership) {
-        if !self.counts(&applied) {
+    pub(crate) fn on_membership_changed(&mut self, applied: Applied, membership: Membership) {
+        if !self.advances_applied_index(&applied) {
             return;
         }
         let change = self.delivery.change(applied.index);
@@ -154,7 +154,7 @@ impl<L: LogStore> Replica<L> {
                 .expect("execution takes no change that leaves nobody to vote");
             self.membership = membership.into();
         }
-        self.applied(applied);
+        self.on_applied(applied);
     }
 }
 
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn changes_are_told_from_blocks_and_have_one_encoding() {
+    fn changes_differ_from_blocks_and_have_one_encoding() {
         for change in [
             MembershipChange::AddLearner(5),
             MembershipChange::Promote(5),
@@ -189,16 +189,16 @@ mod tests {
     }
 
     #[test]
-    fn a_group_that_is_none_is_refused() {
-        let sound = ConfState { voters: vec![1, 2], learners: vec![3], ..ConfState::default() };
-        assert!(membership_of(&sound).is_some_and(|group| conf_state(&group) == sound));
+    fn an_invalid_membership_is_refused() {
+        let valid = ConfState { voters: vec![1, 2], learners: vec![3], ..ConfState::default() };
+        assert!(membership_of(&valid).is_some_and(|group| conf_state(&group) == valid));
         for bad in [
             ConfState::default(),
-            ConfState { learners: vec![2], ..sound.clone() },
-            ConfState { voters: vec![1, 1], ..sound.clone() },
-            ConfState { voters: vec![0, 1], ..sound.clone() },
-            ConfState { voters_outgoing: vec![1], ..sound.clone() },
-            ConfState { auto_leave: true, ..sound },
+            ConfState { learners: vec![2], ..valid.clone() },
+            ConfState { voters: vec![1, 1], ..valid.clone() },
+            ConfState { voters: vec![0, 1], ..valid.clone() },
+            ConfState { voters_outgoing: vec![1], ..valid.clone() },
+            ConfState { auto_leave: true, ..valid },
         ] {
             assert_eq!(membership_of(&bad), None, "{bad:?}");
         }

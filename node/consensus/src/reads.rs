@@ -33,13 +33,20 @@ pub(crate) fn is_context_of(context: &[u8], node: NodeId) -> bool {
 /// in transit across this many restarts of its sender.
 const REMEMBERED_RUNS: usize = 16;
 
-/// The last read round that each peer has forwarded, by the seed of the peer's run.
+/// The last read round that each peer has forwarded, for each run of the peer's process.
 ///
-/// raft-rs counts any heartbeat response with a context for the pending read of that context, and
-/// then releases all reads queued before it. A duplicated request would let an old response confirm
-/// a newer read (etcd-io/etcd#20418), so a leader accepts each context once.
+/// raft-rs matches a heartbeat response to a pending read only by its context. Once that read is
+/// confirmed, raft-rs also releases all reads queued before it. A duplicated request would
+/// therefore let an old response confirm a newer read (etcd-io/etcd#20418), so a leader accepts
+/// each context only once.
 #[derive(Default)]
-pub(crate) struct ForwardedRounds(BTreeMap<NodeId, VecDeque<([u8; 8], u64)>>);
+pub(crate) struct ForwardedRounds(BTreeMap<NodeId, VecDeque<PeerRun>>);
+
+/// One run of a peer's process, which its seed identifies.
+struct PeerRun {
+    seed: [u8; 8],
+    last_round: u64,
+}
 
 impl ForwardedRounds {
     /// Records a context. Returns false if the peer has sent this round, or a later one, before.
@@ -47,11 +54,13 @@ impl ForwardedRounds {
         let [_, seed, round] = context.as_chunks().0 else { return false };
         let round = u64::from_be_bytes(*round);
         let runs = self.0.entry(peer).or_default();
-        if let Some((_, last)) = runs.iter_mut().find(|(known, _)| known == seed) {
-            return round > std::mem::replace(last, round.max(*last));
+        if let Some(run) = runs.iter_mut().find(|run| run.seed == *seed) {
+            let is_new = round > run.last_round;
+            run.last_round = run.last_round.max(round);
+            return is_new;
         }
         runs.truncate(REMEMBERED_RUNS - 1);
-        runs.push_front((*seed, round));
+        runs.push_front(PeerRun { seed: *seed, last_round: round });
         true
     }
 }
@@ -59,7 +68,7 @@ impl ForwardedRounds {
 struct Round {
     context: Vec<u8>,
     reads: Vec<u64>,
-    since_tick: u64,
+    start_tick: u64,
 }
 
 /// Pending reads. Each is queued, then sent in a round, and then waits for its index to be applied.
@@ -88,12 +97,12 @@ impl Reads {
 
     /// Queues a read. Returns false if too many reads are pending.
     pub(crate) fn push(&mut self, read: u64) -> bool {
-        let room = self.count < MAX_READS;
-        if room {
+        let has_capacity = self.count < MAX_READS;
+        if has_capacity {
             self.count += 1;
             self.queued.push(read);
         }
-        room
+        has_capacity
     }
 
     fn begin_round(&mut self, tick: u64) -> Option<Vec<u8>> {
@@ -103,13 +112,13 @@ impl Reads {
         self.rounds_begun += 1;
         let context = context(self.node, self.seed, self.rounds_begun);
         let reads = std::mem::take(&mut self.queued);
-        self.rounds.push_back(Round { context: context.clone(), reads, since_tick: tick });
+        self.rounds.push_back(Round { context: context.clone(), reads, start_tick: tick });
         Some(context)
     }
 
     /// Records that the leader confirmed `index` as the read index of this round. A reply for a
     /// round that has already failed is ignored.
-    pub(crate) fn confirmed(&mut self, context: &[u8], index: u64) {
+    pub(crate) fn confirm(&mut self, context: &[u8], index: u64) {
         if let Some(at) = self.rounds.iter().position(|round| round.context == context) {
             let round = self.rounds.remove(at).expect("position is within");
             self.waiting.push((index, round.reads));
@@ -129,8 +138,8 @@ impl Reads {
     }
 
     /// Removes the rounds that began at or before `tick`, and returns their reads.
-    fn take_rounds_since(&mut self, tick: u64) -> Vec<u64> {
-        let old = self.rounds.iter().take_while(|round| round.since_tick <= tick).count();
+    fn take_rounds_up_to(&mut self, tick: u64) -> Vec<u64> {
+        let old = self.rounds.iter().take_while(|round| round.start_tick <= tick).count();
         let reads: Vec<u64> = self.rounds.drain(..old).flat_map(|round| round.reads).collect();
         self.count -= reads.len();
         reads
@@ -140,26 +149,26 @@ impl Reads {
 impl<L: LogStore> Replica<L> {
     pub(crate) fn read(&mut self, read: u64) {
         if !self.reads.push(read) {
-            self.answer(vec![read], false);
+            self.complete_reads(vec![read], false);
         }
     }
 
     /// Begins a round for the queued reads. Fails them instead if raft-rs would silently drop the
     /// request: this node is a leader that has not committed in its term, or it knows no leader.
-    pub(crate) fn ask_reads(&mut self) {
+    pub(crate) fn request_read_index(&mut self) {
         let raft = &self.raw.raft;
-        let can_ask = match raft.state {
+        let can_request = match raft.state {
             StateRole::Leader => raft.commit_to_current_term(),
             StateRole::Follower => raft.leader_id != raft::INVALID_ID,
             StateRole::Candidate | StateRole::PreCandidate => false,
         };
-        if !can_ask {
+        if !can_request {
             let reads = self.reads.take_queued();
-            self.answer(reads, false);
+            self.complete_reads(reads, false);
         } else if let Some(context) = self.reads.begin_round(self.ticks) {
             let alone = mutated("leader-reads-alone") && raft.state == StateRole::Leader;
             if alone || mutated("read-without-quorum") {
-                self.reads.confirmed(&context, raft.raft_log.committed);
+                self.reads.confirm(&context, raft.raft_log.committed);
             }
             self.raw.read_index(context);
         }
@@ -169,25 +178,25 @@ impl<L: LogStore> Replica<L> {
     pub(crate) fn finish_reads(&mut self) {
         let early = mutated("read-before-applied");
         let reads = self.reads.take_ready(if early { u64::MAX } else { self.applied.index });
-        self.answer(reads, true);
+        self.complete_reads(reads, true);
     }
 
     /// Fails the rounds that have timed out without a reply.
     pub(crate) fn expire_reads(&mut self) {
         let extra = if self.has_slow_link() { SLOW_LINK_TICKS } else { 0 };
         if let Some(tick) = self.ticks.checked_sub(self.timing.read_ticks() + extra) {
-            let reads = self.reads.take_rounds_since(tick);
-            self.answer(reads, false);
+            let reads = self.reads.take_rounds_up_to(tick);
+            self.complete_reads(reads, false);
         }
     }
 
     /// Fails all rounds, because the node that they were sent to may no longer be the leader.
     pub(crate) fn fail_rounds(&mut self) {
-        let reads = self.reads.take_rounds_since(self.ticks);
-        self.answer(reads, false);
+        let reads = self.reads.take_rounds_up_to(self.ticks);
+        self.complete_reads(reads, false);
     }
 
-    fn answer(&mut self, reads: Vec<u64>, ready: bool) {
+    fn complete_reads(&mut self, reads: Vec<u64>, ready: bool) {
         self.output.reads.extend(reads.into_iter().map(|read| ReadOutcome { read, ready }));
     }
 }
@@ -206,12 +215,12 @@ mod tests {
         assert!(reads.push(12));
         let second = reads.begin_round(5).expect("reads are queued");
         assert_ne!(first, second);
-        reads.confirmed(&first, 4);
-        reads.confirmed(&first, 4);
+        reads.confirm(&first, 4);
+        reads.confirm(&first, 4);
         assert!(reads.take_ready(3).is_empty());
         assert_eq!(reads.take_ready(4), [10, 11]);
-        assert!(reads.take_rounds_since(4).is_empty());
-        assert_eq!(reads.take_rounds_since(5), [12]);
+        assert!(reads.take_rounds_up_to(4).is_empty());
+        assert_eq!(reads.take_rounds_up_to(5), [12]);
         assert_eq!(reads.count, 0);
     }
 

@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// A write task that is not yet persisted.
-pub(crate) struct Unpersisted {
+pub(crate) struct PendingWrite {
     /// The number of the write task.
     task: u64,
     /// The number of the last `Ready` that this write completes: its own, or a later one that had
@@ -41,7 +41,7 @@ impl<L: LogStore> Replica<L> {
             messages.extend(ready.take_messages());
         }
         for state in ready.take_read_states() {
-            self.reads.confirmed(&state.request_ctx, state.index);
+            self.reads.confirm(&state.request_ctx, state.index);
         }
         let committed = ready.take_committed_entries();
         let number = ready.number();
@@ -51,7 +51,7 @@ impl<L: LogStore> Replica<L> {
             if mutated("promise-before-write") {
                 self.send(messages.clone());
             }
-            self.unpersisted.push_back(Unpersisted {
+            self.unpersisted.push_back(PendingWrite {
                 task: number,
                 last_ready: number,
                 begins_term,
@@ -127,7 +127,7 @@ impl<L: LogStore> Replica<L> {
         self.output.writes.push(task);
     }
 
-    pub(crate) fn persisted(&mut self, number: u64) {
+    pub(crate) fn on_persisted(&mut self, number: u64) {
         let mut last_ready = None;
         let mut messages = Vec::new();
         while let Some(write) = self.unpersisted.pop_front_if(|write| write.task <= number) {
@@ -135,9 +135,9 @@ impl<L: LogStore> Replica<L> {
             messages.extend(write.messages);
         }
         let last_ready = last_ready.expect("only a write under way can be reported as persisted");
-        self.raw.mut_store().persisted(number);
+        self.raw.mut_store().on_persisted(number);
         self.raw.on_persist_ready(last_ready);
-        self.installed();
+        self.finish_install();
         self.send(messages);
     }
 
@@ -147,11 +147,11 @@ impl<L: LogStore> Replica<L> {
             match message.msg_type() {
                 MessageType::MsgSnapshot => {
                     let mark = message.get_snapshot().get_metadata().index;
-                    self.snapshots.offered_to(message.to, mark, self.ticks);
+                    self.snapshots.record_offer(message.to, mark, self.ticks);
                 }
                 MessageType::MsgHeartbeat => self.mark_heartbeat(message),
                 // raft-rs does not use `reject` in this message. Here it reports a full disk.
-                MessageType::MsgHeartbeatResponse => message.reject = !self.takes_entries(),
+                MessageType::MsgHeartbeatResponse => message.reject = !self.accepts_entries(),
                 _ => {}
             }
         }

@@ -22,14 +22,14 @@ use crate::{
     deliver::Delivery,
     fitness::Fitness,
     io::{Input, Leadership, Output, ReturnReason, Returned},
-    leader::Stall,
+    leader::StallDetector,
     links::Links,
     log::{HardState, LogStore, SnapshotMark},
     membership::{change_in, conf_state},
     mutated::mutated,
     reads::{ForwardedRounds, Reads},
-    ready::Unpersisted,
-    settings::{MAX_COMMITTED_BYTES_PER_READY, MAX_TRANSACTION_BYTES, RETURN_MARGINS},
+    ready::PendingWrite,
+    settings::{CATCH_UP_MARGINS, MAX_COMMITTED_BYTES_PER_READY, MAX_TRANSACTION_BYTES},
     snapshot::Snapshots,
     tail::TailedLog,
     timing::Timing,
@@ -53,7 +53,7 @@ pub struct Replica<L: LogStore> {
     // The raft-rs node, and the state that mirrors its log.
     pub(crate) raw: RawNode<TailedLog<L>>,
     pub(crate) chain: Chain,
-    pub(crate) unpersisted: VecDeque<Unpersisted>,
+    pub(crate) unpersisted: VecDeque<PendingWrite>,
     pub(crate) written: HardState,
     pub(crate) applied: Applied,
     pub(crate) delivery: Delivery,
@@ -70,7 +70,7 @@ pub struct Replica<L: LogStore> {
     pub(crate) timing: Timing,
     pub(crate) now_ms: u64,
     pub(crate) ticks: u64,
-    pub(crate) stall: Stall,
+    pub(crate) stall: StallDetector,
     pub(crate) links: Links,
     pub(crate) fitness: Fitness,
     pub(crate) transfers: usize,
@@ -133,7 +133,7 @@ impl<L: LogStore> Replica<L> {
             timing: config.timing,
             now_ms: 0,
             ticks: 0,
-            stall: Stall::default(),
+            stall: StallDetector::default(),
             links: Links::new(),
             fitness: Fitness::default(),
             transfers: 0,
@@ -152,13 +152,15 @@ impl<L: LogStore> Replica<L> {
         self.now_ms = now_ms;
         match input {
             Input::Tick => self.tick(),
-            Input::Traffic(traffic) => self.note_traffic(&traffic),
+            Input::Traffic(traffic) => self.record_traffic(&traffic),
             Input::Message { from, bytes } => self.receive(from, &bytes),
             Input::Submit(transaction) => self.submit(transaction),
             Input::Read(read) => self.read(read),
-            Input::Persisted(number) => self.persisted(number),
-            Input::Applied(applied) => self.applied(applied),
-            Input::Changed { applied, membership } => self.changed(applied, membership),
+            Input::Persisted(number) => self.on_persisted(number),
+            Input::Applied(applied) => self.on_applied(applied),
+            Input::Changed { applied, membership } => {
+                self.on_membership_changed(applied, membership)
+            }
             Input::Members(nodes) => {
                 self.keys = keys_of(&nodes);
                 self.nodes = by_id(nodes);
@@ -173,18 +175,20 @@ impl<L: LogStore> Replica<L> {
             }
             Input::Synced(index) => self.compact(index),
             Input::SnapshotReady(source) => self.raw.mut_store().set_source(source),
-            Input::SnapshotDelivered { node, complete } => self.delivered(node, complete),
-            Input::SnapshotStaged(applied) => self.staged(applied),
-            Input::SnapshotFailed(index) => self.snapshots.failed(index),
+            Input::SnapshotDelivered { node, complete } => {
+                self.on_snapshot_delivered(node, complete)
+            }
+            Input::SnapshotStaged(applied) => self.on_snapshot_staged(applied),
+            Input::SnapshotFailed(index) => self.snapshots.abandon_offer(index),
         }
         self.after_step();
     }
 
     /// Performs the work that the inputs since the last call made possible, and returns the output.
     pub fn take_output(&mut self) -> Output {
-        self.note_leadership();
+        self.report_leadership();
         self.install_staged();
-        self.ask_reads();
+        self.request_read_index();
         self.propose();
         self.propose_change();
         while self.raw.has_ready() {
@@ -198,16 +202,16 @@ impl<L: LogStore> Replica<L> {
 
     fn submit(&mut self, transaction: Vec<u8>) {
         if transaction.len() > MAX_TRANSACTION_BYTES {
-            self.give_back(transaction, ReturnReason::TooLarge);
+            self.return_transaction(transaction, ReturnReason::TooLarge);
         } else if self.raw.raft.state != StateRole::Leader {
             let leader = node_id(self.raw.raft.leader_id);
-            self.give_back(transaction, ReturnReason::NotLeader(leader));
+            self.return_transaction(transaction, ReturnReason::NotLeader(leader));
         } else if let Err(transaction) = self.queue.push(transaction) {
-            self.give_back(transaction, ReturnReason::Busy);
+            self.return_transaction(transaction, ReturnReason::Busy);
         }
     }
 
-    fn give_back(&mut self, transaction: Vec<u8>, reason: ReturnReason) {
+    fn return_transaction(&mut self, transaction: Vec<u8>, reason: ReturnReason) {
         self.output.returned.push(Returned { transaction, reason });
     }
 
@@ -218,9 +222,9 @@ impl<L: LogStore> Replica<L> {
             self.raw.tick();
         }
         self.check_stall();
-        self.keep_handing_over();
+        self.retry_transfer();
         self.retry_snapshots();
-        self.check_returning();
+        self.finish_catch_ups();
         self.expire_reads();
     }
 
@@ -247,7 +251,7 @@ impl<L: LogStore> Replica<L> {
 
     /// Reports a change of role, term or leader, and fails the pending read rounds. A node that is
     /// not the leader also returns its queued transactions.
-    fn note_leadership(&mut self) {
+    fn report_leadership(&mut self) {
         let leader = self.leader();
         let leadership = Leadership { role: self.role(), term: self.raw.raft.term, leader };
         if leadership == self.leadership {
@@ -268,12 +272,13 @@ impl<L: LogStore> Replica<L> {
         let log = self.raw.store();
         let safe = synced.min(self.applied.index);
         let by_count = safe.saturating_sub(self.margin.entries);
-        let by_bytes = log.within(safe, self.margin.bytes);
+        let by_bytes = log.cutoff_for_size(safe, self.margin.bytes);
         // A change of the commit index alone causes no write, so the stored commit index may be
         // below the applied index. The log must not drop entries above the stored commit index.
         let mut index = by_count.max(by_bytes).min(self.written.commit);
-        if let Some(needed) = self.snapshots.returns_from(self.ticks) {
-            index = index.min(needed.max(log.within(safe, RETURN_MARGINS * self.margin.bytes)));
+        if let Some(needed) = self.snapshots.compaction_limit(self.ticks) {
+            index = index
+                .min(needed.max(log.cutoff_for_size(safe, CATCH_UP_MARGINS * self.margin.bytes)));
         }
         if self.snapshots.is_installing() || index < log.first() {
             return;

@@ -107,10 +107,10 @@ pub const MAX_FORWARDED_READS: usize = 1_024;
 
 /// The multiple of [`MARGIN_BYTES`] that is retained while a follower catches up from a snapshot.
 /// It covers the entries that may be written while the follower downloads gigabytes.
-pub const RETURN_MARGINS: u64 = 8;
+pub const CATCH_UP_MARGINS: u64 = 8;
 
 /// Ticks (one hour) for which entries are retained for a follower that was offered a snapshot.
-pub const RETURN_TICKS: u64 = 72_000;
+pub const CATCH_UP_TICKS: u64 = 72_000;
 
 /// Ticks (15 minutes) for which entries are retained after a follower has downloaded the whole
 /// snapshot. In this time the follower verifies and installs it.

@@ -22,7 +22,7 @@ use crate::{
     log::{LogStore, SnapshotMark},
     membership::{conf_state, membership_of},
     replica::Replica,
-    settings::{INSTALL_TICKS, RETURN_TICKS},
+    settings::{CATCH_UP_TICKS, INSTALL_TICKS},
 };
 
 /// The state of incoming and outgoing snapshots.
@@ -37,11 +37,11 @@ pub(crate) struct Snapshots {
     /// Followers that were sent an offer, each with the tick at which the wait for it began.
     sending: BTreeMap<NodeId, u64>,
     /// Followers that were offered a snapshot and are still far behind.
-    returning: BTreeMap<NodeId, Returning>,
+    catch_ups: BTreeMap<NodeId, CatchUp>,
 }
 
 /// A follower that is catching up from a snapshot.
-struct Returning {
+struct CatchUp {
     /// The follower needs the entries after this index.
     from: u64,
     /// The tick until which the log retains those entries.
@@ -54,26 +54,26 @@ impl Snapshots {
     }
 
     /// Forgets an offer that the owner has abandoned. The leader will send another.
-    pub(crate) fn failed(&mut self, index: u64) {
+    pub(crate) fn abandon_offer(&mut self, index: u64) {
         self.offered.take_if(|(mark, _)| mark.index == index);
     }
 
     /// Records that a follower was offered a snapshot, so that the log retains the entries after
     /// it. Without them the follower would need another snapshot, and under load yet another.
-    pub(crate) fn offered_to(&mut self, node: NodeId, from: u64, tick: u64) {
-        let new = || Returning { from, until_tick: tick + RETURN_TICKS };
-        let returning = self.returning.entry(node).or_insert_with(new);
+    pub(crate) fn record_offer(&mut self, node: NodeId, from: u64, tick: u64) {
+        let new = || CatchUp { from, until_tick: tick + CATCH_UP_TICKS };
+        let catch_up = self.catch_ups.entry(node).or_insert_with(new);
         // The retention for an older snapshot has expired: that snapshot was unusable or too late.
-        if returning.until_tick <= tick && returning.from < from {
-            *returning = new();
+        if catch_up.until_tick <= tick && catch_up.from < from {
+            *catch_up = new();
         }
     }
 
     /// Returns the highest index that may be compacted while followers catch up from snapshots, or
     /// `None` if no follower is doing so.
-    pub(crate) fn returns_from(&self, tick: u64) -> Option<u64> {
-        let awaited = self.returning.values().filter(|it| tick < it.until_tick);
-        awaited.map(|it| it.from).min()
+    pub(crate) fn compaction_limit(&self, tick: u64) -> Option<u64> {
+        let active = self.catch_ups.values().filter(|follower| tick < follower.until_tick);
+        active.map(|follower| follower.from).min()
     }
 
     fn is_idle(&self) -> bool {
@@ -86,7 +86,7 @@ impl<L: LogStore> Replica<L> {
     pub(crate) fn receive_snapshot(&mut self, mut message: Message) {
         let metadata = message.get_snapshot().get_metadata();
         let mark = SnapshotMark { index: metadata.index, term: metadata.term };
-        if self.has(mark) {
+        if self.log_covers(mark) {
             // raft-rs reports this log's position to the leader, and installs nothing.
             self.step(message);
         } else if message.term >= self.raw.raft.term && self.snapshots.is_idle() {
@@ -100,12 +100,12 @@ impl<L: LogStore> Replica<L> {
         }
     }
 
-    fn has(&self, mark: SnapshotMark) -> bool {
+    fn log_covers(&self, mark: SnapshotMark) -> bool {
         let log = &self.raw.raft.raft_log;
         mark.index <= log.committed || log.match_term(mark.index, mark.term)
     }
 
-    pub(crate) fn staged(&mut self, applied: Applied) {
+    pub(crate) fn on_snapshot_staged(&mut self, applied: Applied) {
         match self.snapshots.offered.take_if(|(mark, _)| *mark == applied.mark()) {
             Some((_, membership)) => self.snapshots.staged = Some((applied, membership)),
             None => self.output.snapshot_discarded = Some(applied.index),
@@ -116,7 +116,7 @@ impl<L: LogStore> Replica<L> {
     /// known. Discards the snapshot if the log has caught up in the meantime.
     pub(crate) fn install_staged(&mut self) {
         let Some((applied, membership)) = self.snapshots.staged.clone() else { return };
-        if self.has(applied.mark()) {
+        if self.log_covers(applied.mark()) {
             self.snapshots.staged = None;
             self.output.snapshot_discarded = Some(applied.index);
             return;
@@ -151,33 +151,33 @@ impl<L: LogStore> Replica<L> {
 
     /// Called after a write is persisted. If the write installed a snapshot, advances the applied
     /// index to that snapshot.
-    pub(crate) fn installed(&mut self) {
+    pub(crate) fn finish_install(&mut self) {
         if let Some(applied) = self.snapshots.installing.take() {
             self.applied = applied;
             self.raw.advance_apply_to(applied.index);
         }
     }
 
-    pub(crate) fn delivered(&mut self, node: NodeId, complete: bool) {
+    pub(crate) fn on_snapshot_delivered(&mut self, node: NodeId, complete: bool) {
         self.snapshots.sending.remove(&node);
-        if let Some(returning) = self.snapshots.returning.get_mut(&node).filter(|_| complete) {
+        if let Some(catch_up) = self.snapshots.catch_ups.get_mut(&node).filter(|_| complete) {
             // Shorten the retention: the follower may be unable to use this snapshot, and need a
             // newer one.
-            returning.until_tick = returning.until_tick.min(self.ticks + INSTALL_TICKS);
+            catch_up.until_tick = catch_up.until_tick.min(self.ticks + INSTALL_TICKS);
         }
         let status = if complete { SnapshotStatus::Finish } else { SnapshotStatus::Failure };
         self.raw.report_snapshot(node, status);
     }
 
     /// Stops retaining entries for followers that have caught up.
-    pub(crate) fn check_returning(&mut self) {
-        let Snapshots { returning, .. } = &mut self.snapshots;
+    pub(crate) fn finish_catch_ups(&mut self) {
+        let Snapshots { catch_ups, .. } = &mut self.snapshots;
         let raft = &self.raw.raft;
-        let near = raft.raft_log.last_index().saturating_sub(self.margin.entries / 2);
-        returning.retain(|node, it| {
+        let caught_up_index = raft.raft_log.last_index().saturating_sub(self.margin.entries / 2);
+        catch_ups.retain(|node, follower| {
             let matched = raft.prs().get(*node).map_or(u64::MAX, |progress| progress.matched);
-            it.from = it.from.max(matched);
-            raft.state == StateRole::Leader && matched < near
+            follower.from = follower.from.max(matched);
+            raft.state == StateRole::Leader && matched < caught_up_index
         });
     }
 
@@ -195,10 +195,10 @@ impl<L: LogStore> Replica<L> {
         }
         let overdue = |since: &u64| self.ticks - since >= self.timing.snapshot_retry_ticks();
         let late: Vec<_> =
-            sending.iter().filter(|(_, since)| overdue(since)).map(|s| *s.0).collect();
+            sending.iter().filter(|(_, since)| overdue(since)).map(|(node, _)| *node).collect();
         self.snapshots.sending = sending;
         for node in late {
-            self.delivered(node, false);
+            self.on_snapshot_delivered(node, false);
         }
     }
 }

@@ -101,7 +101,8 @@ impl<L: LogStore> Replica<L> {
     /// not campaign, it returns `None` once the election clock has stopped.
     pub(crate) fn leader(&self) -> Option<NodeId> {
         let silent = self.raw.raft.election_elapsed >= 2 * self.timing.election_ticks();
-        let forgotten = (silent && self.role() == RaftRole::Learner) || self.stands_still();
+        let forgotten =
+            (silent && self.role() == RaftRole::Learner) || self.is_election_clock_stopped();
         node_id(self.raw.raft.leader_id).filter(|_| !forgotten)
     }
 

@@ -110,7 +110,7 @@ impl<L: LogStore> TailedLog<L> {
 
     /// Records that `task` and all earlier tasks are on disk. If the tail is too large, evicts
     /// their entries from memory, oldest first.
-    pub(crate) fn persisted(&mut self, task: u64) {
+    pub(crate) fn on_persisted(&mut self, task: u64) {
         self.persisted_task = task;
         while self.tail_bytes > TAIL_BYTES
             && self.tail.front().is_some_and(|first| first.task <= self.persisted_task)
@@ -133,8 +133,8 @@ impl<L: LogStore> TailedLog<L> {
     pub(crate) fn compact(&mut self, mark: SnapshotMark) {
         assert!(self.truncated.index < mark.index && mark.index <= self.last_index);
         self.truncated = mark;
-        let kept = (self.last_index - mark.index) as usize;
-        self.sizes.drain(..self.sizes.len().saturating_sub(kept));
+        let retained = (self.last_index - mark.index) as usize;
+        self.sizes.drain(..self.sizes.len().saturating_sub(retained));
         while self.tail.front().is_some_and(|first| first.entry.index <= mark.index) {
             let dropped = self.tail.pop_front().expect("the loop found it");
             self.tail_bytes -= size(&dropped.entry);
@@ -148,21 +148,21 @@ impl<L: LogStore> TailedLog<L> {
 
     /// Returns the index up to which entries must be dropped so that the rest, up to `last`, total
     /// at most `bytes`. Returns 0 if no entry must be dropped.
-    pub(crate) fn within(&self, last: u64, bytes: u64) -> u64 {
-        let mut kept = 0;
-        let sized = self.last_index + 1 - self.sizes.len() as u64;
-        (sized..=last)
+    pub(crate) fn cutoff_for_size(&self, last: u64, bytes: u64) -> u64 {
+        let mut retained = 0;
+        let first_sized_index = self.last_index + 1 - self.sizes.len() as u64;
+        (first_sized_index..=last)
             .rev()
             .find(|index| {
-                kept += self.size_of(*index);
-                kept > bytes
+                retained += self.size_of(*index);
+                retained > bytes
             })
             .unwrap_or(0)
     }
 
     fn size_of(&self, index: u64) -> u64 {
-        let sized = self.last_index + 1 - self.sizes.len() as u64;
-        let at = index.checked_sub(sized).and_then(|at| self.sizes.get(at as usize));
+        let first_sized_index = self.last_index + 1 - self.sizes.len() as u64;
+        let at = index.checked_sub(first_sized_index).and_then(|at| self.sizes.get(at as usize));
         at.copied().unwrap_or(0)
     }
 
@@ -335,7 +335,7 @@ mod tests {
         assert_eq!(terms(&log, 1, 5, u64::MAX), [(1, 1), (2, 1), (3, 2), (4, 2)]);
         assert_eq!(log.term(4), Ok(2));
         // Persisting the first task does not persist the second.
-        log.persisted(1);
+        log.on_persisted(1);
         assert_eq!(terms(&log, 3, 5, u64::MAX), [(3, 2), (4, 2)]);
     }
 
@@ -354,7 +354,7 @@ mod tests {
         let mut log = log();
         log.append(1, vec![entry(5, 1, TAIL_BYTES)]);
         log.append(2, vec![entry(6, 1, TAIL_BYTES)]);
-        log.persisted(1);
+        log.on_persisted(1);
         assert_eq!(log.tail.len(), 1, "the first is on disk, the second is not");
         assert_eq!(log.term(6), Ok(1));
         assert!(log.term(5).is_err(), "this test's store does not hold it");
@@ -374,14 +374,14 @@ mod tests {
     fn sizes_follow_the_log() {
         let mut log = log();
         assert_eq!(
-            (log.bytes(1..=4), log.within(4, 0)),
+            (log.bytes(1..=4), log.cutoff_for_size(4, 0)),
             (0, 0),
             "sizes in the store are not known"
         );
         log.append(1, vec![entry(5, 1, 10), entry(6, 1, 20), entry(7, 1, 30)]);
         assert_eq!((log.bytes(5..=6), log.bytes(3..=9)), (30, 60));
-        assert_eq!([60, 59, 30, 29, 0].map(|bytes| log.within(7, bytes)), [0, 5, 6, 7, 7]);
-        assert_eq!(log.within(6, 20), 5, "what comes after does not count");
+        assert_eq!([60, 59, 30, 29, 0].map(|bytes| log.cutoff_for_size(7, bytes)), [0, 5, 6, 7, 7]);
+        assert_eq!(log.cutoff_for_size(6, 20), 5, "what comes after does not count");
         log.append(2, vec![entry(6, 2, 5)]);
         assert_eq!((log.last(), log.bytes(1..=7)), (6, 15));
         log.append(3, vec![entry(3, 3, 7)]);
@@ -390,7 +390,7 @@ mod tests {
         log.compact(SnapshotMark { index: 3, term: 3 });
         assert_eq!(log.bytes(1..=4), 8);
         log.reset(SnapshotMark { index: 9, term: 3 });
-        assert_eq!(log.within(9, 0), 0);
+        assert_eq!(log.cutoff_for_size(9, 0), 0);
     }
 
     #[test]

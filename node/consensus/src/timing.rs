@@ -73,7 +73,7 @@ impl Timing {
     }
 
     /// Ticks after its last reply for which a voter counts as responsive.
-    pub(crate) fn answer_ticks(self) -> u64 {
+    pub(crate) fn responsive_ticks(self) -> u64 {
         2 * self.election
     }
 
@@ -82,14 +82,16 @@ impl Timing {
         4 * self.election
     }
 
-    /// Ticks for which a link counts as slow after the last sign of it. After a lost packet, TCP
-    /// delivers nothing for a round trip through the full queue, or for several.
+    /// Ticks for which a link still counts as slow after it was last observed to be slow. The delay
+    /// is needed because, after a lost packet, TCP delivers nothing for one or more round trips on
+    /// the congested link.
     pub(crate) fn grace_ticks(self) -> u64 {
         4 * self.election
     }
 
-    /// Ticks without a commit, while entries wait and a quorum responds and has free disk space,
-    /// after which a leader steps down: the voters refuse its blocks, or its disk hangs.
+    /// Ticks without a commit after which a leader steps down, because the voters refuse its blocks
+    /// or its disk hangs. The ticks count only while entries are pending, and a quorum responds and
+    /// has free disk space.
     pub(crate) fn stall_ticks(self) -> u64 {
         6 * self.election
     }

@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn what_replicas_send_is_accepted() {
+    fn well_formed_messages_are_accepted() {
         assert_eq!(refusal(&append(&[(4, 2), (5, 5)])), None);
         assert_eq!(refusal(&append(&[])), None);
         assert_eq!(refusal(&message(MessageType::MsgHeartbeat)), None);
@@ -219,16 +219,16 @@ mod tests {
     }
 
     #[test]
-    fn parties_are_checked() {
+    fn sender_and_recipient_are_checked() {
         let message = message(MessageType::MsgHeartbeat);
         let forged = Message { from: 3, ..message.clone() };
         assert_eq!(refusal(&forged), Some(MessageRefusal::WrongSender(3)));
-        let astray = Message { to: 3, ..message };
-        assert_eq!(refusal(&astray), Some(MessageRefusal::WrongRecipient(3)));
+        let misaddressed = Message { to: 3, ..message };
+        assert_eq!(refusal(&misaddressed), Some(MessageRefusal::WrongRecipient(3)));
     }
 
     #[test]
-    fn what_would_panic_in_raft_is_refused() {
+    fn messages_that_would_panic_raft_are_refused() {
         let bad = [
             Message { msg_type: 99, ..message(MessageType::MsgHeartbeat) },
             Message { term: 0, ..message(MessageType::MsgHeartbeat) },
@@ -275,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_that_are_no_message_are_refused() {
+    fn undecodable_and_oversized_messages_are_refused() {
         let garbage = decode(&[0xff; 40], 2, 1);
         assert_eq!(garbage, Err(MessageRefusal::Malformed("invalid protobuf encoding")));
         let large = decode(&vec![0; MAX_MESSAGE_BYTES + 1], 2, 1);

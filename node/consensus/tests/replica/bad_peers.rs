@@ -1,4 +1,4 @@
-//! Messages no honest peer sends: dropped with an alarm, never a panic.
+//! Tests that a replica drops invalid messages with an alarm, and never panics on them.
 
 use precinto_consensus::{Alarm, Input, MessageRefusal, Output, RaftRole, Replica};
 use precinto_protocol::{
@@ -10,22 +10,24 @@ use proptest::prelude::*;
 use prost::Message as _;
 use raft::eraftpb::{ConfState, Entry, Message, MessageType, Snapshot, SnapshotMetadata};
 
-use crate::cluster::{Disk, GENESIS_MS, Group, NOTHING, advance, config, origin, signing_key};
+use crate::cluster::{
+    Disk, GENESIS_MS, GENESIS_POSITION, Group, advance, config, origin, signing_key,
+};
 
 /// Node 1 of three, whose disk and ledger work at once.
-struct Lone {
+struct SingleReplica {
     replica: Replica<Disk>,
     disk: Disk,
     applied: precinto_consensus::Applied,
     alarms: Vec<Alarm>,
 }
 
-impl Lone {
-    fn new() -> Lone {
+impl SingleReplica {
+    fn new() -> SingleReplica {
         let disk = Disk::default();
         let config = config(1, &Group::new(&[1, 2, 3], &[4]), 1);
-        let replica = Replica::new(config, disk.clone(), NOTHING).expect("an empty log");
-        Lone { replica, disk, applied: NOTHING, alarms: Vec::new() }
+        let replica = Replica::new(config, disk.clone(), GENESIS_POSITION).expect("an empty log");
+        SingleReplica { replica, disk, applied: GENESIS_POSITION, alarms: Vec::new() }
     }
 
     fn feed(&mut self, input: Input) {
@@ -72,34 +74,34 @@ impl Lone {
         }
     }
 
-    /// Follows node 2 in term 3, with entries 1 (committed) and 2.
-    fn following() -> Lone {
-        let mut lone = Lone::new();
+    /// Returns a replica that follows node 2 in term 3, with entries 1 (committed) and 2.
+    fn following() -> SingleReplica {
+        let mut single = SingleReplica::new();
         let entry = |index| Entry { index, term: 3, ..Entry::default() };
-        lone.receive(&Message {
+        single.receive(&Message {
             commit: 1,
             entries: vec![entry(1), entry(2)],
             ..message(MessageType::MsgAppend, 2)
         });
-        let status = lone.replica.status();
+        let status = single.replica.status();
         assert_eq!((status.role, status.last_index, status.commit), (RaftRole::Follower, 2, 1));
-        lone
+        single
     }
 
-    /// Leads, with the votes and acknowledgements of node 2.
-    fn leading() -> Lone {
-        let mut lone = Lone::new();
+    /// Returns a replica that leads, with the votes and acknowledgements of node 2.
+    fn leading() -> SingleReplica {
+        let mut single = SingleReplica::new();
         for _ in 0..20 {
-            lone.feed(Input::Tick);
+            single.feed(Input::Tick);
         }
         for kind in [MessageType::MsgRequestPreVoteResponse, MessageType::MsgRequestVoteResponse] {
-            lone.receive(&Message { term: 1, ..message(kind, 2) });
+            single.receive(&Message { term: 1, ..message(kind, 2) });
         }
         let appended = message(MessageType::MsgAppendResponse, 2);
-        lone.receive(&Message { term: 1, index: 1, ..appended });
-        let status = lone.replica.status();
+        single.receive(&Message { term: 1, index: 1, ..appended });
+        let status = single.replica.status();
         assert_eq!((status.role, status.commit), (RaftRole::Leader, 1));
-        lone
+        single
     }
 }
 
@@ -109,51 +111,51 @@ fn message(kind: MessageType, from: NodeId) -> Message {
 
 #[test]
 fn strangers_and_impossible_terms() {
-    let mut lone = Lone::following();
+    let mut single = SingleReplica::following();
     let stranger = message(MessageType::MsgHeartbeat, 9);
-    assert_eq!(lone.refusal(&stranger), Some(MessageRefusal::UnknownPeer));
+    assert_eq!(single.refusal(&stranger), Some(MessageRefusal::UnknownPeer));
     let term = 1 << 40;
     let jump = Message { term, ..message(MessageType::MsgRequestVote, 2) };
-    assert_eq!(lone.refusal(&jump), Some(MessageRefusal::ImpossibleTerm(term)));
-    assert_eq!(lone.replica.status().term, 3);
+    assert_eq!(single.refusal(&jump), Some(MessageRefusal::ImpossibleTerm(term)));
+    assert_eq!(single.replica.status().term, 3);
 }
 
 #[test]
-fn what_only_a_leader_may_say() {
-    let mut lone = Lone::following();
+fn leader_messages_from_other_nodes_are_refused() {
+    let mut single = SingleReplica::following();
     let coup = message(MessageType::MsgTimeoutNow, 3);
-    assert_eq!(lone.refusal(&coup), Some(MessageRefusal::NotFromLeader));
-    assert_eq!(lone.refusal(&message(MessageType::MsgTimeoutNow, 2)), None);
+    assert_eq!(single.refusal(&coup), Some(MessageRefusal::NotFromLeader));
+    assert_eq!(single.refusal(&message(MessageType::MsgTimeoutNow, 2)), None);
 }
 
 #[test]
 fn a_learner_that_leads_and_a_second_leader() {
-    let mut lone = Lone::following();
+    let mut single = SingleReplica::following();
     for kind in [MessageType::MsgHeartbeat, MessageType::MsgAppend, MessageType::MsgRequestVote] {
         let usurped = Message { term: 4, commit: 2, ..message(kind, 4) };
-        assert_eq!(lone.refusal(&usurped), Some(MessageRefusal::CannotLead), "{kind:?}");
+        assert_eq!(single.refusal(&usurped), Some(MessageRefusal::CannotLead), "{kind:?}");
     }
-    let status = lone.replica.status();
+    let status = single.replica.status();
     assert_eq!((status.term, status.commit), (3, 1));
-    let mut lone = Lone::leading();
+    let mut single = SingleReplica::leading();
     let second = Message { term: 1, ..message(MessageType::MsgAppend, 2) };
-    assert_eq!(lone.refusal(&second), Some(MessageRefusal::CannotLead));
+    assert_eq!(single.refusal(&second), Some(MessageRefusal::CannotLead));
 }
 
 #[test]
 fn history_that_contradicts_what_is_committed() {
-    let mut lone = Lone::following();
+    let mut single = SingleReplica::following();
     let append = Message { term: 4, index: 1, log_term: 2, ..message(MessageType::MsgAppend, 2) };
-    assert_eq!(lone.refusal(&append), Some(MessageRefusal::CommittedConflict(1)));
+    assert_eq!(single.refusal(&append), Some(MessageRefusal::CommittedConflict(1)));
     let rewritten = Entry { index: 1, term: 4, ..Entry::default() };
     let append =
         Message { term: 4, entries: vec![rewritten], ..message(MessageType::MsgAppend, 2) };
-    assert_eq!(lone.refusal(&append), Some(MessageRefusal::CommittedConflict(1)));
+    assert_eq!(single.refusal(&append), Some(MessageRefusal::CommittedConflict(1)));
 }
 
 #[test]
 fn a_leader_that_signs_two_blocks_for_one_place() {
-    let mut lone = Lone::following();
+    let mut single = SingleReplica::following();
     let append = |items: Vec<Vec<u8>>, signer| {
         let place = BlockPlace { origin: origin(), term: 3, raft_index: 3, previous: Hash::ZERO };
         let block =
@@ -164,43 +166,43 @@ fn a_leader_that_signs_two_blocks_for_one_place() {
         (message, block.signed_header())
     };
     let (first, first_header) = append(vec![], 2);
-    lone.receive(&first);
-    lone.receive(&first);
-    assert_eq!((lone.replica.status().last_index, &lone.alarms[..]), (3, &[][..]));
+    single.receive(&first);
+    single.receive(&first);
+    assert_eq!((single.replica.status().last_index, &single.alarms[..]), (3, &[][..]));
     let (second, second_header) = append(vec![vec![1]], 2);
-    lone.receive(&second);
+    single.receive(&second);
     let blocks = Box::new([first_header, second_header]);
-    assert_eq!(lone.alarms.pop(), Some(Alarm::TwoBlocks { from: 2, blocks }));
-    // Nobody is accused with a stranger's signature.
-    lone.receive(&append(vec![vec![1]], 9).0);
-    assert!(matches!(lone.alarms.pop(), Some(Alarm::Block { from: 2, index: 3, .. })));
+    assert_eq!(single.alarms.pop(), Some(Alarm::TwoBlocks { from: 2, blocks }));
+    // A block with an unknown signer is refused, but is not evidence against any node.
+    single.receive(&append(vec![vec![1]], 9).0);
+    assert!(matches!(single.alarms.pop(), Some(Alarm::Block { from: 2, index: 3, .. })));
 }
 
 #[test]
 fn promises_nobody_made() {
-    let mut lone = Lone::following();
+    let mut single = SingleReplica::following();
     let heartbeat = Message { commit: 9, ..message(MessageType::MsgHeartbeat, 2) };
     let refusal = MessageRefusal::LogLost { claimed: 9, last_index: 2 };
-    assert_eq!(lone.refusal(&heartbeat), Some(refusal));
-    let mut lone = Lone::leading();
+    assert_eq!(single.refusal(&heartbeat), Some(refusal));
+    let mut single = SingleReplica::leading();
     let appended = message(MessageType::MsgAppendResponse, 2);
     let appended = Message { term: 1, index: 9, ..appended };
     let refusal = MessageRefusal::BeyondTheLog { claimed: 9, last_index: 1 };
-    assert_eq!(lone.refusal(&appended), Some(refusal));
+    assert_eq!(single.refusal(&appended), Some(refusal));
 }
 
 #[test]
 fn a_snapshot_for_another_group() {
-    let mut lone = Lone::following();
+    let mut single = SingleReplica::following();
     let mut metadata = SnapshotMetadata { index: 9, term: 3, ..SnapshotMetadata::default() };
     metadata.mut_conf_state().voters = vec![2, 3, 4];
     let snapshot = Some(Snapshot { metadata: Some(metadata), ..Snapshot::default() });
     let offer = Message { snapshot, ..message(MessageType::MsgSnapshot, 2) };
-    assert_eq!(lone.refusal(&offer), Some(MessageRefusal::OtherGroup));
+    assert_eq!(single.refusal(&offer), Some(MessageRefusal::OtherGroup));
 }
 
-/// What is said, and by whom.
-fn lie() -> impl Strategy<Value = Message> {
+/// Generates an arbitrary message, as a malicious peer could send it.
+fn arbitrary_message() -> impl Strategy<Value = Message> {
     let kind = prop_oneof![
         4 => Just(MessageType::MsgAppend as i32),
         2 => Just(MessageType::MsgAppendResponse as i32),
@@ -252,7 +254,8 @@ fn lie() -> impl Strategy<Value = Message> {
     )
 }
 
-/// Nothing, garbage, or a well-signed block that chains to the one before it in the message.
+/// Returns an entry's payload: empty, garbage, or a correctly signed block that links to
+/// `previous`.
 fn data(payload: u8, raft_index: u64, term: u64, previous: &mut Hash) -> Vec<u8> {
     match payload {
         0 => Vec::new(),
@@ -271,21 +274,21 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 2_000, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn no_lie_makes_a_replica_panic(
+    fn no_malicious_message_makes_a_replica_panic(
         leads in any::<bool>(),
-        lies in prop::collection::vec((lie(), 0..3_usize), 1..40),
+        lies in prop::collection::vec((arbitrary_message(), 0..3_usize), 1..40),
     ) {
-        let mut lone = if leads { Lone::leading() } else { Lone::following() };
+        let mut single = if leads { SingleReplica::leading() } else { SingleReplica::following() };
         for (lie, ticks) in &lies {
-            lone.receive(lie);
+            single.receive(lie);
             for _ in 0..*ticks {
-                lone.feed(Input::Tick);
+                single.feed(Input::Tick);
             }
         }
     }
 
     #[test]
     fn no_bytes_make_a_replica_panic(bytes in prop::collection::vec(any::<u8>(), 0..64)) {
-        Lone::following().feed(Input::Message { from: 2, bytes });
+        SingleReplica::following().feed(Input::Message { from: 2, bytes });
     }
 }

@@ -1,4 +1,5 @@
-//! Replicas together: scenarios, random schedules, bad peers, damaged disks.
+//! Tests of several replicas together: scenarios, random schedules, malicious peers and damaged
+//! disks.
 
 mod bad_peers;
 mod cluster;

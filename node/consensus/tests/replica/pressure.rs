@@ -75,7 +75,7 @@ fn an_oversized_transaction_is_refused() {
 /// Returns a cluster in which the leader's messages stay in transit.
 fn with_distant_followers() -> Cluster {
     let mut cluster = led_by_1();
-    cluster.kept.push(Route { kind: None, from: Some(1), to: None });
+    cluster.delayed.push(Route { kind: None, from: Some(1), to: None });
     cluster
 }
 
@@ -104,7 +104,7 @@ fn a_partial_block_waits_for_execution_and_for_a_full_link() {
     let mut executing = led_by_1();
     executing.node(1).hold_apply = true;
     assert_eq!(queued_after(&mut executing, 50), 0);
-    executing.kept.push(Route { kind: None, from: Some(1), to: None });
+    executing.delayed.push(Route { kind: None, from: Some(1), to: None });
     assert_eq!([50, 250, 50].map(|ms| queued_after(&mut executing, ms)), [1, 0, 1]);
 
     let mut sending = with_distant_followers();

@@ -36,7 +36,8 @@ enum Step {
     Settle,
 }
 
-/// Counts around among the nodes that were started: there are more as they are replaced.
+/// Generates a node number. It wraps around the list of started nodes, which grows as nodes are
+/// replaced.
 fn node() -> impl Strategy<Value = NodeId> {
     1..=6_u64
 }
@@ -68,7 +69,7 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
-/// What a schedule remembers besides the cluster.
+/// The state of a random run, apart from the cluster.
 #[derive(Default)]
 struct Run {
     submitted: u64,
@@ -89,7 +90,8 @@ impl Run {
         }
     }
 
-    /// Asks the leader to replace a node; the contract's rules decide.
+    /// Submits the replacement of a node to the leader. The governance rules decide whether it
+    /// takes effect.
     fn replace(cluster: &mut Cluster, old: NodeId) {
         let nodes = &cluster.checker.group().nodes;
         let next = nodes.iter().map(|node| node.id).max().expect("there are nodes") + 1;
@@ -129,7 +131,7 @@ impl Run {
             Step::Lose(n) => drop(cluster.packets.remove(n % packets)),
             Step::Persist(id) => cluster.persist(at(id)),
             Step::Apply(id) => cluster.apply(at(id)),
-            Step::Own(id) => cluster.own(at(id)),
+            Step::Own(id) => cluster.feed_from_owner(at(id)),
             Step::Submit(id) => self.submit(cluster, at(id)),
             Step::SubmitToLeader => {
                 if let Some(id) = cluster.leader() {
@@ -157,7 +159,8 @@ impl Run {
         }
     }
 
-    /// Everything works again: the cluster must elect, commit, answer and agree.
+    /// Ends all faults, and checks that the cluster elects a leader, commits, serves reads and
+    /// converges.
     fn recover(&mut self, cluster: &mut Cluster) {
         cluster.heal();
         cluster.set_clocks();

@@ -38,12 +38,13 @@ fn sent_by(from: NodeId) -> Route {
     Route { kind: None, from: Some(from), to: None }
 }
 
-/// Whether every node still takes `leader` for the leader. A pre-vote makes this false too.
+/// Whether every node still regards `leader` as the leader. Even a pre-vote makes this false.
 fn all_follow(cluster: &Cluster, leader: NodeId) -> bool {
     cluster.nodes.iter().all(|node| node.status().leader == Some(leader))
 }
 
-/// Ticks until one of `followers` campaigns, with `before` ahead of every tick.
+/// Returns the number of ticks until one of `followers` campaigns. Calls `before` before every
+/// tick.
 fn ticks_until_campaign(
     cluster: &mut Cluster,
     followers: &[NodeId],
@@ -62,7 +63,7 @@ fn ticks_until_campaign(
 /// stalls for two seconds on the way. Returns whether the leader stayed.
 fn leader_survives_a_transfer(reports_traffic: bool) -> bool {
     let (mut cluster, leader, followers) = elected();
-    cluster.kept.push(sent_by(leader));
+    cluster.delayed.push(sent_by(leader));
     for letter in b'a'..b'k' {
         cluster.feed(leader, Input::Submit(vec![letter; MAX_TRANSACTION_BYTES]));
     }
@@ -104,7 +105,7 @@ fn a_slow_transfer_from_the_leader_causes_no_election() {
 #[test]
 fn a_leader_stays_while_responses_wait_behind_its_followers_bulk_data() {
     let (mut cluster, leader, followers) = elected();
-    cluster.kept.extend(followers.iter().map(|id| sent_by(*id)));
+    cluster.delayed.extend(followers.iter().map(|id| sent_by(*id)));
     cluster.feed(leader, Input::Submit(b"late".to_vec()));
     cluster.feed(leader, Input::Read(1));
     for _ in 0..15 * ELECTION {
@@ -123,7 +124,7 @@ fn a_leader_stays_while_responses_wait_behind_its_followers_bulk_data() {
 #[test]
 fn a_block_in_transit_is_not_taken_for_a_refused_one() {
     let (mut cluster, leader, followers) = elected();
-    cluster.kept.push(sent_by(leader));
+    cluster.delayed.push(sent_by(leader));
     cluster.feed(leader, Input::Submit(b"slow".to_vec()));
     for _ in 0..15 * ELECTION {
         followers.iter().for_each(|id| cluster.feed(*id, bulk_from(&[leader])));
@@ -200,7 +201,7 @@ fn a_large_probe_is_repeated_once_per_election_timeout_not_per_heartbeat() {
     cluster.feed(leader, Input::Unreachable(followers[0]));
     let kind = Some(MessageType::MsgAppend);
     let to = Some(followers[0]);
-    cluster.kept.push(Route { kind, from: None, to });
+    cluster.delayed.push(Route { kind, from: None, to });
     (0..4).for_each(|_| cluster.tick_all());
     cluster.feed(leader, Input::Submit(vec![b'a'; MAX_TRANSACTION_BYTES]));
     (0..ELECTION * 3 / 2).for_each(|_| cluster.tick_all());

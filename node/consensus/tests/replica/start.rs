@@ -1,9 +1,9 @@
-//! Which logs and ledgers a replica starts with, and which mean that it must not.
+//! Tests that a replica starts only if its log and its ledger are consistent.
 
 use precinto_consensus::{Applied, HardState, LogEntry, SnapshotMark, StartError, WriteTask};
 use precinto_protocol::hash::Hash;
 
-use crate::cluster::{Disk, GENESIS_MS, Group, NOTHING, Node, config};
+use crate::cluster::{Disk, GENESIS_MS, GENESIS_POSITION, Group, Node, config};
 
 fn entries(terms: &[u64]) -> Vec<LogEntry> {
     let entry =
@@ -38,7 +38,7 @@ fn start(disk: &Disk, applied: Applied) -> Result<u64, StartError> {
 fn commit_is_never_below_what_was_executed() {
     let disk = disk(log(&[1, 1, 2], 1));
     assert_eq!(start(&disk, at(2, 1)).expect("starts"), 2);
-    assert_eq!(start(&disk, NOTHING).expect("starts"), 1);
+    assert_eq!(start(&disk, GENESIS_POSITION).expect("starts"), 1);
 }
 
 #[test]
@@ -69,7 +69,9 @@ fn an_entry_that_is_no_block_is_refused() {
 fn a_node_must_fit_its_group_and_key() {
     let group = Group::new(&[1, 2, 3], &[4]);
     let refused = |config| {
-        precinto_consensus::Replica::new(config, Disk::default(), NOTHING).err().expect("refused")
+        precinto_consensus::Replica::new(config, Disk::default(), GENESIS_POSITION)
+            .err()
+            .expect("refused")
     };
     let mut stranger = config(1, &group, 1);
     stranger.node = 9;

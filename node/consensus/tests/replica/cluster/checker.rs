@@ -1,4 +1,5 @@
-//! What must hold whatever happens; checked whenever a replica delivers, leads or answers.
+//! The safety invariants. They are checked whenever a replica delivers an entry, becomes the leader
+//! or completes a read.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,19 +9,19 @@ use precinto_protocol::{block::Block, identity::NodeId, membership::Membership};
 use super::{
     disk::Disk,
     group::{Group, signing_key},
-    node::{NOTHING, advance},
+    node::{GENESIS_POSITION, advance},
 };
 
 pub(crate) struct Checker {
     genesis: Group,
-    /// After the whole history, and before its last change.
+    /// The group after all delivered entries. `former` is the group before its last change.
     group: Group,
     former: Group,
     /// Every entry any node delivered, by index from 1.
     history: Vec<Committed>,
     last: Applied,
     leaders: BTreeMap<u64, NodeId>,
-    /// What was committed when a read was asked.
+    /// The commit index at the time of each read request, by node and read number.
     reads: BTreeMap<(NodeId, u64), u64>,
 }
 
@@ -31,7 +32,7 @@ impl Checker {
             group: group.clone(),
             former: group.clone(),
             history: Vec::new(),
-            last: NOTHING,
+            last: GENESIS_POSITION,
             leaders: BTreeMap::new(),
             reads: BTreeMap::new(),
         }
@@ -60,12 +61,13 @@ impl Checker {
     }
 
     pub(crate) fn ledger_at(&self, mark: SnapshotMark) -> Applied {
-        let applied = self.history[..mark.index as usize].iter().fold(NOTHING, advance);
+        let applied = self.history[..mark.index as usize].iter().fold(GENESIS_POSITION, advance);
         assert_eq!(applied.mark(), mark, "a snapshot of something that was not committed");
         applied
     }
 
-    /// Agreement, commitment on a quorum's disks, and the chain of blocks.
+    /// Checks that all nodes deliver the same entries, that each entry is on a quorum's disks, and
+    /// that the blocks form a chain.
     pub(crate) fn delivered<'a>(
         &mut self,
         entries: &[Committed],
@@ -80,7 +82,8 @@ impl Checker {
                         let disk = disks.find(|(other, _)| other == id).map(|(_, disk)| disk);
                         disk.is_some_and(|disk| disk.holds(entry.index, entry.term))
                     };
-                    // A leader may not have executed the last change when it counts.
+                    // The former voters count too, because the leader may not have executed the
+                    // last membership change yet.
                     let groups = [&self.group, &self.former].map(|group| &group.membership.voters);
                     let quorum = |voters: &&BTreeSet<NodeId>| {
                         2 * voters.iter().filter(|id| holds(id)).count() > voters.len()
@@ -116,17 +119,17 @@ impl Checker {
         self.history.push(entry.clone());
     }
 
-    /// One leader per term.
+    /// Checks that each term has only one leader.
     pub(crate) fn leads(&mut self, id: NodeId, term: u64) {
         let leader = *self.leaders.entry(term).or_insert(id);
         assert_eq!(leader, id, "two leaders in term {term}");
     }
 
-    pub(crate) fn read_asked(&mut self, id: NodeId, read: u64) {
+    pub(crate) fn read_requested(&mut self, id: NodeId, read: u64) {
         self.reads.insert((id, read), self.committed());
     }
 
-    /// A read reflects everything that was committed when it was asked.
+    /// Checks that each read reflects every entry that was committed when the read was requested.
     pub(crate) fn answered(&mut self, id: NodeId, reads: &[ReadOutcome], applied: u64) {
         for outcome in reads {
             let committed =

@@ -1,18 +1,18 @@
-//! A disk that knows what was synced: writes wait in a queue, a crash empties it.
+//! A simulated disk. Writes wait in a queue until they are synced, and a crash empties that queue.
 
 use std::{cell::RefCell, collections::VecDeque, rc::Rc};
 
 use precinto_consensus::{HardState, LogEntry, LogError, LogStore, SnapshotMark, WriteTask};
 
-/// What survives a crash.
+/// The data that survives a crash.
 #[derive(Default)]
-struct Durable {
+struct DurableState {
     hard_state: HardState,
     truncated: SnapshotMark,
     entries: Vec<LogEntry>,
 }
 
-impl Durable {
+impl DurableState {
     fn last_index(&self) -> u64 {
         self.truncated.index + self.entries.len() as u64
     }
@@ -40,10 +40,11 @@ impl Durable {
     }
 }
 
-/// A handle shared by the node and its replica, as the log writer and the raft thread share theirs.
+/// A handle to the disk. The node and its replica share it, like the log writer and the Raft thread
+/// in a real node.
 #[derive(Clone, Default)]
 pub(crate) struct Disk {
-    durable: Rc<RefCell<Durable>>,
+    durable: Rc<RefCell<DurableState>>,
     pending: Rc<RefCell<VecDeque<WriteTask>>>,
 }
 

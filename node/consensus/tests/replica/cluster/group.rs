@@ -1,4 +1,5 @@
-//! The registry and the group of a scenario: what executing its entries makes of them.
+//! A model of the registry and of the Raft group, which changes as a scenario's entries are
+//! executed.
 
 use precinto_consensus::Committed;
 use precinto_protocol::{
@@ -9,10 +10,13 @@ use precinto_protocol::{
     registry::{Node, NodeRole},
 };
 
-/// Who is registered and who takes part, as of some entry. A transaction `@1=retired+5=joining`
-/// retires node 1 and registers node 5 in its place (`5=learner` in that of a learner), if the
-/// rules of the governance contract allow it; `@5=voter` promotes node 5, and `@5=learner` demotes
-/// it.
+/// The registered nodes and the Raft membership, as of some entry. Special transactions change
+/// them, if the rules of the governance contract allow it:
+///
+/// * `@1=retired+5=joining` replaces the voter 1 with node 5. To replace a learner, write
+///   `5=learner` instead.
+/// * `@5=voter` promotes node 5.
+/// * `@5=learner` demotes node 5.
 #[derive(Clone, PartialEq, Debug)]
 pub(crate) struct Group {
     pub(crate) membership: Membership,
@@ -68,7 +72,8 @@ impl Group {
         }
     }
 
-    /// No change is under way, and a majority of the seats is left.
+    /// Whether the node may be retired: no change is in progress, and a majority of the voters
+    /// remains.
     fn may_retire(&self, id: NodeId) -> bool {
         let active = || self.nodes.iter().filter(|node| node.is_active());
         let in_force = |node: &Node| self.membership.contains(node.id);

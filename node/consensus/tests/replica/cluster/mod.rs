@@ -1,5 +1,5 @@
-//! Replicas as values, with a network, disks and clocks made of data, and a checker that sees
-//! everything any of them delivers.
+//! A cluster of replicas with a simulated network, disks and clocks. A checker sees every entry
+//! that any replica delivers.
 
 mod checker;
 mod disk;
@@ -15,13 +15,13 @@ use precinto_protocol::identity::NodeId;
 use checker::Checker;
 pub(crate) use disk::Disk;
 pub(crate) use group::{Group, signing_key};
-pub(crate) use node::{NOTHING, Node, advance, config, origin};
+pub(crate) use node::{GENESIS_POSITION, Node, advance, config, origin};
 pub(crate) use route::Route;
 
 /// Genesis time of every test ledger; clocks start here.
 pub(crate) const GENESIS_MS: u64 = 1_800_000_000_000;
 
-/// A message under way.
+/// A message in transit.
 #[derive(Clone)]
 pub(crate) struct Packet {
     pub(crate) from: NodeId,
@@ -29,22 +29,23 @@ pub(crate) struct Packet {
     pub(crate) bytes: Vec<u8>,
 }
 
-/// A group of nodes and everything between them.
+/// A group of nodes and the network between them.
 pub(crate) struct Cluster {
     pub(crate) nodes: Vec<Node>,
     pub(crate) packets: VecDeque<Packet>,
-    /// Pairs of nodes that do not hear each other.
+    /// Pairs of nodes that cannot reach each other.
     cut: BTreeSet<(NodeId, NodeId)>,
     pub(crate) checker: Checker,
-    /// The node whose blocks get a wrong signature on their way.
+    /// The node whose blocks get a wrong signature in transit.
     pub(crate) forger: Option<NodeId>,
-    /// The node that claims that whatever it sends is committed.
+    /// The node that falsely reports every entry that it sends as committed.
     pub(crate) claimer: Option<NodeId>,
-    /// What is lost, and what is kept back until [`Cluster::deliver_late`].
+    /// Messages on these routes are lost. Messages on the `delayed` routes wait in `late` until
+    /// [`Cluster::deliver_late`].
     pub(crate) lost: Vec<Route>,
-    pub(crate) kept: Vec<Route>,
+    pub(crate) delayed: Vec<Route>,
     pub(crate) late: Vec<Packet>,
-    /// Messages that are delivered, and once more by [`Cluster::replay`].
+    /// Messages on these routes are delivered, and also copied for [`Cluster::replay`].
     pub(crate) copied: Vec<Route>,
     copies: Vec<Packet>,
     /// Whether every message arrives twice.
@@ -65,7 +66,7 @@ impl Cluster {
             forger: None,
             claimer: None,
             lost: Vec::new(),
-            kept: Vec::new(),
+            delayed: Vec::new(),
             late: Vec::new(),
             copied: Vec::new(),
             copies: Vec::new(),
@@ -85,10 +86,11 @@ impl Cluster {
         self.nodes.iter().filter(|node| node.is_alive()).map(|node| node.id).collect()
     }
 
-    /// Feeds one input and carries out what follows at once; writes and executions are queued.
+    /// Feeds one input to a node and handles the output. Writes and committed entries are only
+    /// queued.
     pub(crate) fn feed(&mut self, id: NodeId, input: Input) {
         if let Input::Read(read) = input {
-            self.checker.read_asked(id, read);
+            self.checker.read_requested(id, read);
         }
         let node = self.node(id);
         if node.is_alive() {
@@ -126,7 +128,7 @@ impl Cluster {
             let report = Input::SnapshotDelivered { node: id, complete: !failed };
             leader.expect("it exists").inbox.push_back(report);
         }
-        self.node(id).keep(output);
+        self.node(id).record_output(output);
     }
 
     fn send(&mut self, mut packet: Packet) {
@@ -140,7 +142,7 @@ impl Cluster {
         if meant(&self.lost) {
             return;
         }
-        if meant(&self.kept) {
+        if meant(&self.delayed) {
             self.late.push(packet);
             return;
         }
@@ -153,9 +155,9 @@ impl Cluster {
         self.packets.push_back(packet);
     }
 
-    /// Delivers what was kept back, each message once or twice, and keeps nothing back any more.
+    /// Delivers the delayed messages, each once or twice, and stops delaying messages.
     pub(crate) fn deliver_late(&mut self, twice: bool) {
-        self.kept.clear();
+        self.delayed.clear();
         for packet in std::mem::take(&mut self.late) {
             self.packets.extend(twice.then(|| packet.clone()));
             self.packets.push_back(packet);
@@ -193,14 +195,14 @@ impl Cluster {
         }
     }
 
-    /// Hands over what the owner of the replica has prepared.
-    pub(crate) fn own(&mut self, id: NodeId) {
+    /// Feeds the next input that the replica's owner has prepared.
+    pub(crate) fn feed_from_owner(&mut self, id: NodeId) {
         if let Some(input) = self.node(id).inbox.pop_front() {
             self.feed(id, input);
         }
     }
 
-    /// Delivers, persists and executes until nothing is left that is not held.
+    /// Delivers, persists and executes until only the work that the scenario has paused remains.
     pub(crate) fn settle(&mut self) {
         for _ in 0..100_000 {
             let mut quiet = self.packets.is_empty();
@@ -214,7 +216,7 @@ impl Cluster {
                 let own = !node.hold_owner && !node.inbox.is_empty();
                 quiet &= !write && !run && !own;
                 if own {
-                    self.own(id);
+                    self.feed_from_owner(id);
                 }
                 if write {
                     self.persist(id);
@@ -232,12 +234,12 @@ impl Cluster {
 
     pub(crate) fn tick(&mut self, id: NodeId) {
         let registered = self.checker.group().nodes.clone();
-        self.node(id).hear_of(&registered);
+        self.node(id).update_contacts(&registered);
         self.node(id).pass_tick();
         self.feed(id, Input::Tick);
     }
 
-    /// A tick everywhere, and what follows from it.
+    /// Ticks every node, and processes the resulting work.
     pub(crate) fn tick_all(&mut self) {
         for id in self.ids() {
             self.tick(id);
@@ -266,7 +268,8 @@ impl Cluster {
         new.into_iter().for_each(|id| self.join(id));
     }
 
-    /// Starts a new node with an empty disk, told of all nodes that are registered by now.
+    /// Starts a new node with an empty disk. Its contacts are all nodes that are currently
+    /// registered.
     pub(crate) fn join(&mut self, id: NodeId) {
         let contacts = self.checker.group().nodes.iter().map(|node| node.id).collect();
         let mut node = Node::join(id, self.checker.genesis(), &contacts);

@@ -23,7 +23,7 @@ pub(crate) fn origin() -> Origin {
     Origin { channel: tagged("test", &[]), epoch: 0 }
 }
 
-/// The timing in whose ticks the scenarios are written.
+/// Returns the timing that the tick counts in the scenarios assume.
 fn short_timing() -> Timing {
     Timing::from_millis(100, 500).expect("a valid timing")
 }
@@ -42,8 +42,8 @@ pub(crate) fn config(node: NodeId, group: &Group, seed: u64) -> Config {
     }
 }
 
-/// Before the first entry.
-pub(crate) const NOTHING: Applied =
+/// The applied position before the first entry.
+pub(crate) const GENESIS_POSITION: Applied =
     Applied { index: 0, term: 0, content: Hash::ZERO, time_ms: GENESIS_MS };
 
 /// The position after executing `entry`.
@@ -61,32 +61,32 @@ pub(crate) fn advance(mut applied: Applied, entry: &Committed) -> Applied {
 pub(crate) struct Node {
     pub(crate) id: NodeId,
     genesis: Group,
-    /// As of the last entry executed.
+    /// The group as of the last executed entry.
     group: Group,
-    /// The nodes that are said to be registered.
+    /// The nodes that peers report as registered.
     contacts: BTreeSet<NodeId>,
     replica: Option<Replica<Disk>>,
     pub(crate) disk: Disk,
-    /// Executed entries; what is above `synced` is lost in a crash.
+    /// The executed entries. A crash loses all but the first `synced` of them.
     pub(crate) ledger: Vec<Committed>,
     applied: Applied,
     synced: usize,
     to_apply: VecDeque<Committed>,
     installs: u64,
-    /// What the owner feeds next.
+    /// Inputs that the owner has yet to feed to the replica.
     pub(crate) inbox: VecDeque<Input>,
     pub(crate) now_ms: u64,
     runs: u64,
-    /// Takes effect at the next start.
+    /// The Raft timing. A change takes effect at the next start.
     pub(crate) timing: Timing,
-    // Faults the scenario asks for.
+    // Faults that the scenario injects.
     pub(crate) hold_disk: bool,
     pub(crate) hold_apply: bool,
     pub(crate) hold_owner: bool,
     pub(crate) hold_contacts: bool,
     pub(crate) fail_staging: bool,
     pub(crate) snapshots: bool,
-    // What came out, for assertions.
+    // The replica's outputs, for assertions.
     pub(crate) reads: Vec<ReadOutcome>,
     pub(crate) returned: Vec<Returned>,
     pub(crate) alarms: Vec<Alarm>,
@@ -97,7 +97,7 @@ impl Node {
         Node::join(id, group, &BTreeSet::new())
     }
 
-    /// A node with an empty disk that was told of others.
+    /// Creates a node with an empty disk and these contacts.
     pub(crate) fn join(id: NodeId, genesis: &Group, contacts: &BTreeSet<NodeId>) -> Node {
         let mut node = Node {
             id,
@@ -107,7 +107,7 @@ impl Node {
             replica: None,
             disk: Disk::default(),
             ledger: Vec::new(),
-            applied: NOTHING,
+            applied: GENESIS_POSITION,
             synced: 0,
             to_apply: VecDeque::new(),
             installs: 0,
@@ -138,9 +138,9 @@ impl Node {
         Ok(())
     }
 
-    /// What peers tell of who is registered. A known learner is a contact only if it is said to be
-    /// a voter by now.
-    pub(crate) fn hear_of(&mut self, registered: &[registry::Node]) {
+    /// Updates the contacts from the nodes that peers report as registered. A known learner becomes
+    /// a contact only if peers report that it is now a voter.
+    pub(crate) fn update_contacts(&mut self, registered: &[registry::Node]) {
         // A crash may undo the registration of this node in its own ledger.
         let is_contact = |it: &&registry::Node| {
             it.role != NodeRole::Learner || it.id == self.id || !self.group.registers(it.id)
@@ -152,9 +152,9 @@ impl Node {
         }
     }
 
-    /// Recomputes what follows from the ledger.
+    /// Recomputes the applied position and the group from the ledger.
     fn reload(&mut self) {
-        self.applied = self.ledger.iter().fold(NOTHING, advance);
+        self.applied = self.ledger.iter().fold(GENESIS_POSITION, advance);
         self.group = self.genesis.clone();
         self.ledger.iter().for_each(|entry| self.group.execute(entry));
     }
@@ -196,8 +196,8 @@ impl Node {
         self.replica().take_output()
     }
 
-    /// Keeps what the node has to do later, and what tests look at.
-    pub(crate) fn keep(&mut self, output: Output) {
+    /// Queues the work in `output`, and records the results that tests inspect.
+    pub(crate) fn record_output(&mut self, output: Output) {
         for task in output.writes {
             if task.snapshot.is_some() {
                 // The ledger is about to be replaced: nothing more is executed on the old one.
@@ -226,7 +226,8 @@ impl Node {
         !self.to_apply.is_empty()
     }
 
-    /// `history` is every committed entry, as a snapshot's server would have it.
+    /// Syncs the oldest pending write, and returns its number. A snapshot takes its entries from
+    /// `history`, which holds every committed entry.
     pub(crate) fn persist(&mut self, history: &[Committed]) -> Option<u64> {
         let task = self.disk.sync_one()?;
         if let Some(mark) = task.snapshot {
@@ -240,7 +241,7 @@ impl Node {
         Some(task.number)
     }
 
-    /// Executes an entry; what the replica is to be told of it.
+    /// Executes the next entry, and returns the inputs that report it to the replica.
     pub(crate) fn apply(&mut self) -> Vec<Input> {
         let Some(entry) = self.to_apply.pop_front() else { return Vec::new() };
         assert_eq!(entry.index, self.applied.index + 1, "entries come in order, each once");
@@ -269,17 +270,17 @@ impl Node {
         (applied.index > 0).then_some(source)
     }
 
-    /// What was handed to the apply thread and waits there.
+    /// Returns the size of the blocks that were delivered but not yet executed.
     pub(crate) fn bytes_to_apply(&self) -> usize {
         self.to_apply.iter().map(|entry| entry.block.len()).sum()
     }
 
-    /// How many snapshots it installed.
+    /// Returns the number of snapshots that the node has installed.
     pub(crate) fn installs(&self) -> u64 {
         self.installs
     }
 
-    /// The transactions executed, as text, but for those about nodes.
+    /// Returns the executed transactions as text, except those that change the registry.
     pub(crate) fn transactions(&self) -> Vec<String> {
         let blocks = self.ledger.iter().filter(|entry| !entry.block.is_empty());
         let items =

@@ -1,4 +1,4 @@
-//! Which messages a scenario means: of a kind, between two nodes.
+//! Selects messages by kind, sender and receiver, and tampers with them.
 
 use precinto_protocol::{block::Block, identity::NodeId};
 use prost::Message as _;
@@ -6,7 +6,8 @@ use raft::eraftpb::{Message, MessageType};
 
 use super::Packet;
 
-/// Messages of one kind (all if `None`) from one node (any if `None`) to another (any if `None`).
+/// A filter for messages by kind, sender and receiver. A field that is `None` matches every
+/// message.
 pub(crate) struct Route {
     pub(crate) kind: Option<MessageType>,
     pub(crate) from: Option<NodeId>,

@@ -1,4 +1,4 @@
-//! What a scenario can expect.
+//! The assertions of the scenario language.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use precinto_protocol::{
 use super::command::Command;
 
 impl Command<'_> {
-    /// Compares what the line expects with what there is.
+    /// Compares the line's expected value with the cluster's actual state.
     pub(super) fn check(&mut self) -> Result<(), String> {
         let id = self.number_or(1, 0);
         let expected = match self.word(0) {

@@ -1,4 +1,4 @@
-//! What a scenario can do.
+//! The commands of the scenario language.
 
 use precinto_consensus::{Fitness, Input};
 use precinto_protocol::identity::NodeId;
@@ -6,8 +6,8 @@ use raft::eraftpb::MessageType;
 
 use crate::cluster::{Cluster, Route};
 
-/// Ticks in which a node must have been elected if it alone feels time passing: twice the longest
-/// timeout.
+/// Ticks within which a node must win an election if it is the only node that ticks: twice the
+/// longest timeout.
 const ELECTION_TICKS: usize = 40;
 
 /// One line of a scenario.
@@ -34,7 +34,7 @@ impl Command<'_> {
         self.cluster.feed(id, input);
     }
 
-    /// Does what the line says, and lets the cluster settle.
+    /// Executes the line, and lets the cluster settle.
     pub(super) fn execute(&mut self) -> Result<(), String> {
         if self.word(0).starts_with("assert_") {
             return self.check();
@@ -63,7 +63,7 @@ impl Command<'_> {
         Ok(())
     }
 
-    /// What is asked of a node.
+    /// Executes a command that sends a request to a node.
     fn ask(&mut self, id: NodeId) {
         match self.word(0) {
             "submit" => {
@@ -103,7 +103,7 @@ impl Command<'_> {
         }
     }
 
-    /// What happens to messages on their way.
+    /// Executes a command that affects messages in transit.
     fn tamper(&mut self, id: NodeId) {
         match self.word(0) {
             "forge" => self.cluster.forger = Some(id),
@@ -114,7 +114,7 @@ impl Command<'_> {
             }
             "keep" => {
                 let route = self.route();
-                self.cluster.kept.push(route);
+                self.cluster.delayed.push(route);
             }
             "copy" => {
                 let route = self.route();
