@@ -15,8 +15,8 @@ use precinto_protocol::{
 
 use crate::{
     codes,
-    judge::{Admitted, Judge, Terms, Verdict},
-    precheck::{KeyCache, Prechecked, precheck},
+    precheck::{KeyCache, PrecheckedItem, precheck},
+    validator::{AdmittedItem, BlockParameters, Validator, Verdict},
     view::{StateView, ViewError},
 };
 
@@ -82,7 +82,7 @@ fn too_large(error: &TransactionError) -> bool {
 pub struct Admission<'a> {
     state: &'a dyn StateView,
     keys: &'a KeyCache,
-    judge: Judge<'a>,
+    validator: Validator<'a>,
 }
 
 impl<'a> Admission<'a> {
@@ -98,8 +98,8 @@ impl<'a> Admission<'a> {
         channel: Hash,
         time_ms: u64,
     ) -> Result<Admission<'a>, ViewError> {
-        let terms = Terms::read(state, channel, time_ms)?;
-        Ok(Admission { state, keys, judge: Judge::new(terms, keys) })
+        let parameters = BlockParameters::read(state, channel, time_ms)?;
+        Ok(Admission { state, keys, validator: Validator::new(parameters, keys) })
     }
 
     /// Returns the member that an identity belongs to, even if the identity is revoked or expired.
@@ -107,7 +107,7 @@ impl<'a> Admission<'a> {
     /// # Errors
     /// If the state cannot be read.
     pub fn member(&mut self, id: &KeyId) -> Result<Option<MemberId>, ViewError> {
-        let identity = self.judge.identity(self.state, id)?;
+        let identity = self.validator.identity(self.state, id)?;
         Ok(identity.map(|identity| identity.member.clone()))
     }
 
@@ -123,8 +123,11 @@ impl<'a> Admission<'a> {
     ///
     /// # Errors
     /// See [`AdmissionError`].
-    pub fn admit_prechecked(&mut self, item: Prechecked) -> Result<Transaction, AdmissionError> {
-        let verdict = self.judge.judge(&item, self.state)?;
+    pub fn admit_prechecked(
+        &mut self,
+        item: PrecheckedItem,
+    ) -> Result<Transaction, AdmissionError> {
+        let verdict = self.validator.validate(&item, self.state)?;
         admitted(verdict, &item)?;
         Ok(item.content?.transaction)
     }
@@ -133,8 +136,8 @@ impl<'a> Admission<'a> {
 /// Returns the admitted item with the results of its checks, or converts the verdict into an error.
 pub(crate) fn admitted<'a>(
     verdict: Verdict<'a>,
-    item: &Prechecked,
-) -> Result<Admitted<'a>, AdmissionError> {
+    item: &PrecheckedItem,
+) -> Result<AdmittedItem<'a>, AdmissionError> {
     let refusal = match verdict {
         Verdict::Void(reason) => AdmissionError::Void(reason),
         Verdict::Expired(_) => AdmissionError::Expired,

@@ -22,14 +22,14 @@ use precinto_protocol::{
 use crate::{
     Fatal,
     codes::explain,
-    effects::{EmittedEvent, ItemFate, LogWriter},
-    judge::{Admitted, Judge, Refused, Terms, Verdict},
+    effects::{EmittedEvent, ItemResult, LogWriter},
     mutated::mutated,
     overlay::{Change, Changes, Overlay},
-    precheck::{Checked, KeyCache, Prechecked},
+    precheck::{CheckedTransaction, KeyCache, PrecheckedItem},
     registry::Registry,
     root,
     runtime::{ContractCall, Runtime},
+    validator::{AdmittedItem, BlockParameters, RejectedItem, Validator, Verdict},
     view::{StateView, ViewError},
 };
 
@@ -43,7 +43,7 @@ static NO_ENDORSEMENTS: LazyLock<Hash> = LazyLock::new(|| endorsements_digest(&[
 
 /// A block's channel, epoch, height and ledger time.
 #[derive(Clone, Copy)]
-pub(crate) struct BlockAt {
+pub(crate) struct BlockPosition {
     pub(crate) origin: Origin,
     pub(crate) height: u64,
     pub(crate) time_ms: u64,
@@ -60,23 +60,23 @@ pub(crate) struct Tools<'a> {
 
 /// The working state of a block while it is executed.
 pub(crate) struct BlockRun<'a> {
-    at: BlockAt,
+    position: BlockPosition,
     tools: Tools<'a>,
-    judge: Judge<'a>,
+    validator: Validator<'a>,
     state: Overlay<'a>,
-    written: Written,
+    output: BlockOutput,
 }
 
 /// A block's output other than state changes.
-pub(crate) struct Written {
+pub(crate) struct BlockOutput {
     pub(crate) log: LogWriter,
     pub(crate) outcomes: Vec<(TransactionId, OutcomeRecord)>,
-    pub(crate) fates: Vec<ItemFate>,
+    pub(crate) item_results: Vec<ItemResult>,
     pub(crate) events: Vec<EmittedEvent>,
 }
 
 /// The result of an executed transaction.
-struct End {
+struct TransactionResult {
     outcome: Outcome,
     /// Digest of the endorsements that were checked.
     endorsements: Hash,
@@ -86,9 +86,9 @@ struct End {
     fuel: u64,
 }
 
-impl End {
-    fn new(outcome: Outcome) -> End {
-        End {
+impl TransactionResult {
+    fn new(outcome: Outcome) -> TransactionResult {
+        TransactionResult {
             outcome,
             endorsements: *NO_ENDORSEMENTS,
             events: Vec::new(),
@@ -98,29 +98,29 @@ impl End {
         }
     }
 
-    fn rejected(code: &str, message: String) -> End {
+    fn rejected(code: &str, message: String) -> TransactionResult {
         let code = code.to_owned();
-        End { message, ..End::new(Outcome::Rejected { code }) }
+        TransactionResult { message, ..TransactionResult::new(Outcome::Rejected { code }) }
     }
 }
 
 impl<'a> BlockRun<'a> {
     pub(crate) fn new(
-        at: BlockAt,
+        position: BlockPosition,
         base: &'a dyn StateView,
         log: Frontier,
         tools: Tools<'a>,
     ) -> Result<BlockRun<'a>, Fatal> {
-        let terms = Terms::read(base, at.origin.channel, at.time_ms)?;
+        let parameters = BlockParameters::read(base, position.origin.channel, position.time_ms)?;
         Ok(BlockRun {
-            at,
+            position,
             tools,
-            judge: Judge::new(terms, tools.keys),
+            validator: Validator::new(parameters, tools.keys),
             state: Overlay::new(base),
-            written: Written {
+            output: BlockOutput {
                 log: LogWriter::new(log),
                 outcomes: Vec::new(),
-                fates: Vec::new(),
+                item_results: Vec::new(),
                 events: Vec::new(),
             },
         })
@@ -128,7 +128,7 @@ impl<'a> BlockRun<'a> {
 
     /// Writes the current Raft membership to the state if it changed since the last block, so that
     /// contracts can read it.
-    pub(crate) fn note_membership(&mut self, membership: &Membership) -> Result<(), ViewError> {
+    pub(crate) fn record_membership(&mut self, membership: &Membership) -> Result<(), ViewError> {
         let key = RegistryKey::membership();
         let value = cbor::encode(membership);
         if self.state.get(&key)?.as_ref() != Some(&value) {
@@ -139,20 +139,20 @@ impl<'a> BlockRun<'a> {
 
     /// Removes expired replay entries. `trie` is the state before the block.
     pub(crate) fn prune(&mut self, trie: &Trie) {
-        for key in over(trie, self.at.time_ms) {
+        for key in expired_replay_keys(trie, self.position.time_ms) {
             self.state.remove(key);
         }
     }
 
     /// Returns the protocol version that was active before the block.
     pub(crate) fn protocol(&self) -> u32 {
-        self.judge.terms.protocol
+        self.validator.parameters.protocol
     }
 
     /// Executes the statement of a recovery block, and returns the new Raft membership.
     pub(crate) fn recover(&mut self, statement: &RootStatement) -> Result<Membership, Fatal> {
         let before = Registry::new(&self.state).configuration()?;
-        let after = statement.effect(&before, self.at.time_ms, &verify_signature);
+        let after = statement.effect(&before, self.position.time_ms, &verify_signature);
         let after = after.map_err(|objection| Fatal::Recovery(objection.message))?;
         let entry = self.log_entry(0, statement.digest(), String::new());
         if !root::recover(&mut self.state, statement, (&before, &after), &entry)? {
@@ -160,48 +160,52 @@ impl<'a> BlockRun<'a> {
                 "the identity key of a successor is already enrolled".into(),
             ));
         }
-        self.note_membership(&after.membership)?;
+        self.record_membership(&after.membership)?;
         Ok(after.membership)
     }
 
     /// Returns a record log entry of this block, without a payload.
     fn log_entry(&self, index: u32, transaction: Hash, member: String) -> RecordLogEntry {
-        let BlockAt { height, time_ms, .. } = self.at;
+        let BlockPosition { height, time_ms, .. } = self.position;
         RecordLogEntry { height, index, time_ms, transaction, member, payload: Vec::new() }
     }
 
     /// Executes an item of the block.
-    pub(crate) fn item(&mut self, index: u32, item: &Prechecked) -> Result<(), Fatal> {
-        let fate = match self.judge.judge(item, &self.state)? {
-            Verdict::Void(reason) => ItemFate::Void(reason),
-            Verdict::Expired(id) => ItemFate::Expired(id),
-            Verdict::Duplicate(id) => ItemFate::Duplicate(id),
-            Verdict::Rejected(Refused { item, author, code }) => {
-                let end = End::rejected(code, explain(code).to_owned());
-                self.conclude(index, item, author, end);
-                ItemFate::Executed(item.id)
+    pub(crate) fn execute_item(&mut self, index: u32, item: &PrecheckedItem) -> Result<(), Fatal> {
+        let item_result = match self.validator.validate(item, &self.state)? {
+            Verdict::Void(reason) => ItemResult::Void(reason),
+            Verdict::Expired(id) => ItemResult::Expired(id),
+            Verdict::Duplicate(id) => ItemResult::Duplicate(id),
+            Verdict::Rejected(RejectedItem { item, author, code }) => {
+                let executed = TransactionResult::rejected(code, explain(code).to_owned());
+                self.record_transaction(index, item, author, executed);
+                ItemResult::Executed(item.id)
             }
             Verdict::Call(admitted) => {
-                let end = self.call(index, &admitted)?;
-                let Admitted { item, mut signers, .. } = admitted;
-                self.conclude(index, item, signers.swap_remove(0), end);
-                ItemFate::Executed(item.id)
+                let executed = self.call(index, &admitted)?;
+                let AdmittedItem { item, mut signers, .. } = admitted;
+                self.record_transaction(index, item, signers.swap_remove(0), executed);
+                ItemResult::Executed(item.id)
             }
         };
-        self.written.fates.push(fate);
+        self.output.item_results.push(item_result);
         Ok(())
     }
 
     /// Calls the contract, or applies a root statement. A call's changes are kept only if it
     /// succeeds.
-    fn call(&mut self, index: u32, admitted: &Admitted<'_>) -> Result<End, Fatal> {
+    fn call(
+        &mut self,
+        index: u32,
+        admitted: &AdmittedItem<'_>,
+    ) -> Result<TransactionResult, Fatal> {
         let transaction = &admitted.item.transaction;
         if let Some(statement) = &admitted.root {
             let entry =
                 self.log_entry(index, admitted.item.id.0, admitted.signers[0].member.clone());
             let events = statement.apply(&mut self.state, &entry)?;
-            self.judge.forget();
-            return Ok(End { events, ..End::new(Outcome::Committed) });
+            self.validator.clear_cache();
+            return Ok(TransactionResult { events, ..TransactionResult::new(Outcome::Committed) });
         }
         let call = transaction.statement.call();
         let substitute = self.tools.substitutes.get(&call.contract);
@@ -211,100 +215,110 @@ impl<'a> BlockRun<'a> {
             contract: substitute.as_ref().unwrap_or(&admitted.contract),
             context: self.context(index, admitted),
             input: ContractInput { method: call.method.clone(), args: call.args.clone() },
-            fuel: self.judge.terms.call_fuel,
+            fuel: self.validator.parameters.call_fuel,
         };
-        let called = self.tools.runtime.call(call, &self.state)?;
-        let mut end = match called.output {
+        let effects = self.tools.runtime.call(call, &self.state)?;
+        let mut executed = match effects.output {
             Ok(result) => {
-                self.absorb(called.changes);
-                End { events: called.events, result, ..End::new(Outcome::Committed) }
+                self.merge(effects.changes);
+                TransactionResult {
+                    events: effects.events,
+                    result,
+                    ..TransactionResult::new(Outcome::Committed)
+                }
             }
             Err(failure) => {
                 if mutated("keep-rejected-writes") {
-                    self.absorb(called.changes);
+                    self.merge(effects.changes);
                 }
-                End::rejected(failure.code(), failure.to_string())
+                TransactionResult::rejected(failure.code(), failure.to_string())
             }
         };
         if !transaction.endorsements.is_empty() {
-            end.endorsements = transaction.endorsements_digest();
+            executed.endorsements = transaction.endorsements_digest();
         }
-        end.fuel = called.fuel_used;
-        Ok(end)
+        executed.fuel = effects.fuel_used;
+        Ok(executed)
     }
 
-    fn context(&self, index: u32, admitted: &Admitted<'_>) -> CallContext {
+    fn context(&self, index: u32, admitted: &AdmittedItem<'_>) -> CallContext {
         CallContext {
-            channel: self.at.origin.channel,
-            height: self.at.height,
+            channel: self.position.origin.channel,
+            height: self.position.height,
             index,
-            time_ms: self.at.time_ms,
+            time_ms: self.position.time_ms,
             transaction: Some(admitted.item.id),
             signers: admitted.signers.clone(),
             contract: admitted.contract.id,
         }
     }
 
-    fn absorb(&mut self, changes: Changes) {
+    fn merge(&mut self, changes: Changes) {
         if changes.keys().any(|key| key.contract() == GOVERNANCE_CONTRACT) {
-            self.judge.forget();
+            self.validator.clear_cache();
         }
-        self.state.absorb(changes);
+        self.state.merge(changes);
     }
 
     /// Records an executed transaction: its log leaves, replay entry, outcome record and events.
-    fn conclude(&mut self, index: u32, item: &Checked, author: Signer, end: End) {
+    fn record_transaction(
+        &mut self,
+        index: u32,
+        item: &CheckedTransaction,
+        author: Signer,
+        executed: TransactionResult,
+    ) {
         let statement = &item.transaction.statement;
-        if end.outcome == Outcome::Committed {
-            self.written.log.append(statement.encode());
+        if executed.outcome == Outcome::Committed {
+            self.output.log.append(statement.encode());
         }
         let leaf = OutcomeLeaf {
             version: LEAF_VERSION,
             kind: LeafKind::Outcome,
-            channel: self.at.origin.channel,
-            height: self.at.height,
+            channel: self.position.origin.channel,
+            height: self.position.height,
             index,
             transaction: item.id,
             author: author.key_id,
             member: author.member.clone(),
             roles: author.roles,
-            endorsements: end.endorsements,
-            outcome: end.outcome.clone(),
-            events: events_digest(&end.events),
+            endorsements: executed.endorsements,
+            outcome: executed.outcome.clone(),
+            events: events_digest(&executed.events),
         };
-        let leaf = self.written.log.append(cbor::encode(&leaf));
+        let leaf = self.output.log.append(cbor::encode(&leaf));
         let replay = SystemKey::replay(statement.call().expires_ms, &item.id);
-        self.state.set(replay, cbor::encode(&self.at.height));
+        self.state.set(replay, cbor::encode(&self.position.height));
         let record = OutcomeRecord {
-            outcome: end.outcome,
-            height: self.at.height,
+            outcome: executed.outcome,
+            height: self.position.height,
             index,
-            time_ms: self.at.time_ms,
+            time_ms: self.position.time_ms,
             author: author.key_id,
             member: author.member,
-            result: end.result,
-            message: end.message,
+            result: executed.result,
+            message: executed.message,
             leaf,
-            fuel: end.fuel,
+            fuel: executed.fuel,
         };
-        self.written.outcomes.push((item.id, record));
-        let emitted = end.events.into_iter();
+        self.output.outcomes.push((item.id, record));
+        let emitted = executed.events.into_iter();
         let transaction = item.id;
-        self.written.events.extend(emitted.map(|event| EmittedEvent { transaction, index, event }));
+        self.output.events.extend(emitted.map(|event| EmittedEvent { transaction, index, event }));
     }
 
     /// Performs the writes that end every block. Returns the block's state changes, its other
     /// output, and the signer set in force after the block.
-    pub(crate) fn close(mut self) -> Result<(Changes, Written, SignerSet), Fatal> {
-        self.state.set(SystemKey::time(), cbor::encode(&self.at.time_ms));
-        self.expect_code()?;
+    pub(crate) fn close(mut self) -> Result<(Changes, BlockOutput, SignerSet), Fatal> {
+        self.state.set(SystemKey::time(), cbor::encode(&self.position.time_ms));
+        self.require_activated_code()?;
         let signer_set = self.signer_set()?;
-        Ok((self.state.into_changes(), self.written, signer_set))
+        Ok((self.state.into_changes(), self.output, signer_set))
     }
 
     /// Fails if a module that the block activates is missing on this node, so that a node never
     /// stores a state that it cannot open. An on-demand runtime skips this check.
-    fn expect_code(&self) -> Result<(), Fatal> {
+    fn require_activated_code(&self) -> Result<(), Fatal> {
         let contracts = RegistryKey::contracts();
         let changed = self
             .state
@@ -315,7 +329,7 @@ impl<'a> BlockRun<'a> {
             if let Change::Plain(Some(value)) = change
                 && let Ok(contract) = cbor::decode::<ContractEntry>(value)
             {
-                self.tools.runtime.expect(&contract.code_hash)?;
+                self.tools.runtime.prepare(&contract.code_hash)?;
             }
         }
         Ok(())
@@ -336,7 +350,7 @@ impl<'a> BlockRun<'a> {
         ];
         let attest = RegistryKey::parameter(parameter::ATTEST_MEMBERS).expect("a short name fits");
         let touched = |changed: &_| {
-            prefixes.iter().any(|it| it.is_prefix_of(changed))
+            prefixes.iter().any(|prefix| prefix.is_prefix_of(changed))
                 || *changed == attest
                 || *changed == key
                 || *changed == next
@@ -363,7 +377,7 @@ impl<'a> BlockRun<'a> {
 
 /// Returns the keys of at most `MAX_PRUNED` replay entries that expired before `time_ms`, oldest
 /// first.
-fn over(trie: &Trie, time_ms: u64) -> Vec<StateKey> {
+fn expired_replay_keys(trie: &Trie, time_ms: u64) -> Vec<StateKey> {
     let replays = SystemKey::replays();
     let time_ms = time_ms + if mutated("forget-replay-early") { 1_000 } else { 0 };
     let live = replays.clone().component(&time_ms.to_be_bytes());
@@ -386,8 +400,8 @@ mod tests {
         let mut trie = Trie::new();
         trie.update((0..count).map(|ms| (key(ms), Some(entry))));
         trie.update([(SystemKey::time(), Some(entry))]);
-        assert_eq!(over(&trie, 3), (0..3).map(key).collect::<Vec<_>>());
+        assert_eq!(expired_replay_keys(&trie, 3), (0..3).map(key).collect::<Vec<_>>());
         let oldest: Vec<_> = (0..MAX_PRUNED as u64).map(key).collect();
-        assert_eq!(over(&trie, count), oldest);
+        assert_eq!(expired_replay_keys(&trie, count), oldest);
     }
 }

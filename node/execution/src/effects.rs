@@ -15,7 +15,7 @@ use crate::overlay::{Change, Changes, RecordLogAppend};
 
 /// The result of processing one item of a block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ItemFate {
+pub enum ItemResult {
     /// Committed or rejected: see its [`OutcomeRecord`].
     Executed(TransactionId),
     /// The item is void: it leaves nothing in the ledger, and its id is not consumed.
@@ -115,7 +115,7 @@ pub struct BlockEffects {
     /// Outcomes of the executed transactions, in order.
     pub outcomes: Vec<(TransactionId, OutcomeRecord)>,
     /// The result of each item, in order.
-    pub fates: Vec<ItemFate>,
+    pub item_results: Vec<ItemResult>,
     /// Events of the committed transactions, in order.
     pub events: Vec<EmittedEvent>,
 }
@@ -124,8 +124,8 @@ impl BlockEffects {
     /// Returns the index and reason of each void item for which the leader is to blame. If there
     /// are any, the signed block is evidence against the leader.
     pub fn blamed(&self) -> impl Iterator<Item = (usize, VoidReason)> + '_ {
-        self.fates.iter().enumerate().filter_map(|(index, fate)| match fate {
-            ItemFate::Void(reason) if reason.blames_leader() => Some((index, *reason)),
+        self.item_results.iter().enumerate().filter_map(|(index, item_result)| match item_result {
+            ItemResult::Void(reason) if reason.blames_leader() => Some((index, *reason)),
             _ => None,
         })
     }

@@ -20,7 +20,7 @@ use precinto_protocol::{
 
 use crate::{
     Fatal,
-    block::{BlockAt, BlockRun, Tools, Written},
+    block::{BlockOutput, BlockPosition, BlockRun, Tools},
     effects::{BlockEffects, GenesisEffects, StateWrites},
     overlay::{self, Change, Changes},
     parts::{self, BuildParts},
@@ -45,7 +45,7 @@ pub struct Tip {
 }
 
 /// The persisted data of a ledger, as read from a store. Entries are in ascending key order.
-pub struct Persisted<P, L> {
+pub struct PersistedLedger<P, L> {
     /// The newest executed block.
     pub tip: Tip,
     /// Root of the state tree after that block.
@@ -90,7 +90,7 @@ impl Ledger {
             return Err(Fatal::Genesis(problems));
         }
         for contract in &genesis.contracts {
-            runtime.expect(&contract.code_hash)?;
+            runtime.prepare(&contract.code_hash)?;
         }
         let changes = genesis_changes(genesis);
         let mut trie = Trie::new();
@@ -116,7 +116,7 @@ impl Ledger {
     /// variant is also possible, except [`Fatal::Genesis`], [`Fatal::Discontinuous`] and
     /// `Fatal::Recovery`.
     pub fn restore<P, L>(
-        persisted: Persisted<P, L>,
+        persisted: PersistedLedger<P, L>,
         view: &dyn StateView,
         runtime: Arc<Runtime>,
         keys: Arc<KeyCache>,
@@ -126,7 +126,7 @@ impl Ledger {
         P: IntoIterator<Item = Result<(StateKey, Vec<u8>), ViewError>>,
         L: IntoIterator<Item = Result<(StateKey, Frontier), ViewError>>,
     {
-        let Persisted { tip, state_root, log, membership, plain, record_logs } = persisted;
+        let PersistedLedger { tip, state_root, log, membership, plain, record_logs } = persisted;
         let trie = parts::tree(plain.into_iter(), record_logs.into_iter(), build)?;
         if trie.root() != state_root {
             return Err(Fatal::RootMismatch { expected: state_root, found: trie.root() });
@@ -135,7 +135,7 @@ impl Ledger {
         let registry = Registry::new(&state);
         supported(registry.protocol()?)?;
         for contract in registry.contracts()? {
-            runtime.expect(&contract.code_hash)?;
+            runtime.prepare(&contract.code_hash)?;
         }
         Ok(Ledger { runtime, keys, tip, trie, log, membership })
     }
@@ -173,9 +173,9 @@ impl Ledger {
         let state = CheckedView { trie: &self.trie, view };
         let node = Registry::new(&state).node(change.node())?;
         let after = self.membership.after(change, node.as_ref());
-        let asked = after.is_some();
+        let takes_effect = after.is_some();
         self.membership = after.unwrap_or_else(|| self.membership.clone());
-        Ok(asked)
+        Ok(takes_effect)
     }
 
     /// Executes the next block. `view` must read the state after the last block.
@@ -202,30 +202,30 @@ impl Ledger {
         substitutes: &BTreeMap<String, Hash>,
     ) -> Result<BlockEffects, Fatal> {
         let recovery = self.recovery(prepared)?;
-        let at = self.place(prepared)?;
+        let position = self.check_position(prepared)?;
         let before = CheckedView { trie: &self.trie, view };
         let tools = Tools { runtime: &self.runtime, keys: &self.keys, substitutes };
-        let mut run = BlockRun::new(at, &before, self.log.clone(), tools)?;
+        let mut run = BlockRun::new(position, &before, self.log.clone(), tools)?;
         if !(PROTOCOL_VERSION..=supported(run.protocol())?).contains(&prepared.content.version) {
             return Err(Fatal::Discontinuous("it has a different protocol version"));
         }
-        run.note_membership(&self.membership)?;
+        run.record_membership(&self.membership)?;
         run.prune(&self.trie);
         let recovered = recovery.map(|statement| run.recover(&statement)).transpose()?;
         if recovered.is_none() {
             for (index, item) in (0..).zip(&prepared.items) {
-                run.item(index, item)?;
+                run.execute_item(index, item)?;
             }
         }
-        let (changes, written, signer_set) = run.close()?;
+        let (changes, output, signer_set) = run.close()?;
         let mut trie = self.trie.clone();
         trie.update(overlay::entries(&changes));
         let writes = StateWrites::new(changes, &self.trie);
-        let effects = self.effects(prepared, at, written, (trie.root(), signer_set), writes);
+        let effects = self.effects(prepared, position, output, (trie.root(), signer_set), writes);
         self.tip = Tip {
-            origin: at.origin,
-            height: at.height,
-            time_ms: at.time_ms,
+            origin: position.origin,
+            height: position.height,
+            time_ms: position.time_ms,
             content: effects.content,
         };
         self.trie = trie;
@@ -251,9 +251,9 @@ impl Ledger {
             .items
             .first()
             .and_then(|item| cbor::decode::<RootStatement>(item).ok());
-        let fits = |it: &RootStatement| {
-            it.checkpoint == end
-                && it.recovery_block(content, time_ms).as_ref() == Some(&prepared.block)
+        let fits = |statement: &RootStatement| {
+            statement.checkpoint == end
+                && statement.recovery_block(content, time_ms).as_ref() == Some(&prepared.block)
         };
         statement
             .filter(fits)
@@ -263,7 +263,7 @@ impl Ledger {
 
     /// Checks that a block continues this ledger, and returns its position. Consensus has already
     /// checked this, so a failure means that this node is faulty, or that all nodes are.
-    fn place(&self, prepared: &PreparedBlock) -> Result<BlockAt, Fatal> {
+    fn check_position(&self, prepared: &PreparedBlock) -> Result<BlockPosition, Fatal> {
         let header = &prepared.block.header;
         let content = &prepared.content;
         if header.origin != self.tip.origin && !header.is_recovery() {
@@ -275,31 +275,35 @@ impl Ledger {
         if content.time_ms <= self.tip.time_ms {
             return Err(Fatal::Discontinuous("its time is not after the last block's"));
         }
-        Ok(BlockAt { origin: header.origin, height: self.tip.height + 1, time_ms: content.time_ms })
+        Ok(BlockPosition {
+            origin: header.origin,
+            height: self.tip.height + 1,
+            time_ms: content.time_ms,
+        })
     }
 
     /// Appends the block leaf and collects the block's effects.
     fn effects(
         &self,
         prepared: &PreparedBlock,
-        at: BlockAt,
-        written: Written,
+        position: BlockPosition,
+        output: BlockOutput,
         (state_root, signer_set): (Hash, SignerSet),
         writes: StateWrites,
     ) -> BlockEffects {
-        let Written { mut log, outcomes, fates, events } = written;
+        let BlockOutput { mut log, outcomes, item_results, events } = output;
         let header = &prepared.block.header;
         let committed =
             outcomes.iter().filter(|(_, record)| record.outcome == Outcome::Committed).count();
         let leaf = BlockLeaf {
             version: LEAF_VERSION,
             kind: LeafKind::Block,
-            channel: at.origin.channel,
-            epoch: at.origin.epoch,
-            height: at.height,
+            channel: position.origin.channel,
+            epoch: position.origin.epoch,
+            height: position.height,
             previous: header.previous,
             content: header.content,
-            time_ms: at.time_ms,
+            time_ms: position.time_ms,
             term: header.term,
             leader_signature: leader_signature_digest(&header.leader, &prepared.block.signature),
             state_root,
@@ -311,8 +315,8 @@ impl Ledger {
         };
         log.append(cbor::encode(&leaf));
         BlockEffects {
-            height: at.height,
-            time_ms: at.time_ms,
+            height: position.height,
+            time_ms: position.time_ms,
             content: header.content,
             writes,
             state_root,
@@ -322,7 +326,7 @@ impl Ledger {
             log_root: log.frontier.root(),
             log: log.frontier,
             outcomes,
-            fates,
+            item_results,
             events,
         }
     }

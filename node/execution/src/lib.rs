@@ -3,11 +3,11 @@
 //!
 //! # Mental model
 //! ```text
-//! item bytes --precheck--> Prechecked --judge--> Verdict --Runtime--> changes, events
-//!              (any thread)            (state)            (contract)
+//! item bytes --precheck--> PrecheckedItem --validate--> Verdict --Runtime--> changes, events
+//!              (any thread)                (state)               (contract)
 //! Block + items --Ledger::execute--> BlockEffects --store, one atomic write--> next StateView
 //! ```
-//! An *item* is one encoded transaction in a block, which may be invalid. The table in `judge.rs`
+//! An *item* is one encoded transaction in a block, which may be invalid. The module `validator`
 //! lists the checks of an item, their order, and the result of each failure.
 //!
 //! A [`Ledger`] holds the data that carries over between blocks: the state tree, the log's frontier
@@ -41,7 +41,6 @@ mod codes;
 mod effects;
 mod fatal;
 mod host;
-mod judge;
 mod key_tables;
 mod ledger;
 mod methods;
@@ -54,16 +53,17 @@ mod registry;
 mod root;
 mod runtime;
 mod simulation;
+mod validator;
 mod view;
 
 pub use admission::{Admission, AdmissionError};
-pub use effects::{BlockEffects, EmittedEvent, GenesisEffects, ItemFate, LogNode, StateWrites};
+pub use effects::{BlockEffects, EmittedEvent, GenesisEffects, ItemResult, LogNode, StateWrites};
 pub use fatal::Fatal;
-pub use ledger::{Ledger, Persisted, Tip};
+pub use ledger::{Ledger, PersistedLedger, Tip};
 pub use overlay::RecordLogAppend;
 pub use parts::{BuildParts, BuiltPart, TreePart, one_by_one};
 pub use precheck::{
-    KeyCache, MAX_CACHED_KEYS, Prechecked, PreparedBlock, precheck, precheck_decoded,
+    KeyCache, MAX_CACHED_KEYS, PrecheckedItem, PreparedBlock, precheck, precheck_decoded,
 };
 pub use query::{Queries, Query, QueryAt, QueryError};
 pub use registry::Registry;

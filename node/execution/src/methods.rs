@@ -49,9 +49,9 @@ impl Runtime {
             signers: vec![author],
             contract: id,
         };
-        let methods = contract.policies.iter().map(|it| it.method.clone());
+        let methods = contract.policies.iter().map(|policy| policy.method.clone());
         let mut unknown = Vec::new();
-        let mut answered = false;
+        let mut has_working_method = false;
         for method in methods.clone() {
             let input = ContractInput { method: method.clone(), args: Vec::new() };
             let call = ContractCall {
@@ -60,20 +60,20 @@ impl Runtime {
                 input,
                 fuel: CALL_FUEL,
             };
-            match self.call(call, &Empty)?.output {
+            match self.call(call, &EmptyState)?.output {
                 Err(failure) if failure.code() == code::UNKNOWN_METHOD => unknown.push(method),
-                Ok(_) | Err(Failure::Rejected { .. }) => answered = true,
+                Ok(_) | Err(Failure::Rejected { .. }) => has_working_method = true,
                 Err(_) => {}
             }
         }
-        Ok(if answered { unknown } else { methods.collect() })
+        Ok(if has_working_method { unknown } else { methods.collect() })
     }
 }
 
 /// A state without keys, so that all nodes and tools get the same result.
-struct Empty;
+struct EmptyState;
 
-impl StateView for Empty {
+impl StateView for EmptyState {
     fn get(&self, _: &StateKey) -> Result<Option<Vec<u8>>, ViewError> {
         Ok(None)
     }

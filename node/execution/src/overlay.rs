@@ -107,7 +107,7 @@ impl<'a> Overlay<'a> {
     }
 
     /// Merges the changes of a call that ran on top of this overlay.
-    pub(crate) fn absorb(&mut self, changes: Changes) {
+    pub(crate) fn merge(&mut self, changes: Changes) {
         for (key, change) in changes {
             match (self.changes.get_mut(&key), change) {
                 (Some(Change::RecordLog(old)), Change::RecordLog(new)) => {
@@ -272,7 +272,7 @@ mod tests {
             prop_assert_eq!(second.scan(&prefix, after.as_ref(), limit), expected);
             prop_assert_eq!(second.get(&prefix), Ok(model.get(&prefix).cloned()));
             let changes = second.into_changes();
-            first.absorb(changes);
+            first.merge(changes);
             prop_assert_eq!(first.scan(&StateKey::new(7), None, 100), model.scan(&StateKey::new(7), None, 100));
         }
     }

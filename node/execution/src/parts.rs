@@ -15,7 +15,7 @@ const PART_KEYS: usize = 4096;
 const PART_BYTES: usize = 2 * 1024 * 1024;
 
 /// The stored content of a key.
-enum Stored {
+enum StoredValue {
     Plain(Vec<u8>),
     RecordLog(Frontier),
 }
@@ -24,7 +24,7 @@ enum Stored {
 pub struct TreePart {
     /// Number of keys in the parts before this one.
     preceding: u64,
-    entries: Vec<(StateKey, Stored)>,
+    entries: Vec<(StateKey, StoredValue)>,
 }
 
 /// The tree of one [`TreePart`].
@@ -37,8 +37,8 @@ impl TreePart {
     /// Hashes the values and the keys.
     pub fn build(self) -> BuiltPart {
         let entries = self.entries.iter().map(|(key, stored)| match stored {
-            Stored::Plain(value) => (key, Entry::plain(value)),
-            Stored::RecordLog(log) => (key, Entry::record_log(log)),
+            StoredValue::Plain(value) => (key, Entry::plain(value)),
+            StoredValue::RecordLog(log) => (key, Entry::record_log(log)),
         });
         BuiltPart { preceding: self.preceding, trie: Trie::part(self.preceding, entries) }
     }
@@ -52,21 +52,21 @@ pub fn one_by_one(parts: &mut dyn Iterator<Item = TreePart>) -> Vec<BuiltPart> {
     parts.map(TreePart::build).collect()
 }
 
-type Loaded<T> = Result<(StateKey, T), ViewError>;
+type LoadedEntry<T> = Result<(StateKey, T), ViewError>;
 
 /// Builds the state tree from the plain values and the record logs. Each iterator must be in
 /// ascending key order.
 pub(crate) fn tree(
-    plain: impl Iterator<Item = Loaded<Vec<u8>>>,
-    logs: impl Iterator<Item = Loaded<Frontier>>,
+    plain: impl Iterator<Item = LoadedEntry<Vec<u8>>>,
+    logs: impl Iterator<Item = LoadedEntry<Frontier>>,
     build: BuildParts,
 ) -> Result<Trie, Fatal> {
-    let plain = plain.map(|item| item.map(|(key, value)| (key, Stored::Plain(value))));
-    let logs = logs.map(|item| item.map(|(key, log)| (key, Stored::RecordLog(log))));
+    let plain = plain.map(|item| item.map(|(key, value)| (key, StoredValue::Plain(value))));
+    let logs = logs.map(|item| item.map(|(key, log)| (key, StoredValue::RecordLog(log))));
     let mut failed = None;
     let entries =
         merged(plain, logs).map_while(|item| item.map_err(|error| failed = Some(error)).ok());
-    let mut built = build(&mut cut(entries.fuse()));
+    let mut built = build(&mut split_into_parts(entries.fuse()));
     if let Some(error) = failed {
         return Err(error.into());
     }
@@ -75,7 +75,9 @@ pub(crate) fn tree(
     parts.and_then(|parts| Trie::join(&parts)).map_err(|NotAscending| Fatal::NotAscending)
 }
 
-fn cut(mut entries: impl Iterator<Item = (StateKey, Stored)>) -> impl Iterator<Item = TreePart> {
+fn split_into_parts(
+    mut entries: impl Iterator<Item = (StateKey, StoredValue)>,
+) -> impl Iterator<Item = TreePart> {
     let mut preceding = 0;
     iter::from_fn(move || {
         let mut part = TreePart { preceding, entries: Vec::new() };
@@ -84,7 +86,7 @@ fn cut(mut entries: impl Iterator<Item = (StateKey, Stored)>) -> impl Iterator<I
             && bytes < PART_BYTES
             && let Some(entry) = entries.next()
         {
-            if let Stored::Plain(value) = &entry.1 {
+            if let StoredValue::Plain(value) = &entry.1 {
                 bytes += value.len();
             }
             part.entries.push(entry);
@@ -96,9 +98,9 @@ fn cut(mut entries: impl Iterator<Item = (StateKey, Stored)>) -> impl Iterator<I
 
 /// Merges two ascending sequences. An error is yielded as soon as either sequence reaches it.
 fn merged(
-    plain: impl Iterator<Item = Loaded<Stored>>,
-    logs: impl Iterator<Item = Loaded<Stored>>,
-) -> impl Iterator<Item = Loaded<Stored>> {
+    plain: impl Iterator<Item = LoadedEntry<StoredValue>>,
+    logs: impl Iterator<Item = LoadedEntry<StoredValue>>,
+) -> impl Iterator<Item = LoadedEntry<StoredValue>> {
     let mut plain = plain.peekable();
     let mut logs = logs.peekable();
     iter::from_fn(move || {

@@ -45,17 +45,17 @@ pub struct KeyCache {
 #[derive(Default)]
 struct KnownSignatures {
     newest: BTreeSet<Hash>,
-    before: BTreeSet<Hash>,
+    previous: BTreeSet<Hash>,
 }
 
 impl KnownSignatures {
     fn contains(&self, digest: &Hash) -> bool {
-        self.newest.contains(digest) || self.before.contains(digest)
+        self.newest.contains(digest) || self.previous.contains(digest)
     }
 
     fn insert(&mut self, digest: Hash) {
         if self.newest.len() >= MIN_KNOWN_SIGNATURES {
-            self.before = mem::take(&mut self.newest);
+            self.previous = mem::take(&mut self.newest);
         }
         self.newest.insert(digest);
     }
@@ -123,13 +123,12 @@ impl KeyCache {
     /// Runs `check` unless the signature with this digest is cached as valid. Caches a valid
     /// signature.
     fn check_once(&self, digest: Hash, check: impl FnOnce() -> Option<bool>) -> Option<bool> {
-        let known = || self.known.lock();
-        if known().contains(&digest) {
+        if self.known.lock().contains(&digest) {
             return Some(true);
         }
         let valid = check()?;
         if valid {
-            known().insert(digest);
+            self.known.lock().insert(digest);
         }
         Some(valid)
     }
@@ -139,12 +138,12 @@ fn message_digest(key: &PublicKey, message: &[u8], signature: &Signature) -> Has
     sha256(&[b"m", &key.to_bytes(), signature, message])
 }
 
-/// A decoded block item, with the results of the signature checks that the key cache allowed.
-pub struct Prechecked {
-    pub(crate) content: Result<Checked, TransactionError>,
+/// A decoded block item, with the results of the signature checks whose keys were in the cache.
+pub struct PrecheckedItem {
+    pub(crate) content: Result<CheckedTransaction, TransactionError>,
 }
 
-impl Prechecked {
+impl PrecheckedItem {
     /// Returns the transaction and its id, or `None` if the item is malformed. The transaction's
     /// signatures may be invalid.
     pub fn transaction(&self) -> Option<(&TransactionId, &Transaction)> {
@@ -154,7 +153,7 @@ impl Prechecked {
 
 /// A transaction and the results of its signature checks. A result is `None` if the key was not
 /// cached.
-pub(crate) struct Checked {
+pub(crate) struct CheckedTransaction {
     pub(crate) id: TransactionId,
     pub(crate) transaction: Transaction,
     author: Option<bool>,
@@ -164,10 +163,10 @@ pub(crate) struct Checked {
 /// Decodes an item and verifies the signatures whose keys are in `keys`, except those already
 /// cached as valid. The result does not depend on the state, so this function may run on any thread
 /// at any time before the block is executed.
-pub fn precheck(item: &[u8], keys: &KeyCache) -> Prechecked {
+pub fn precheck(item: &[u8], keys: &KeyCache) -> PrecheckedItem {
     let content = Transaction::decode(item)
-        .map(|transaction| Checked::new(transaction.id(), transaction, keys));
-    Prechecked { content }
+        .map(|transaction| CheckedTransaction::new(transaction.id(), transaction, keys));
+    PrecheckedItem { content }
 }
 
 /// Does the work of [`precheck`] for a caller that has already decoded `item`.
@@ -179,14 +178,14 @@ pub fn precheck_decoded(
     transaction: Transaction,
     id: TransactionId,
     keys: &KeyCache,
-) -> Prechecked {
+) -> PrecheckedItem {
     debug_assert!(transaction.encode() == item && transaction.id() == id);
-    Prechecked { content: Ok(Checked::new(id, transaction, keys)) }
+    PrecheckedItem { content: Ok(CheckedTransaction::new(id, transaction, keys)) }
 }
 
-impl Checked {
+impl CheckedTransaction {
     /// Checks the signatures whose keys are in `keys`.
-    fn new(id: TransactionId, transaction: Transaction, keys: &KeyCache) -> Checked {
+    fn new(id: TransactionId, transaction: Transaction, keys: &KeyCache) -> CheckedTransaction {
         let statement = &transaction.statement;
         let author = keys.verify_author(statement, &id, || keys.get(&statement.key_id()));
         let digest = || endorsement_digest(&id, statement.call().contract_version);
@@ -195,7 +194,7 @@ impl Checked {
             .iter()
             .map(|e| Some(keys.verify(&keys.get(&e.key_id)?, digest().as_bytes(), &e.signature)))
             .collect();
-        Checked { id, transaction, author, endorsers }
+        CheckedTransaction { id, transaction, author, endorsers }
     }
 
     /// Returns whether the author's signature is valid. `public_key` is the key that the state
@@ -226,7 +225,7 @@ impl Checked {
 pub struct PreparedBlock {
     pub(crate) block: Block,
     pub(crate) content: BlockContent,
-    pub(crate) items: Vec<Prechecked>,
+    pub(crate) items: Vec<PrecheckedItem>,
 }
 
 impl PreparedBlock {
@@ -243,7 +242,7 @@ impl PreparedBlock {
     /// If `check` does not return exactly one result for each item.
     pub fn prechecked_by(
         block: Block,
-        check: impl FnOnce(&[ByteVec]) -> Vec<Prechecked>,
+        check: impl FnOnce(&[ByteVec]) -> Vec<PrecheckedItem>,
     ) -> PreparedBlock {
         let content = block.content();
         let items = check(&content.items);
@@ -282,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn an_item_is_known_again_by_every_byte_of_it() {
+    fn a_cached_signature_matches_only_the_identical_item() {
         let key = SigningKey::from_seed(&[1; 32]);
         let keys = KeyCache::new();
         let good = item(&key, 1);
@@ -344,7 +343,7 @@ mod tests {
             known.insert(digest(n));
         }
         assert!((count - MIN_KNOWN_SIGNATURES..count).all(|n| known.contains(&digest(n))));
-        assert!(known.newest.len() + known.before.len() <= 2 * MIN_KNOWN_SIGNATURES);
+        assert!(known.newest.len() + known.previous.len() <= 2 * MIN_KNOWN_SIGNATURES);
         assert!(!known.contains(&digest(0)));
     }
 

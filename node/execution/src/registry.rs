@@ -134,7 +134,7 @@ impl<'a> Registry<'a> {
         let page = self.0.scan(&RegistryKey::identities(), after.as_ref(), limit)?;
         page.iter()
             .filter_map(|(_, value)| cbor::decode(value).ok())
-            .map(|it| self.effective(it))
+            .map(|identity| self.effective(identity))
             .collect()
     }
 
@@ -198,13 +198,13 @@ impl<'a> Registry<'a> {
     }
 
     fn scan(&self, prefix: &StateKey) -> Result<Vec<(StateKey, Vec<u8>)>, ViewError> {
-        let mut found: Vec<(StateKey, Vec<u8>)> = Vec::new();
+        let mut entries: Vec<(StateKey, Vec<u8>)> = Vec::new();
         loop {
-            let page = self.0.scan(prefix, found.last().map(|(key, _)| key), PAGE)?;
+            let page = self.0.scan(prefix, entries.last().map(|(key, _)| key), PAGE)?;
             let is_last = page.len() < PAGE;
-            found.extend(page);
+            entries.extend(page);
             if is_last {
-                return Ok(found);
+                return Ok(entries);
             }
         }
     }

@@ -52,37 +52,39 @@ pub fn verify_root_statement(
     let epoch = registry.epoch()?;
     let recovery = registry.recovery()?;
     let next = registry.next_signer_set()?;
-    let unfit =
+    let bad_statement =
         |message: &str| Objection { code: code::BAD_ROOT_STATEMENT, message: message.into() };
     let Ok(signed) = cbor::decode::<SignedStatement>(args) else {
-        return Ok(Err(unfit("not a signed root statement")));
+        return Ok(Err(bad_statement("not a signed root statement")));
     };
     let is_repair = signed.statement.action.protocol() >= REPAIRABLE_VERSION;
     let verify = || {
         let statement = &signed.statement;
         if statement.checkpoint.genesis != *channel {
-            return Err(unfit("the statement is for another channel"));
+            return Err(bad_statement("the statement is for another channel"));
         }
         if is_repair && (recovery.is_some() || statement.checkpoint.epoch != u64::from(epoch)) {
-            return Err(unfit("the statement was drafted before the last recovery was complete"));
+            return Err(bad_statement(
+                "the statement was drafted before the last recovery was complete",
+            ));
         }
         if let RootAction::ReplaceRoot { member, .. } = &statement.action
             && admin_of != Some(member)
         {
-            return Err(unfit(&format!(
+            return Err(bad_statement(&format!(
                 "an admin of {member} must submit this statement, through a node of {member}"
             )));
         }
         let mut writes = Vec::new();
         if let RootAction::Recover(_) = statement.action {
             if recovery != Some(statement.digest()) {
-                return Err(unfit(
+                return Err(bad_statement(
                     "the ledger does not await this recovery: it is complete, or was not applied",
                 ));
             }
             let seals_next = signed.seal.as_ref().filter(|seal| seal.head.block.epoch == epoch);
             if seals_next.map(|seal| &seal.next) != next.as_ref() {
-                return Err(unfit("the seal is not that of the recovered signer set"));
+                return Err(bad_statement("the seal is not that of the recovered signer set"));
             }
         } else {
             writes = configuration.writes(&statement.effect(
@@ -94,10 +96,11 @@ pub fn verify_root_statement(
         signed.verify(&configuration, &verify_signature)?;
         Ok(VerifiedStatement { signed, writes })
     };
-    // A binary that executes only version 2 cannot decode a repair, and all nodes must reject an
-    // invalid repair with the same code.
+    // Before repairs are enabled, reject every invalid repair with the code of an undecodable
+    // statement. An older binary cannot decode a repair, and all nodes must give the same code.
     let is_early = is_repair && configuration.protocol < REPAIRABLE_VERSION;
-    Ok(verify().map_err(|objection| if is_early { unfit(&objection.message) } else { objection }))
+    Ok(verify()
+        .map_err(|objection| if is_early { bad_statement(&objection.message) } else { objection }))
 }
 
 impl VerifiedStatement {
@@ -143,7 +146,8 @@ pub(crate) fn recover(
     write(state, before.writes(after));
     state.set(SystemKey::epoch(), cbor::encode(&(statement.checkpoint.epoch + 1)));
     state.set(SystemKey::recovery(), cbor::encode(&statement.digest()));
-    // The statement names every node, so all nodes become signers and no member is awaited.
+    // The statement names every node, so all nodes become signers. No member still waits for its
+    // first node to run.
     if !Registry::new(state).awaited_members()?.is_empty() {
         state.remove(RegistryKey::awaited_members());
     }

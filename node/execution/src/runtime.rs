@@ -27,7 +27,7 @@ pub struct Runtime {
     modules: ModuleCache,
     code: Box<dyn CodeSource>,
     /// Whether a contract is compiled before its first call.
-    ahead: bool,
+    compiles_ahead: bool,
 }
 
 /// The inputs of one call of a contract method.
@@ -39,7 +39,7 @@ pub(crate) struct ContractCall<'a> {
 }
 
 /// The result of a finished call.
-pub(crate) struct Called {
+pub(crate) struct CallEffects {
     pub(crate) output: Result<Vec<u8>, Failure>,
     pub(crate) fuel_used: u64,
     /// The call's state changes. If `output` is a failure, the caller must drop them and the
@@ -53,13 +53,13 @@ impl Runtime {
     /// contracts are all compiled by the time the ledger is ready, so no call waits for
     /// compilation.
     pub fn new(modules: ModuleCache, code: Box<dyn CodeSource>) -> Runtime {
-        Runtime { modules, code, ahead: true }
+        Runtime { modules, code, compiles_ahead: true }
     }
 
     /// Creates a runtime that compiles each contract at its first call. This suits a replay of
     /// history, which may call only a few of the contracts.
     pub fn on_demand(modules: ModuleCache, code: Box<dyn CodeSource>) -> Runtime {
-        Runtime { modules, code, ahead: false }
+        Runtime { modules, code, compiles_ahead: false }
     }
 
     /// Validates and compiles a module that is not active yet.
@@ -75,8 +75,8 @@ impl Runtime {
     ///
     /// # Errors
     /// The errors of [`Runtime::module`], if this runtime compiles ahead of use.
-    pub(crate) fn expect(&self, code_hash: &Hash) -> Result<(), Fatal> {
-        if self.ahead {
+    pub(crate) fn prepare(&self, code_hash: &Hash) -> Result<(), Fatal> {
+        if self.compiles_ahead {
             self.module(code_hash)?;
         }
         Ok(())
@@ -101,7 +101,7 @@ impl Runtime {
         &self,
         call: ContractCall<'_>,
         state: &dyn StateView,
-    ) -> Result<Called, Fatal> {
+    ) -> Result<CallEffects, Fatal> {
         self.run(Entry::Call, call, state)
     }
 
@@ -110,7 +110,7 @@ impl Runtime {
         &self,
         call: ContractCall<'_>,
         state: &dyn StateView,
-    ) -> Result<Called, Fatal> {
+    ) -> Result<CallEffects, Fatal> {
         self.run(Entry::Query, call, state)
     }
 
@@ -119,7 +119,7 @@ impl Runtime {
         entry: Entry,
         call: ContractCall<'_>,
         state: &dyn StateView,
-    ) -> Result<Called, Fatal> {
+    ) -> Result<CallEffects, Fatal> {
         let ContractCall { contract, context, input, fuel } = call;
         let module = self.module(&contract.code_hash)?;
         let mut host = CallHost::new(context, &contract.name, state);
@@ -129,6 +129,6 @@ impl Runtime {
             .call(&module, entry, &input, fuel, &mut host)
             .map_err(|error| Fatal::Runtime(error.to_string()))?;
         let (changes, events) = host.into_effects();
-        Ok(Called { output, fuel_used, changes, events })
+        Ok(CallEffects { output, fuel_used, changes, events })
     }
 }

@@ -16,10 +16,10 @@ use precinto_vm::Failure;
 use crate::{
     AdmissionError, Fatal,
     admission::admitted,
-    judge::{Admitted, Judge, Terms, signer},
     precheck::{KeyCache, precheck},
     query::QueryAt,
     runtime::{ContractCall, Runtime},
+    validator::{AdmittedItem, BlockParameters, Validator, signer},
     view::{StateView, ViewError},
 };
 
@@ -73,7 +73,7 @@ pub struct Simulation<'a> {
     state: &'a dyn StateView,
     keys: &'a KeyCache,
     runtime: &'a Runtime,
-    judge: Judge<'a>,
+    validator: Validator<'a>,
 }
 
 impl<'a> Simulation<'a> {
@@ -90,8 +90,15 @@ impl<'a> Simulation<'a> {
         channel: Hash,
         at: QueryAt,
     ) -> Result<Simulation<'a>, ViewError> {
-        let terms = Terms::read(state, channel, at.time_ms)?;
-        Ok(Simulation { channel, at, state, keys, runtime, judge: Judge::new(terms, keys) })
+        let parameters = BlockParameters::read(state, channel, at.time_ms)?;
+        Ok(Simulation {
+            channel,
+            at,
+            state,
+            keys,
+            runtime,
+            validator: Validator::new(parameters, keys),
+        })
     }
 
     /// Checks an encoded transaction as admission does, except that endorsements may be missing.
@@ -101,8 +108,8 @@ impl<'a> Simulation<'a> {
     /// See [`SimulationError`].
     pub fn run(&mut self, bytes: &[u8]) -> Result<Proposal, SimulationError> {
         let item = precheck(bytes, self.keys);
-        let verdict = self.judge.judge_so_far(&item, self.state)?;
-        let Admitted { item, signers, contract, policy, root } = admitted(verdict, &item)?;
+        let verdict = self.validator.validate_without_policy(&item, self.state)?;
+        let AdmittedItem { item, signers, contract, policy, root } = admitted(verdict, &item)?;
         let policy = (*policy).clone();
         if root.is_some() {
             return Ok(Proposal { transaction: item.transaction.clone(), signers, policy });
@@ -120,7 +127,7 @@ impl<'a> Simulation<'a> {
                 contract: contract.id,
             },
             input: ContractInput { method: call.method.clone(), args: call.args.clone() },
-            fuel: self.judge.terms.call_fuel,
+            fuel: self.validator.parameters.call_fuel,
         };
         self.runtime.call(call, self.state)?.output?;
         Ok(Proposal { transaction: item.transaction.clone(), signers, policy })
@@ -132,8 +139,8 @@ impl<'a> Simulation<'a> {
     /// See [`SimulationError`].
     pub fn check(&mut self, bytes: &[u8]) -> Result<Proposal, SimulationError> {
         let item = precheck(bytes, self.keys);
-        let verdict = self.judge.judge_so_far(&item, self.state)?;
-        let Admitted { item, signers, policy, .. } = admitted(verdict, &item)?;
+        let verdict = self.validator.validate_without_policy(&item, self.state)?;
+        let AdmittedItem { item, signers, policy, .. } = admitted(verdict, &item)?;
         Ok(Proposal { transaction: item.transaction.clone(), signers, policy: (*policy).clone() })
     }
 
@@ -142,7 +149,7 @@ impl<'a> Simulation<'a> {
     /// # Errors
     /// If the state cannot be read.
     pub fn signer(&mut self, key_id: &KeyId) -> Result<Option<Signer>, ViewError> {
-        let identity = self.judge.identity_in_force(self.state, key_id)?;
+        let identity = self.validator.identity_in_force(self.state, key_id)?;
         Ok(identity.map(|identity| signer(*key_id, &identity)))
     }
 }

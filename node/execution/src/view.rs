@@ -65,16 +65,16 @@ impl CheckedView<'_> {
         self.trie.get(key).filter(|entry| entry.kind == kind)
     }
 
-    /// Returns `found` if it matches the tree's entry `committed`, and `ViewError::Corrupt`
+    /// Returns `stored` if it matches the tree's entry `committed`, and `ViewError::Corrupt`
     /// otherwise.
     fn checked<T>(
         key: &StateKey,
         committed: Entry,
-        found: Option<T>,
+        stored: Option<T>,
         entry: impl Fn(&T) -> Entry,
     ) -> Result<Option<T>, ViewError> {
-        match found {
-            Some(found) if entry(&found) == committed => Ok(Some(found)),
+        match stored {
+            Some(stored) if entry(&stored) == committed => Ok(Some(stored)),
             _ => Err(ViewError::Corrupt(key.clone())),
         }
     }
@@ -94,11 +94,11 @@ impl StateView for CheckedView<'_> {
         after: Option<&StateKey>,
         limit: usize,
     ) -> Result<Vec<(StateKey, Vec<u8>)>, ViewError> {
-        let nothing = match after {
+        let is_empty = match after {
             None => self.trie.iter_prefix(prefix).next().is_none(),
             Some(after) => self.trie.iter_after(prefix, after).next().is_none(),
         };
-        if nothing {
+        if is_empty {
             return Ok(Vec::new());
         }
         let items = self.view.scan(prefix, after, limit)?;

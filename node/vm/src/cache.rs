@@ -32,21 +32,21 @@ pub enum LoadError {
 /// protected like the binary: anyone who can write to it can run code in the node.
 pub struct ModuleCache {
     engine: Arc<Engine>,
-    folder: PathBuf,
+    directory: PathBuf,
     modules: Mutex<BTreeMap<Hash, Arc<Module>>>,
     /// Held while a module is read or compiled, so that no two threads compile the same one.
     loading: Mutex<()>,
 }
 
 impl ModuleCache {
-    /// Opens a cache that stores its files under `folder`, and creates the directory if needed.
+    /// Opens a cache that stores its files under `directory`, and creates the directory if needed.
     ///
     /// # Errors
     /// If the directory cannot be created.
-    pub fn open(engine: Arc<Engine>, folder: &Path) -> io::Result<ModuleCache> {
-        let folder = folder.join(engine.fingerprint().to_hex());
-        fs::create_dir_all(&folder)?;
-        Ok(ModuleCache { engine, folder, modules: Mutex::default(), loading: Mutex::default() })
+    pub fn open(engine: Arc<Engine>, directory: &Path) -> io::Result<ModuleCache> {
+        let directory = directory.join(engine.fingerprint().to_hex());
+        fs::create_dir_all(&directory)?;
+        Ok(ModuleCache { engine, directory, modules: Mutex::default(), loading: Mutex::default() })
     }
 
     /// The engine the modules are compiled for.
@@ -94,7 +94,7 @@ impl ModuleCache {
     }
 
     fn path(&self, code_hash: Hash) -> PathBuf {
-        self.folder.join(code_hash.to_hex())
+        self.directory.join(code_hash.to_hex())
     }
 
     fn read(&self, code_hash: Hash) -> Option<Module> {

@@ -18,11 +18,11 @@ use crate::{
     Admitted, Failure, Host, TrapCode,
     admission::{FEATURES, export},
     fuel,
-    gate::Gate,
     imports::{CallState, Stop, charge, link, rejected},
     limits::{
         MAX_INSTANCES, MAX_MEMORY_BYTES, MAX_TABLE_ELEMENTS, NATIVE_STACK_BYTES, STACK_BYTES,
     },
+    semaphore::Semaphore,
     stack::STACK_EXPORT,
     trap::{Class, classify},
 };
@@ -90,7 +90,7 @@ impl Module {
 pub struct Engine {
     engine: wasmtime::Engine,
     linker: Linker<CallState>,
-    gate: Gate,
+    semaphore: Semaphore,
     fingerprint: Hash,
 }
 
@@ -108,7 +108,7 @@ impl Engine {
         let mut linker = Linker::new(&engine);
         link(&mut linker).map_err(fatal)?;
         let fingerprint = fingerprint(&engine);
-        Ok(Engine { engine, linker, gate: Gate::new(MAX_INSTANCES), fingerprint })
+        Ok(Engine { engine, linker, semaphore: Semaphore::new(MAX_INSTANCES), fingerprint })
     }
 
     /// Returns a hash of everything that compiled code depends on: the engine's version, its
@@ -172,7 +172,7 @@ impl Engine {
         fuel: u64,
         host: &mut dyn Host,
     ) -> Result<CallResult, Fatal> {
-        let _pass = self.gate.enter();
+        let _permit = self.semaphore.acquire();
         // SAFETY: the store, and the state in it, is dropped before this function returns.
         let state = unsafe { CallState::new(entry, host) };
         let mut store = Store::new(&self.engine, state);
@@ -239,7 +239,7 @@ impl Run<'_> {
         let start = (output >> 32) as usize;
         let len = (output & u64::from(u32::MAX)) as usize;
         let bytes = memory.data(&self.store).get(start..start + len);
-        Ok(decoded(bytes.filter(|bytes| bytes.len() <= limit)).map_err(Stop::Failed)?)
+        Ok(decode_output(bytes.filter(|bytes| bytes.len() <= limit)).map_err(Stop::Failed)?)
     }
 
     /// Converts an engine error into a deterministic failure or a fatal error.
@@ -268,7 +268,7 @@ impl Run<'_> {
 }
 
 /// Decodes a contract's output into its result or its rejection.
-fn decoded(output: Option<&[u8]>) -> Result<Vec<u8>, Failure> {
+fn decode_output(output: Option<&[u8]>) -> Result<Vec<u8>, Failure> {
     match output.map(cbor::decode::<ContractOutput>) {
         Some(Ok(ContractOutput::Ok(result))) => Ok(result),
         Some(Ok(ContractOutput::Rejected { code, message })) => {
@@ -285,7 +285,7 @@ pub(crate) struct MemoryLimit;
 
 /// The engine's error message when a memory of 64 KiB pages would exceed 4 GiB. It is the only
 /// growth failure that depends on the request alone.
-const BEYOND_ADDRESSES: &str = "memory growth exceeds memory type's limits";
+const ADDRESS_SPACE_EXCEEDED: &str = "memory growth exceeds memory type's limits";
 
 impl wasmtime::ResourceLimiter for MemoryLimit {
     fn memory_growing(
@@ -298,7 +298,7 @@ impl wasmtime::ResourceLimiter for MemoryLimit {
     }
 
     fn memory_grow_failed(&mut self, error: wasmtime::Error) -> wasmtime::Result<()> {
-        if error.to_string() == BEYOND_ADDRESSES {
+        if error.to_string() == ADDRESS_SPACE_EXCEEDED {
             return Ok(());
         }
         Err(Stop::Fatal(format!("memory could not grow: {error:?}")).into())
@@ -354,7 +354,7 @@ fn config(native_stack_bytes: usize) -> Config {
 const METER_VERSION: u32 = 1;
 
 fn fingerprint(engine: &wasmtime::Engine) -> Hash {
-    let mut compatibility = Collected(Vec::new());
+    let mut compatibility = ByteCollector(Vec::new());
     engine.precompile_compatibility_hash().hash(&mut compatibility);
     tagged(
         "precinto/engine",
@@ -363,9 +363,9 @@ fn fingerprint(engine: &wasmtime::Engine) -> Hash {
 }
 
 /// A hasher that only collects its input, so that SHA-256 can hash it afterwards.
-struct Collected(Vec<u8>);
+struct ByteCollector(Vec<u8>);
 
-impl Hasher for Collected {
+impl Hasher for ByteCollector {
     fn write(&mut self, bytes: &[u8]) {
         self.0.extend_from_slice(bytes);
     }

@@ -78,7 +78,7 @@ pub(crate) struct CallState {
     pub(crate) memory: Option<Memory>,
     pub(crate) memory_limit: MemoryLimit,
     /// The buffered result of the last host call, which the module fetches with `take`.
-    kept: Option<Vec<u8>>,
+    buffered: Option<Vec<u8>>,
     events: usize,
 }
 
@@ -95,7 +95,7 @@ impl CallState {
             entry,
             memory: None,
             memory_limit: MemoryLimit,
-            kept: None,
+            buffered: None,
             events: 0,
         }
     }
@@ -152,7 +152,7 @@ fn region(memory: &[u8], start: u32, len: u32) -> Result<&[u8], Stop> {
 }
 
 /// Writes into the module's memory.
-fn fill(memory: &mut [u8], start: u32, bytes: &[u8]) -> Result<(), Stop> {
+fn write_region(memory: &mut [u8], start: u32, bytes: &[u8]) -> Result<(), Stop> {
     let start = start as usize;
     memory
         .get_mut(start..start + bytes.len())
@@ -162,14 +162,14 @@ fn fill(memory: &mut [u8], start: u32, bytes: &[u8]) -> Result<(), Stop> {
 }
 
 /// Buffers the result of a host call, charges for it, and returns its length or `ABSENT`.
-fn keep(caller: &mut Guest<'_>, bytes: Option<Vec<u8>>) -> wasmtime::Result<i32> {
+fn buffer_result(caller: &mut Guest<'_>, bytes: Option<Vec<u8>>) -> wasmtime::Result<i32> {
     let len = bytes.as_ref().map_or(0, Vec::len);
     charge(&mut *caller, fuel::COPY_PER_BYTE * len as u64)?;
     let len = match bytes {
         Some(_) => i32::try_from(len).expect("the host yields no more than its limits"),
         None => ABSENT,
     };
-    caller.data_mut().kept = bytes;
+    caller.data_mut().buffered = bytes;
     Ok(len)
 }
 
@@ -195,7 +195,7 @@ fn state_get(mut caller: Guest<'_>, key: u32, key_len: u32) -> wasmtime::Result<
     charge(&mut caller, fuel::READ + per_byte(fuel::COPY_PER_BYTE, &[key_len]))?;
     let (memory, state) = guest(&mut caller);
     let value = state.host().state_get(region(memory, key, key_len)?).map_err(Stop::from)?;
-    keep(&mut caller, value)
+    buffer_result(&mut caller, value)
 }
 
 fn state_set(
@@ -207,14 +207,14 @@ fn state_set(
 ) -> wasmtime::Result<()> {
     charge(&mut caller, fuel::WRITE + per_byte(fuel::WRITE_PER_BYTE, &[key_len, value_len]))?;
     let (memory, state) = guest(&mut caller);
-    let (key, value) = written(memory, state, [key, key_len], [value, value_len])?;
+    let (key, value) = checked_write_args(memory, state, [key, key_len], [value, value_len])?;
     Ok(state.host().state_set(key, value).map_err(Stop::from)?)
 }
 
 fn state_remove(mut caller: Guest<'_>, key: u32, key_len: u32) -> wasmtime::Result<()> {
     charge(&mut caller, fuel::WRITE + per_byte(fuel::WRITE_PER_BYTE, &[key_len]))?;
     let (memory, state) = guest(&mut caller);
-    let (key, _) = written(memory, state, [key, key_len], [0, 0])?;
+    let (key, _) = checked_write_args(memory, state, [key, key_len], [0, 0])?;
     Ok(state.host().state_remove(key).map_err(Stop::from)?)
 }
 
@@ -227,13 +227,13 @@ fn log_append(
 ) -> wasmtime::Result<u64> {
     charge(&mut caller, fuel::WRITE + per_byte(fuel::WRITE_PER_BYTE, &[key_len, payload_len]))?;
     let (memory, state) = guest(&mut caller);
-    let (key, payload) = written(memory, state, [key, key_len], [payload, payload_len])?;
+    let (key, payload) = checked_write_args(memory, state, [key, key_len], [payload, payload_len])?;
     Ok(state.host().log_append(key, payload).map_err(Stop::from)?)
 }
 
 /// Checks that a write is allowed, and returns its key and value. `key` and `value` are each a
 /// pointer and a length.
-fn written<'m>(
+fn checked_write_args<'m>(
     memory: &'m [u8],
     state: &CallState,
     key: [u32; 2],
@@ -261,14 +261,14 @@ fn state_scan(
     let prefix = region(memory, prefix, prefix_len)?;
     let after = region(memory, after, after_len)?;
     let page = state.host().state_scan(prefix, after, limit).map_err(Stop::from)?;
-    keep(&mut caller, Some(cbor::encode(&page)))
+    buffer_result(&mut caller, Some(cbor::encode(&page)))
 }
 
 fn log_read(mut caller: Guest<'_>, key: u32, key_len: u32, index: u64) -> wasmtime::Result<i32> {
     charge(&mut caller, fuel::READ + per_byte(fuel::COPY_PER_BYTE, &[key_len]))?;
     let (memory, state) = guest(&mut caller);
     let entry = state.host().log_read(region(memory, key, key_len)?, index).map_err(Stop::from)?;
-    keep(&mut caller, entry)
+    buffer_result(&mut caller, entry)
 }
 
 fn log_len(mut caller: Guest<'_>, key: u32, key_len: u32) -> wasmtime::Result<u64> {
@@ -304,14 +304,14 @@ fn emit(
 fn context(mut caller: Guest<'_>) -> wasmtime::Result<i32> {
     charge(&mut caller, fuel::HOST_CALL)?;
     let encoded = cbor::encode(caller.data_mut().host().context());
-    keep(&mut caller, Some(encoded))
+    buffer_result(&mut caller, Some(encoded))
 }
 
 fn hash(mut caller: Guest<'_>, data: u32, data_len: u32, digest: u32) -> wasmtime::Result<()> {
     charge(&mut caller, fuel::HOST_CALL + per_byte(fuel::HASH_PER_BYTE, &[data_len]))?;
     let (memory, _) = guest(&mut caller);
     let hash = sha256(&[region(memory, data, data_len)?]);
-    Ok(fill(memory, digest, hash.as_bytes())?)
+    Ok(write_region(memory, digest, hash.as_bytes())?)
 }
 
 /// Returns 1 if the 64 bytes at `signature` are a valid signature of the message by the 32-byte
@@ -365,6 +365,6 @@ pub(crate) fn rejected(code: &[u8], mut message: String) -> Failure {
 fn take(mut caller: Guest<'_>, into: u32) -> wasmtime::Result<()> {
     charge(&mut caller, fuel::HOST_CALL)?;
     let (memory, state) = guest(&mut caller);
-    let kept = state.kept.take().ok_or(Stop::Failed(Failure::NothingToTake))?;
-    Ok(fill(memory, into, &kept)?)
+    let buffered = state.buffered.take().ok_or(Stop::Failed(Failure::NothingToTake))?;
+    Ok(write_region(memory, into, &buffered)?)
 }

@@ -34,10 +34,10 @@ mod cache;
 mod engine;
 mod failure;
 pub mod fuel;
-mod gate;
 mod host;
 mod imports;
 pub mod limits;
+mod semaphore;
 mod stack;
 mod trap;
 

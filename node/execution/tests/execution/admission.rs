@@ -1,6 +1,6 @@
-//! Admission says before ordering what execution would say after it.
+//! Tests that admission, before ordering, gives the same result as execution.
 
-use precinto_execution::{Admission, AdmissionError, BlockEffects, ItemFate};
+use precinto_execution::{Admission, AdmissionError, BlockEffects, ItemResult};
 use precinto_protocol::{
     identity::Role,
     outcome::{Outcome, VoidReason},
@@ -14,13 +14,13 @@ fn admitted(chain: &Chain, item: &[u8]) -> Result<Transaction, AdmissionError> {
     Admission::new(&chain.view, &chain.keys, chain.channel, time_ms)?.admit(item)
 }
 
-/// What execution makes of an item, in words of admission.
+/// Converts the result of a block's first item to the result that admission should give.
 fn executed(effects: &BlockEffects) -> Result<(), String> {
-    match effects.fates[0] {
-        ItemFate::Void(reason) => Err(reason.code().into()),
-        ItemFate::Expired(_) => Err("expired".into()),
-        ItemFate::Duplicate(_) => Err("duplicate".into()),
-        ItemFate::Executed(_) => match &outcome(effects).outcome {
+    match effects.item_results[0] {
+        ItemResult::Void(reason) => Err(reason.code().into()),
+        ItemResult::Expired(_) => Err("expired".into()),
+        ItemResult::Duplicate(_) => Err("duplicate".into()),
+        ItemResult::Executed(_) => match &outcome(effects).outcome {
             Outcome::Committed => Ok(()),
             Outcome::Rejected { code } => Err(code.clone()),
         },

@@ -1,9 +1,11 @@
-//! A channel of two members with one test contract, block by block.
+//! Test fixture: a channel with two members and one test contract, which executes one block at a
+//! time.
 
 use std::sync::{Arc, OnceLock};
 
 use precinto_execution::{
-    BlockEffects, CodeSource, Fatal, ItemFate, KeyCache, Ledger, Persisted, PreparedBlock, Runtime,
+    BlockEffects, CodeSource, Fatal, ItemResult, KeyCache, Ledger, PersistedLedger, PreparedBlock,
+    Runtime,
 };
 use precinto_protocol::{
     block::{Block, BlockContent, BlockPlace},
@@ -25,13 +27,13 @@ use precinto_vm::{Engine, ModuleCache};
 
 use crate::memory::MemoryView;
 
-/// Time of genesis, milliseconds since 1970.
+/// Time of the genesis, as Unix time in milliseconds.
 pub(crate) const START_MS: u64 = 1_000_000;
-/// Time between blocks, milliseconds.
+/// Time between blocks, in milliseconds.
 pub(crate) const STEP_MS: u64 = 1_000;
-/// How far ahead a transaction may expire.
+/// Maximum time from a block to the expiry of a transaction in it, in milliseconds.
 pub(crate) const MAX_EXPIRY_MS: u64 = 60_000;
-/// End of everybody's validity but [`EXPIRED`]'s.
+/// End of the validity period of every identity except [`EXPIRED`].
 pub(crate) const END_MS: u64 = 10_000_000;
 /// Id of the test contract.
 pub(crate) const PROBE: u32 = 7;
@@ -253,10 +255,10 @@ impl Chain {
         Chain { ledger, view, keys, channel: genesis.hash(), nonce: 0 }
     }
 
-    /// The same chain on another node, as it comes up from what was stored.
+    /// Returns a copy of the chain that is restored from the stored data, as after a restart.
     pub(crate) fn restored(&self) -> Chain {
         let keys = Arc::new(KeyCache::new());
-        let persisted = Persisted {
+        let persisted = PersistedLedger {
             tip: *self.ledger.tip(),
             state_root: self.ledger.trie().root(),
             log: self.ledger.log().clone(),
@@ -275,7 +277,7 @@ impl Chain {
         Chain { ledger, view: self.view.clone(), keys, ..*self }
     }
 
-    /// An officer's call of the test contract on the key with one component `name`.
+    /// Drafts an officer's call of the test contract, on the key whose only component is `name`.
     pub(crate) fn draft(&mut self, method: &str, name: &str, value: &[u8]) -> Draft {
         self.nonce += 1;
         let mut nonce = [0; 16];
@@ -341,7 +343,7 @@ impl Chain {
         self.block_at(self.time_ms() + STEP_MS, drafts)
     }
 
-    /// One item in a block of its own.
+    /// Executes a block that has only this item.
     pub(crate) fn item(&mut self, item: Vec<u8>) -> BlockEffects {
         self.execute(self.make(self.time_ms() + STEP_MS, vec![item]))
     }
@@ -357,7 +359,7 @@ pub(crate) fn outcome(effects: &BlockEffects) -> &OutcomeRecord {
     record
 }
 
-/// The code of the only, rejected, outcome of a block.
+/// Returns the rejection code of a block's only outcome.
 pub(crate) fn rejection(effects: &BlockEffects) -> &str {
     match &outcome(effects).outcome {
         Outcome::Rejected { code } => code,
@@ -365,15 +367,15 @@ pub(crate) fn rejection(effects: &BlockEffects) -> &str {
     }
 }
 
-/// The fate of a block's only item, of which nothing must be left.
-pub(crate) fn nothing_left(effects: &BlockEffects) -> ItemFate {
-    let [fate] = effects.fates[..] else { panic!("one item: {effects:?}") };
+/// Returns the result of a block's only item, and asserts that the item left nothing in the ledger.
+pub(crate) fn nothing_left(effects: &BlockEffects) -> ItemResult {
+    let [item_result] = effects.item_results[..] else { panic!("one item: {effects:?}") };
     let time = precinto_protocol::registry::SystemKey::time();
     assert_eq!(effects.writes.plain.keys().collect::<Vec<_>>(), [&time]);
     assert!(effects.writes.record_logs.is_empty() && effects.outcomes.is_empty());
     assert!(effects.events.is_empty());
     assert_eq!(effects.leaves.len(), 1, "the block leaf only");
-    fate
+    item_result
 }
 
 /// The encoding of a registry entry.

@@ -1,6 +1,6 @@
-//! Every row of the decision table.
+//! Tests each check that the validator applies to an item.
 
-use precinto_execution::{BlockEffects, ItemFate};
+use precinto_execution::{BlockEffects, ItemResult};
 use precinto_protocol::{
     identity::{KeyId, Role},
     leaf::OutcomeLeaf,
@@ -13,7 +13,7 @@ use crate::chain::*;
 
 /// The item is void for this reason, nothing is left of it, and the leader is blamed or not.
 fn assert_void(effects: &BlockEffects, reason: VoidReason) {
-    assert_eq!(nothing_left(effects), ItemFate::Void(reason));
+    assert_eq!(nothing_left(effects), ItemResult::Void(reason));
     let blamed: Vec<_> = effects.blamed().collect();
     assert_eq!(blamed.len(), usize::from(reason.blames_leader()));
 }
@@ -67,7 +67,7 @@ fn a_forged_signature_is_void_and_does_not_burn_the_id() {
 }
 
 #[test]
-fn anothers_statement_under_ones_own_key_does_not_burn_the_id() {
+fn a_statement_copied_under_another_key_does_not_consume_the_id() {
     let mut chain = Chain::new();
     let draft = chain.draft("w", "k", b"hers");
     let stolen = draft.clone().by(OFFICER_PE);
@@ -83,7 +83,7 @@ fn a_transaction_is_executed_until_its_expiry_and_not_after() {
     let time_ms = chain.time_ms() + STEP_MS;
     let late = chain.draft("w", "k", b"v").with(|call| call.expires_ms = time_ms - 1);
     let effects = chain.block_at(time_ms, std::slice::from_ref(&late));
-    assert_eq!(nothing_left(&effects), ItemFate::Expired(late.id()));
+    assert_eq!(nothing_left(&effects), ItemResult::Expired(late.id()));
     let time_ms = time_ms + 1;
     let timely = chain.draft("w", "k", b"v").with(|call| call.expires_ms = time_ms);
     assert_committed(&chain.block_at(time_ms, &[timely]));
@@ -136,7 +136,7 @@ fn only_a_node_signs_on_behalf_of_an_officer() {
     let effects = chain.block(std::slice::from_ref(&draft));
     assert_committed(&effects);
     assert_eq!(outcome_leaf(&effects).roles, [Role::Officer]);
-    // The stated role is all the node's signature carries.
+    // The node's signature counts only for the role in `on_behalf`.
     let auditor = chain.draft("w", "k", b"v").on_behalf(Role::Auditor);
     assert_void(&chain.block(&[auditor]), VoidReason::Endorsements);
     let officer = chain.draft("w", "k", b"v").on_behalf(Role::Admin).by(OFFICER_UY);
@@ -146,7 +146,7 @@ fn only_a_node_signs_on_behalf_of_an_officer() {
 }
 
 #[test]
-fn calls_of_what_is_not_there_are_rejected() {
+fn calls_of_unknown_contracts_or_methods_are_rejected() {
     let mut chain = Chain::new();
     let long = "\0".repeat(64);
     for (contract, version, method, code) in [
@@ -231,7 +231,7 @@ fn failing_calls_leave_an_outcome_and_nothing_else() {
         assert!(outcome(&effects).fuel > 0);
         assert_eq!(effects.leaves.len(), 2, "no statement leaf");
         let again = chain.block(std::slice::from_ref(&draft));
-        assert_eq!(nothing_left(&again), ItemFate::Duplicate(draft.id()));
+        assert_eq!(nothing_left(&again), ItemResult::Duplicate(draft.id()));
     }
     let mut invalid = chain.draft("w", "k", b"v");
     invalid.call.args = args(b"not a key", b"v");
@@ -239,7 +239,7 @@ fn failing_calls_leave_an_outcome_and_nothing_else() {
 }
 
 #[test]
-fn an_entry_that_is_not_what_its_key_says_counts_as_absent() {
+fn an_entry_of_the_wrong_type_counts_as_absent() {
     let mut chain = Chain::new();
     let id = KeyId::of(&key(OFFICER_PE).public().to_bytes());
     let mut bad_policy = probe_entry();
@@ -278,12 +278,12 @@ fn a_block_of_many_fates_reports_them_in_order() {
     let items = vec![vec![0], good.encode(), good.encode(), refused.encode()];
     let effects = chain.execute(chain.make(chain.time_ms() + STEP_MS, items));
     assert_eq!(
-        effects.fates,
+        effects.item_results,
         [
-            ItemFate::Void(VoidReason::Malformed),
-            ItemFate::Executed(good.id()),
-            ItemFate::Duplicate(good.id()),
-            ItemFate::Executed(refused.id()),
+            ItemResult::Void(VoidReason::Malformed),
+            ItemResult::Executed(good.id()),
+            ItemResult::Duplicate(good.id()),
+            ItemResult::Executed(refused.id()),
         ]
     );
     let indices: Vec<u32> = effects.outcomes.iter().map(|(_, record)| record.index).collect();

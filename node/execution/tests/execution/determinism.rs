@@ -1,9 +1,10 @@
-//! The same blocks give the same effects on every node, whatever its past.
+//! Tests that the same blocks give the same effects on every node, regardless of restarts and
+//! caches.
 
 use std::sync::Arc;
 
 use precinto_execution::{
-    BlockEffects, CodeSource, Fatal, KeyCache, Ledger, Persisted, PreparedBlock, Runtime,
+    BlockEffects, CodeSource, Fatal, KeyCache, Ledger, PersistedLedger, PreparedBlock, Runtime,
     StateView, ViewError, precheck,
 };
 use precinto_protocol::{
@@ -27,7 +28,8 @@ struct Step {
     author: u8,
     endorsers: Vec<u8>,
     lifetime_ms: u64,
-    /// Send an earlier item again instead, counted from the end.
+    /// If set, the step repeats an earlier item instead. The number counts back from the newest
+    /// item.
     again: Option<usize>,
 }
 
@@ -74,8 +76,8 @@ fn items(chain: &mut Chain, steps: &[Step], sent: &mut Vec<Vec<u8>>) -> Vec<Vec<
 proptest! {
     #![proptest_config(ProptestConfig { cases: 48, ..ProptestConfig::default() })]
 
-    /// One node runs on; the other comes up anew before every block and knows no key. After each
-    /// block the root is recomputed from the stored entries (`Chain::try_execute`).
+    /// One node keeps running. The other restarts before every block, with an empty key cache.
+    /// After each block, `Chain::try_execute` recomputes the root from the stored entries.
     #[test]
     fn a_node_that_restarts_gives_the_same_effects(
         blocks in prop::collection::vec(prop::collection::vec(step(), 0..8), 1..6)
@@ -100,9 +102,9 @@ proptest! {
     }
 }
 
-/// What must hold of every block's effects.
+/// Checks the invariants of a block's effects.
 fn check_shape(effects: &BlockEffects, items: usize) {
-    assert_eq!(effects.fates.len(), items);
+    assert_eq!(effects.item_results.len(), items);
     let mut ids: Vec<_> = effects.outcomes.iter().map(|(id, _)| *id).collect();
     ids.sort();
     ids.dedup();
@@ -156,10 +158,10 @@ fn an_unsound_genesis_is_refused_with_all_its_problems() {
     assert!(matches!(refused, Err(Fatal::Genesis(problems)) if problems.len() > 1));
 }
 
-/// A store of code that holds what it is given, under any name.
-struct Anything(Option<Vec<u8>>);
+/// A code source that returns the same bytes for every hash.
+struct FixedCode(Option<Vec<u8>>);
 
-impl CodeSource for Anything {
+impl CodeSource for FixedCode {
     fn code(&self, _: &Hash) -> Result<Option<Vec<u8>>, String> {
         Ok(self.0.clone())
     }
@@ -169,7 +171,7 @@ fn runtime_with(code: Option<Vec<u8>>) -> Arc<Runtime> {
     let folder = tempfile::tempdir().expect("a folder");
     let engine = Arc::new(Engine::new().expect("an engine"));
     let modules = ModuleCache::open(engine, folder.path()).expect("a cache");
-    Arc::new(Runtime::new(modules, Box::new(Anything(code))))
+    Arc::new(Runtime::new(modules, Box::new(FixedCode(code))))
 }
 
 #[test]
@@ -202,7 +204,7 @@ fn restore(
     let mut stored: Stored =
         (chain.view.plain.clone().into_iter().map(Ok).collect(), chain.ledger.trie().root());
     change(&mut stored);
-    let persisted = Persisted {
+    let persisted = PersistedLedger {
         tip: *chain.ledger.tip(),
         state_root: stored.1,
         log: chain.ledger.log().clone(),
@@ -222,7 +224,7 @@ fn restore(
 }
 
 #[test]
-fn a_store_that_is_not_what_was_executed_is_not_restored() {
+fn an_altered_store_is_not_restored() {
     let mut chain = Chain::new();
     let draft = chain.draft("w", "k", b"v");
     chain.block(&[draft]);

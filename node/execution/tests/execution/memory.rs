@@ -1,4 +1,4 @@
-//! A store in memory, filled by what execution says is to be written.
+//! An in-memory store, which applies the writes that execution returns.
 
 use std::{collections::BTreeMap, ops::Bound};
 
@@ -13,7 +13,7 @@ use precinto_protocol::{
 pub(crate) struct MemoryView {
     pub(crate) plain: BTreeMap<StateKey, Vec<u8>>,
     pub(crate) logs: BTreeMap<StateKey, (Frontier, Vec<Vec<u8>>)>,
-    /// Set: every read fails.
+    /// Whether every read fails.
     pub(crate) broken: bool,
 }
 
@@ -34,7 +34,7 @@ impl MemoryView {
         }
     }
 
-    /// The state root, from nothing but the stored entries.
+    /// Computes the state root from the stored entries alone.
     pub(crate) fn root(&self) -> Hash {
         let mut entries: BTreeMap<&StateKey, Entry> =
             self.plain.iter().map(|(key, value)| (key, Entry::plain(value))).collect();

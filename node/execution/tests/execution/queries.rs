@@ -1,4 +1,4 @@
-//! Queries read any state, write nothing, and can be asked from several threads.
+//! Tests that queries read the state at any height, write nothing, and can run on several threads.
 
 use std::thread;
 
@@ -77,9 +77,9 @@ fn a_query_has_the_fuel_of_a_call() {
     assert_eq!(failure(ask(&chain, "g", "k", &[])), ("failed", "out-of-fuel".into()));
 }
 
-/// The apply thread owns a ledger; prepared blocks come to it from others.
+/// The ledger moves to the apply thread, and other threads send prepared blocks to that thread.
 #[test]
-fn what_threads_exchange_can_be_sent() {
+fn types_that_cross_threads_are_send() {
     fn is_send<T: Send>() {}
     is_send::<precinto_execution::Ledger>();
     is_send::<precinto_execution::PreparedBlock>();

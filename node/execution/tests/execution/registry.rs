@@ -78,7 +78,7 @@ fn the_raft_group_follows_the_registry_and_the_next_block_says_so() {
     assert_eq!(chain.ledger.change_members(promote, &chain.view), Ok(false), "not promoted yet");
     assert_eq!(chain.view.plain[&key], encoded(&first), "no block since");
 
-    // A node that starts anew between the two writes the same block.
+    // A node that restarts between the membership change and the block gets the same effects.
     let mut other = chain.restored();
     let block = chain.make(chain.time_ms() + STEP_MS, vec![]);
     let effects = chain.execute(block.clone());

@@ -1,6 +1,7 @@
-//! A transaction is executed at most once, and what guards it goes when its time is over.
+//! Tests that a transaction is executed at most once, and that its replay entry is removed after it
+//! expires.
 
-use precinto_execution::ItemFate;
+use precinto_execution::ItemResult;
 use precinto_protocol::registry::SystemKey;
 
 use crate::chain::*;
@@ -15,15 +16,15 @@ fn a_duplicate_leaves_nothing_in_its_block_in_later_ones_and_after_its_expiry() 
     let mut chain = Chain::new();
     let draft = chain.draft("i", "counter", &[]);
     let effects = chain.block(&[draft.clone(), draft.clone()]);
-    let fates = [ItemFate::Executed(draft.id()), ItemFate::Duplicate(draft.id())];
-    assert_eq!(effects.fates, fates);
+    let item_results = [ItemResult::Executed(draft.id()), ItemResult::Duplicate(draft.id())];
+    assert_eq!(effects.item_results, item_results);
     let effects = chain.block(std::slice::from_ref(&draft));
-    assert_eq!(nothing_left(&effects), ItemFate::Duplicate(draft.id()));
+    assert_eq!(nothing_left(&effects), ItemResult::Duplicate(draft.id()));
     let last = draft.call.expires_ms;
     let effects = chain.block_at(last, std::slice::from_ref(&draft));
-    assert_eq!(nothing_left(&effects), ItemFate::Duplicate(draft.id()));
+    assert_eq!(nothing_left(&effects), ItemResult::Duplicate(draft.id()));
     let effects = chain.block_at(last + 1, std::slice::from_ref(&draft));
-    assert_eq!(effects.fates, [ItemFate::Expired(draft.id())]);
+    assert_eq!(effects.item_results, [ItemResult::Expired(draft.id())]);
     assert_eq!(chain.value("counter"), Some(&[1][..]));
 }
 
@@ -50,5 +51,5 @@ fn a_restored_ledger_knows_what_was_executed() {
     chain.block(std::slice::from_ref(&draft));
     let mut other = chain.restored();
     let effects = other.block(std::slice::from_ref(&draft));
-    assert_eq!(nothing_left(&effects), ItemFate::Duplicate(draft.id()));
+    assert_eq!(nothing_left(&effects), ItemResult::Duplicate(draft.id()));
 }

@@ -1,4 +1,5 @@
-//! A simulation says what the next block would, while endorsements may still be missing.
+//! Tests that a simulation predicts the result in the next block, even if endorsements are still
+//! missing.
 
 use precinto_execution::{
     AdmissionError, Proposal, QueryAt, Simulation, SimulationError, StateView,
@@ -19,7 +20,7 @@ fn simulated(chain: &Chain, item: &[u8]) -> Result<Proposal, SimulationError> {
 }
 
 #[test]
-fn what_lacks_endorsements_is_called_with_those_it_has_and_changes_nothing() {
+fn a_partly_endorsed_transaction_is_simulated_without_changes() {
     let mut chain = Chain::new();
     let before = chain.ledger.trie().root();
     let lacking = chain.draft("m", "k", b"v");
@@ -56,7 +57,7 @@ fn a_call_that_a_block_would_reject_is_rejected_with_the_same_code() {
 }
 
 #[test]
-fn what_admission_refuses_never_comes_to_the_call() {
+fn a_refused_transaction_never_reaches_the_contract() {
     let mut chain = Chain::new();
     let stranger = chain.draft("m", "k", b"v").by(STRANGER).encode();
     let unknown = AdmissionError::Void(VoidReason::UnknownIdentity);

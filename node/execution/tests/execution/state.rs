@@ -1,11 +1,11 @@
-//! What calls write and read, within a block and across blocks.
+//! Tests the writes and reads of contract calls, within a block and across blocks.
 
 use precinto_execution::{BlockEffects, Fatal, PreparedBlock, ViewError};
 use precinto_protocol::{cbor, host::StateItem, state::RecordLogEntry};
 
 use crate::chain::*;
 
-/// The page that a scan under `prefix`, after `after`, gives at the end of a block.
+/// Executes a block with the transactions `before`, followed by a scan. Returns the scan's page.
 fn scanned(chain: &mut Chain, (prefix, after): (&[u8], &[u8]), before: &[Draft]) -> Vec<StateItem> {
     let mut scan = chain.draft("s", "", &[]);
     scan.call.args = args(prefix, after);
@@ -63,7 +63,7 @@ fn a_scan_sees_stored_keys_with_the_blocks_changes() {
 }
 
 #[test]
-fn record_logs_grow_and_the_host_says_who_and_when() {
+fn record_logs_grow_and_the_host_adds_member_and_time() {
     let mut chain = Chain::new();
     let drafts = [
         chain.draft("a", "log", b"one"),
@@ -115,7 +115,7 @@ fn a_key_is_never_both_plain_and_a_record_log() {
         let draft = chain.draft(method, name, b"v");
         assert_eq!(rejection(&chain.block(&[draft])), "kind-mismatch", "{method} {name}");
     }
-    // A removed key may begin as a record log, in the same block or in a later one.
+    // A removed plain key may be reused for a record log, in the same block or in a later one.
     let drafts = [chain.draft("d", "plain", &[]), chain.draft("a", "plain", b"entry")];
     let effects = chain.block(&drafts);
     assert_eq!(effects.writes.plain[&at("plain")], None);

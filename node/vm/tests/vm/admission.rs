@@ -1,4 +1,4 @@
-//! Which modules are refused, and for what.
+//! Tests which modules admission refuses, and with which error.
 
 use crate::support::{module, module_with_imports, ok, succeeding};
 use precinto_vm::{AdmissionError, admit, limits};
@@ -27,7 +27,8 @@ fn a_contract_is_admitted_under_the_hash_of_its_bytes() {
 fn bytes_that_are_no_module_are_refused() {
     assert_invalid(b"");
     assert_invalid(b"\0asm\x01\0\0\0\xff");
-    // Without names and data: a module cut between two sections at its end would be whole.
+    // The module has no name or data section. Those optional sections come last, so cutting them
+    // off would leave a valid module.
     let wasm = text(
         r#"(module
             (memory (export "memory") 1)
@@ -178,7 +179,8 @@ fn everything_that_is_counted_is_limited() {
             "types",
             (0..=limits::MAX_TYPES)
                 .map(|i| {
-                    // Ten parameters of two types, as the digits of a binary number.
+                    // Make each function type distinct: each bit of `i` selects the type of one
+                    // parameter.
                     let params = (0..11).map(|bit| if i >> bit & 1 == 0 { "i32 " } else { "i64 " });
                     format!("(type (func (param {})))", params.collect::<String>())
                 })

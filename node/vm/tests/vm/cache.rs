@@ -1,4 +1,4 @@
-//! Compiled modules in files: used when they are whole, replaced when they are not.
+//! Tests that the module cache uses intact files, and replaces damaged files.
 
 use std::{fs, path::PathBuf, sync::Arc};
 
@@ -67,7 +67,7 @@ fn a_damaged_file_is_replaced() {
         fixture.open().load(&fixture.wasm).expect("compiles again");
         assert!(fs::read(fixture.file()).expect("a file") == whole, "{} bytes", damaged.len());
     }
-    // Whole by its digest, yet no compiled code.
+    // This file has a valid digest, but does not contain compiled code.
     let other = [&sha256(&[b"other"]).0[..], b"other"].concat();
     fs::write(fixture.file(), other).expect("writable");
     fixture.open().load(&fixture.wasm).expect("compiles again");

@@ -1,4 +1,4 @@
-//! How calls end.
+//! Tests each way in which a call can succeed or fail.
 
 use crate::support::{
     FUEL, TestHost, call, compile, failure, input, module, module_with_imports, output, run,
@@ -122,7 +122,7 @@ fn every_trap_has_its_code() {
 }
 
 #[test]
-fn an_output_that_is_none_is_refused() {
+fn an_invalid_output_is_refused() {
     let ok = cbor::encode(&ContractOutput::Ok(b"x".to_vec()));
     let not_canonical = [0x82, 0x18, 0x00, 0x81, 0x41, 0x00];
     let trailing = [&ok[..], &[0]].concat();

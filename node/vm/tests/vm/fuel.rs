@@ -12,8 +12,8 @@ const LOOP: &str = "(local $i i32)
         br_if 0
     end";
 
-/// The loop, its set-up, the call with its meter, the exports and the input: what this build of the
-/// tables makes of it. A change is a new protocol version.
+/// The exact fuel of the test call: the loop, its set-up, stack metering, the exported functions
+/// and the input. Changing this number requires a new protocol version.
 const LOOP_FUEL: u64 = 538;
 
 #[test]
@@ -22,7 +22,7 @@ fn a_known_module_uses_a_known_amount() {
 }
 
 #[test]
-fn one_unit_too_few_is_too_few() {
+fn a_call_that_lacks_one_unit_of_fuel_fails() {
     let wasm = succeeding("", "", LOOP);
     let enough = call(&wasm, LOOP_FUEL);
     assert_eq!((enough.fuel_used, enough.output), (LOOP_FUEL, Ok(Vec::new())));

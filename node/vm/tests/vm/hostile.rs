@@ -1,9 +1,12 @@
-//! Modules that mean harm (`tests/hostile/*.wat`): each ends as its first line says, compiled just
-//! now or read from a file.
+//! Tests with malicious modules (`tests/hostile/*.wat`). The first line of each file states the
+//! expected result, which must be the same for a freshly compiled module and for a cached one.
 //!
-//! The texts are WAT with a few words in double braces: `{{exports}}` is the interface but `call`,
-//! `{{ok}}` returns the output `Ok`, and `{{3*text # }}` repeats a text that many times, with the
-//! number of the repetition for `#`.
+//! The files are WAT with placeholders in double braces:
+//!
+//! * `{{exports}}` expands to all required exports except `call`.
+//! * `{{ok}}` returns the output `Ok`.
+//! * `{{3*text # }}` repeats a text three times, and replaces `#` with the number of the
+//!   repetition.
 
 use std::{fs, path::Path, sync::Arc};
 
@@ -31,7 +34,7 @@ const EXPORTS: &str = r#"
 const OK: &str = "i64.const 0x0000001000000004";
 
 #[test]
-fn every_hostile_module_ends_as_it_says() {
+fn every_hostile_module_has_its_expected_result() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/hostile");
     let engine = Arc::new(Engine::new().expect("an engine"));
     let mut wrong = Vec::new();
@@ -39,7 +42,7 @@ fn every_hostile_module_ends_as_it_says() {
     for entry in fs::read_dir(folder).expect("the folder of the modules") {
         let path = entry.expect("readable").path();
         let text = fs::read_to_string(&path).expect("readable");
-        // Shown with a failure, or when one takes for ever.
+        // Print the path, to identify a module that fails or hangs.
         eprintln!("{}", path.display());
         let expected = text.lines().next().and_then(|line| line.strip_prefix(";; "));
         let found = verdict(&engine, &assembled(&text));
@@ -73,7 +76,7 @@ fn assembled(text: &str) -> Vec<u8> {
     wat::parse_str(&whole).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// What becomes of a module, in the words of the files' first lines.
+/// Admits and runs a module, and describes the result in the format of the files' first lines.
 fn verdict(engine: &Arc<Engine>, wasm: &[u8]) -> String {
     if let Err(error) = admit(wasm) {
         return refusal(&error);

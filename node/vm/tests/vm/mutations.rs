@@ -1,10 +1,11 @@
-//! Whatever is admitted compiles, and no call of it is fatal.
+//! Tests that every admitted module compiles, and that calling it never causes a fatal error.
 
 use crate::support::{TestHost, input, succeeding};
 use precinto_vm::{Engine, Entry, admit};
 use proptest::prelude::*;
 
-/// A module with something of everything: imports, a table, globals, blocks, memory, recursion.
+/// Returns a module that uses many features: imports, a table, globals, blocks, memory and
+/// recursion.
 fn contract() -> Vec<u8> {
     succeeding(
         r#"(import "precinto" "state_get" (func $get (param i32 i32) (result i32)))

@@ -1,4 +1,4 @@
-//! What the tests of the engine share: modules written as text, and a host in memory.
+//! Helpers for the engine's tests: modules written as text, and an in-memory host.
 
 use std::collections::BTreeMap;
 
@@ -13,8 +13,8 @@ use precinto_vm::{CallResult, Engine, Entry, Failure, Fatal, Host, HostError, Mo
 /// Fuel that is enough for every test that is not about fuel.
 pub(crate) const FUEL: u64 = 1_000_000;
 
-/// A module with the interface's exports, whose `call` and `query` have the given body. Imports and
-/// further definitions stand before it.
+/// Returns a module with the required exports, whose `call` and `query` have the given body.
+/// `definitions` are placed before those functions.
 pub(crate) fn module(definitions: &str, body: &str) -> Vec<u8> {
     module_with_imports("", definitions, body)
 }
@@ -94,7 +94,8 @@ pub(crate) fn run(
     engine.call(&module, entry, &input(), fuel, host)
 }
 
-/// A host with plain keys alone. The key `refuse` is refused, and `break` breaks the node.
+/// A host that supports only plain keys. The key `refuse` causes a refusal, and the key `break` a
+/// fatal error.
 pub(crate) struct TestHost {
     context: CallContext,
     pub(crate) state: BTreeMap<Vec<u8>, Vec<u8>>,

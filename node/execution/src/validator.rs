@@ -1,23 +1,28 @@
-//! [`Judge`] validates each item of a block before any contract runs. The order of the checks is
-//! part of the protocol: the first check that fails decides the result.
+//! [`Validator`] validates each item of a block before any contract runs. The order of the checks
+//! is part of the protocol: the first check that fails decides the result.
 //!
-//! | # | check, at the block's time | if it fails | id consumed |
-//! |---|---|---|---|
-//! | 1 | a canonical transaction within its limits | void `malformed`, blames the leader | no |
-//! | 2 | signed for this channel | void `wrong-channel`, blames the leader | no |
-//! | 3 | the author's key id names an identity | void `unknown-identity`, blames the leader | no |
-//! | 4 | the author's signature (strict Ed25519) | void `bad-signature`, blames the leader | no |
-//! | 5 | `expires_ms` is not before the block's time | expired | no |
-//! | 6 | `expires_ms` is at most `max-expiry-ms` ahead | void `expiry-too-far` | no |
-//! | 7 | the id has no replay entry | duplicate | it was |
-//! | 8 | the author's identity is not revoked | rejected `identity-revoked` | yes |
-//! | 9 | ... and is within its validity | rejected `identity-expired` | yes |
-//! | 10 | `on_behalf` only by a node | rejected `not-a-node` | yes |
-//! | 11 | the contract exists | rejected `unknown-contract` | yes |
-//! | 12 | ... in the version the author expects | rejected `contract-changed` | yes |
-//! | 13 | ... with a policy for the method | rejected `unknown-method` | yes |
-//! | 14 | endorsements: identities in force, valid signatures, exactly what the policy asks for | void `endorsements-do-not-meet-policy` | no |
-//! | 15 | the contract's call succeeds | rejected, with the contract's or the runtime's code | yes |
+//! All checks use the block's time. Each is listed with the result of its failure:
+//!
+//! 1. The item is a canonical transaction within its limits: void, `malformed`.
+//! 2. The transaction is signed for this channel: void, `wrong-channel`.
+//! 3. The author's key id names an identity: void, `unknown-identity`.
+//! 4. The author's signature is valid (strict Ed25519): void, `bad-signature`.
+//! 5. `expires_ms` is not before the block's time: expired.
+//! 6. `expires_ms` is at most `max-expiry-ms` ahead: void, `expiry-too-far`.
+//! 7. The transaction id has no replay entry: duplicate.
+//! 8. The author's identity is not revoked: rejected, `identity-revoked`.
+//! 9. The author's identity is within its validity period: rejected, `identity-expired`.
+//! 10. If `on_behalf` is set, the author is a node: rejected, `not-a-node`.
+//! 11. The contract exists: rejected, `unknown-contract`.
+//! 12. The contract has the version that the author expects: rejected, `contract-changed`.
+//! 13. The contract has a policy for the method: rejected, `unknown-method`.
+//! 14. The endorsements come from identities in force, have valid signatures, and are exactly those
+//!     that the policy requires: void, `endorsements-do-not-meet-policy`.
+//! 15. The contract call succeeds: rejected, with the contract's or the runtime's code.
+//!
+//! A rejection consumes the transaction id. A void or expired item does not, and the id of a
+//! duplicate is already consumed. The leader is to blame for an item that fails one of the checks 1
+//! to 4.
 //!
 //! Between checks 10 and 11, execution accepts a valid root statement without a policy (`root.rs`).
 //! Under protocol version 1, an invalid root statement continues with check 11, as in releases
@@ -50,7 +55,7 @@ use precinto_protocol::{
 
 use crate::{
     mutated::mutated,
-    precheck::{Checked, KeyCache, Prechecked},
+    precheck::{CheckedTransaction, KeyCache, PrecheckedItem},
     registry::Registry,
     root::{VerifiedStatement, is_root_call, verify_root_statement},
     view::{StateView, ViewError},
@@ -58,7 +63,7 @@ use crate::{
 
 /// The channel, time and parameters for validating items. The parameters are those in force before
 /// the block.
-pub(crate) struct Terms {
+pub(crate) struct BlockParameters {
     pub(crate) channel: Hash,
     pub(crate) time_ms: u64,
     pub(crate) max_expiry_ms: u64,
@@ -68,16 +73,16 @@ pub(crate) struct Terms {
     recovering: bool,
 }
 
-impl Terms {
+impl BlockParameters {
     pub(crate) fn read(
         state: &dyn StateView,
         channel: Hash,
         time_ms: u64,
-    ) -> Result<Terms, ViewError> {
+    ) -> Result<BlockParameters, ViewError> {
         let registry = Registry::new(state);
         let max_expiry_ms = registry.parameter(parameter::MAX_EXPIRY_MS)?;
         let call_fuel = registry.parameter(parameter::CALL_FUEL)?;
-        Ok(Terms {
+        Ok(BlockParameters {
             channel,
             time_ms,
             max_expiry_ms: max_expiry_ms.unwrap_or(DEFAULT_MAX_EXPIRY_MS),
@@ -97,21 +102,21 @@ pub(crate) enum Verdict<'a> {
     /// The transaction was already executed. This copy leaves nothing in the ledger.
     Duplicate(TransactionId),
     /// The transaction is rejected before the contract is called.
-    Rejected(Refused<'a>),
+    Rejected(RejectedItem<'a>),
     /// The checks passed, so execution calls the contract or applies the root statement.
-    Call(Admitted<'a>),
+    Call(AdmittedItem<'a>),
 }
 
-/// An item that a check in the module's table rejected.
-pub(crate) struct Refused<'a> {
-    pub(crate) item: &'a Checked,
+/// An item that was rejected before the contract call.
+pub(crate) struct RejectedItem<'a> {
+    pub(crate) item: &'a CheckedTransaction,
     pub(crate) author: Signer,
     pub(crate) code: &'static str,
 }
 
 /// An item that passed all checks.
-pub(crate) struct Admitted<'a> {
-    pub(crate) item: &'a Checked,
+pub(crate) struct AdmittedItem<'a> {
+    pub(crate) item: &'a CheckedTransaction,
     /// Author first, then endorsers by key id.
     pub(crate) signers: Vec<Signer>,
     pub(crate) contract: Arc<ContractEntry>,
@@ -121,10 +126,10 @@ pub(crate) struct Admitted<'a> {
     pub(crate) root: Option<Box<VerifiedStatement>>,
 }
 
-/// Validates items one by one against a state. Caches registry reads until [`Judge::forget`] is
-/// called.
-pub(crate) struct Judge<'k> {
-    pub(crate) terms: Terms,
+/// Validates items one by one against a state. Caches registry reads until
+/// [`Validator::clear_cache`] is called.
+pub(crate) struct Validator<'k> {
+    pub(crate) parameters: BlockParameters,
     keys: &'k KeyCache,
     identities: BTreeMap<KeyId, Option<Arc<Identity>>>,
     contracts: BTreeMap<String, Option<Arc<ContractEntry>>>,
@@ -132,10 +137,10 @@ pub(crate) struct Judge<'k> {
     policies: BTreeMap<String, Option<Arc<Policy>>>,
 }
 
-impl<'k> Judge<'k> {
-    pub(crate) fn new(terms: Terms, keys: &'k KeyCache) -> Judge<'k> {
-        Judge {
-            terms,
+impl<'k> Validator<'k> {
+    pub(crate) fn new(parameters: BlockParameters, keys: &'k KeyCache) -> Validator<'k> {
+        Validator {
+            parameters,
             keys,
             identities: BTreeMap::new(),
             contracts: BTreeMap::new(),
@@ -144,19 +149,19 @@ impl<'k> Judge<'k> {
     }
 
     /// Clears the cached registry reads. Must be called whenever the registry changes.
-    pub(crate) fn forget(&mut self) {
+    pub(crate) fn clear_cache(&mut self) {
         self.identities.clear();
         self.contracts.clear();
         self.policies.clear();
     }
 
-    /// Runs checks 1 to 14 of the module's table.
-    pub(crate) fn judge<'a>(
+    /// Runs checks 1 to 14 of the list in the module's documentation.
+    pub(crate) fn validate<'a>(
         &mut self,
-        item: &'a Prechecked,
+        item: &'a PrecheckedItem,
         state: &dyn StateView,
     ) -> Result<Verdict<'a>, ViewError> {
-        Ok(match self.judge_so_far(item, state)? {
+        Ok(match self.validate_without_policy(item, state)? {
             Verdict::Call(admitted) if !admitted.policy.is_met_by(&admitted.signers) => {
                 Verdict::Void(VoidReason::Endorsements)
             }
@@ -164,11 +169,11 @@ impl<'k> Judge<'k> {
         })
     }
 
-    /// Runs the checks of `judge` on a transaction that may still lack endorsements. The
+    /// Runs the checks of `validate` on a transaction that may still lack endorsements. The
     /// endorsements that are present must be valid.
-    pub(crate) fn judge_so_far<'a>(
+    pub(crate) fn validate_without_policy<'a>(
         &mut self,
-        item: &'a Prechecked,
+        item: &'a PrecheckedItem,
         state: &dyn StateView,
     ) -> Result<Verdict<'a>, ViewError> {
         let Ok(item) = &item.content else {
@@ -176,7 +181,7 @@ impl<'k> Judge<'k> {
         };
         let statement = &item.transaction.statement;
         let call = statement.call();
-        if call.channel != self.terms.channel {
+        if call.channel != self.parameters.channel {
             return Ok(Verdict::Void(VoidReason::WrongChannel));
         }
         let Some(identity) = self.identity(state, &statement.key_id())? else {
@@ -185,23 +190,23 @@ impl<'k> Judge<'k> {
         if !item.is_signed(&identity.public_key, self.keys) && !mutated("apply-void") {
             return Ok(Verdict::Void(VoidReason::BadSignature));
         }
-        if call.expires_ms < self.terms.time_ms && !mutated("execute-expired") {
+        if call.expires_ms < self.parameters.time_ms && !mutated("execute-expired") {
             return Ok(Verdict::Expired(item.id));
         }
-        if call.expires_ms.saturating_sub(self.terms.time_ms) > self.terms.max_expiry_ms {
+        if call.expires_ms.saturating_sub(self.parameters.time_ms) > self.parameters.max_expiry_ms {
             return Ok(Verdict::Void(VoidReason::ExpiryTooFar));
         }
         let replay = SystemKey::replay(call.expires_ms, &item.id);
         if state.get(&replay)?.is_some() && !mutated("execute-twice") {
             return Ok(Verdict::Duplicate(item.id));
         }
-        self.judge_author(item, &identity, state)
+        self.validate_author(item, &identity, state)
     }
 
     /// Runs checks 8 to 14, except the check that the signers satisfy the policy.
-    fn judge_author<'a>(
+    fn validate_author<'a>(
         &mut self,
-        item: &'a Checked,
+        item: &'a CheckedTransaction,
         identity: &Identity,
         state: &dyn StateView,
     ) -> Result<Verdict<'a>, ViewError> {
@@ -213,8 +218,8 @@ impl<'k> Judge<'k> {
             author.roles = vec![on_behalf.role];
             author.pseudonym = Some(on_behalf.pseudonym);
         }
-        let rejected = |author, code| Ok(Verdict::Rejected(Refused { item, author, code }));
-        if let Err(code) = in_force(identity, self.terms.time_ms) {
+        let rejected = |author, code| Ok(Verdict::Rejected(RejectedItem { item, author, code }));
+        if let Err(code) = in_force(identity, self.parameters.time_ms) {
             return rejected(author, code);
         }
         if call.on_behalf.is_some() && !is_node {
@@ -228,15 +233,15 @@ impl<'k> Judge<'k> {
                 admin_of,
                 state,
                 &call.channel,
-                self.terms.time_ms,
+                self.parameters.time_ms,
             )? {
                 Ok(verified) => root = Some(Box::new(verified)),
-                Err(objection) if self.terms.protocol >= GOVERNED_VERSION => {
+                Err(objection) if self.parameters.protocol >= GOVERNED_VERSION => {
                     return rejected(author, objection.code);
                 }
                 Err(_) => {}
             }
-        } else if self.terms.recovering {
+        } else if self.parameters.recovering {
             return rejected(author, governance::code::RECOVERY_PENDING);
         }
         let Some(contract) = self.contract(state, &call.contract)? else {
@@ -250,7 +255,7 @@ impl<'k> Judge<'k> {
             return rejected(author, code::UNKNOWN_METHOD);
         };
         Ok(match self.signers(item, author, state)? {
-            Some(signers) => Verdict::Call(Admitted { item, signers, contract, policy, root }),
+            Some(signers) => Verdict::Call(AdmittedItem { item, signers, contract, policy, root }),
             None => Verdict::Void(VoidReason::Endorsements),
         })
     }
@@ -258,7 +263,7 @@ impl<'k> Judge<'k> {
     /// Returns the author and the endorsers, or `None` if an endorsement is invalid.
     fn signers(
         &mut self,
-        item: &Checked,
+        item: &CheckedTransaction,
         author: Signer,
         state: &dyn StateView,
     ) -> Result<Option<Vec<Signer>>, ViewError> {
@@ -283,7 +288,7 @@ impl<'k> Judge<'k> {
         id: &KeyId,
     ) -> Result<Option<Arc<Identity>>, ViewError> {
         let identity = self.identity(state, id)?;
-        Ok(identity.filter(|identity| in_force(identity, self.terms.time_ms).is_ok()))
+        Ok(identity.filter(|identity| in_force(identity, self.parameters.time_ms).is_ok()))
     }
 
     pub(crate) fn identity(
